@@ -5,12 +5,12 @@ import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { Tables } from "../store/core/tables.js";
 import { AgentConnection } from "./agent-connection.js";
-import { BURST_SETS, SendPace } from "./core/send-pace.js";
+import { BURST_SETS, sendPaces } from "./core/send-pace.js";
 
 /** A session that has sent its complete set, after so many sets of other sessions. */
 async function sessionAfter(otherSets: number) {
   const clock = new ManualClock();
-  const pace = new SendPace();
+  const paces = sendPaces();
   const sets: (readonly string[])[] = [];
   const connection = new AgentConnection(
     {
@@ -20,7 +20,7 @@ async function sessionAfter(otherSets: number) {
       root: undefined,
       images: undefined,
       clock,
-      pace,
+      paces,
       stream: {
         messages: (async function* () {})(),
         send: (message) => {
@@ -39,8 +39,8 @@ async function sessionAfter(otherSets: number) {
   connection.start();
   await clock.advance(0);
   expect(sets.splice(0)).toHaveLength(1);
-  for (let set = 0; set < otherSets; set++) pace.reserve(clock.nowMs());
-  return { clock, connection, sets };
+  for (let set = 0; set < otherSets; set++) paces.tasks.reserve(clock.nowMs());
+  return { clock, connection, paces, sets };
 }
 
 test("a changed task is sent at once within the burst", async () => {
@@ -64,10 +64,30 @@ test("beyond the burst, a session waits for its turn and sends all changes as on
   expect(sets).toEqual([["t1", "t2"], ["t3"]]);
 });
 
-test("changed networks do not wait for the turn", async () => {
-  const { clock, connection, sets } = await sessionAfter(2 * BURST_SETS);
+test("changed networks have turns of their own, and removals do not wait for additions", async () => {
+  const { clock, connection, paces, sets } = await sessionAfter(2 * BURST_SETS);
   connection.taskChanged("t1" as TaskId);
-  connection.networksChanged();
+  connection.networksChanged("additions");
   await clock.advance(0);
-  expect(sets).toEqual([["t1"]]);
+  expect(sets.splice(0)).toEqual([["t1"]]);
+  while (paces.additions.reserve(clock.nowMs()) < 1_000);
+  connection.networksChanged("additions");
+  await clock.advance(500);
+  expect(sets).toEqual([]);
+  connection.networksChanged("removals");
+  await clock.advance(0);
+  expect(sets).toHaveLength(1);
+  await clock.advance(10_000);
+  expect(sets).toHaveLength(1);
+});
+
+test("additions that removals take along do not lengthen the queue", async () => {
+  const { clock, connection, paces } = await sessionAfter(0);
+  while (paces.additions.reserve(clock.nowMs()) < 1_000);
+  for (let change = 0; change < 500; change++) {
+    connection.networksChanged("additions");
+    connection.networksChanged("removals");
+    await clock.advance(0);
+  }
+  expect(paces.additions.reserve(clock.nowMs())).toBeLessThan(1_020);
 });

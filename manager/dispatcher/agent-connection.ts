@@ -8,13 +8,14 @@ import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { ImageRequest } from "../../shared/model/image-request.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
 import type { TrustedRoots } from "../../shared/model/trusted-roots.js";
-import type { Clock, Timer } from "../../shared/ports/clock.js";
+import type { Clock } from "../../shared/ports/clock.js";
 import type { AgentMessage, ManagerMessage } from "../../shared/rpc/dispatcher-messages.js";
 import { BACKLOG_SMALL, type RpcStream } from "../../shared/rpc/rpc-stream.js";
 import type { StreamPurpose, StreamTarget } from "../../shared/rpc/stream-target.js";
+import type { NetworkChange } from "../networks/state/network-state.js";
 import type { StoreView } from "../store/core/view.js";
 import { AssignmentSession } from "./core/assignment-session.js";
-import type { SendPace } from "./core/send-pace.js";
+import type { SendPaces } from "./core/send-pace.js";
 import { splitDependencies } from "./core/split-dependencies.js";
 
 /** Combines the changes of one scheduling or user decision into one set. */
@@ -31,10 +32,12 @@ export interface AgentConnectionOptions {
   readonly root: "follow" | undefined;
   /** Undefined for a release that pulls no images in advance. */
   readonly images: "prefetch" | undefined;
+  /** Undefined for a release that needs the whole network state with every change. */
+  readonly networks?: "patch" | undefined;
   readonly stream: SessionStream;
   readonly clock: Clock;
   /** Shared by all sessions. */
-  readonly pace: SendPace;
+  readonly paces: SendPaces;
   /** The committed state with its fence, and the node's network state. */
   readonly currentState: () => {
     readonly view: StoreView;
@@ -68,8 +71,11 @@ export class AgentConnection {
   /** Whether the node was down when the session started: applies to the first set. */
   #initialState: "down" | "up";
   #sending: "not-yet" | "idle" | "scheduled" = "not-yet";
-  /** Changed tasks wait for it. Changed networks do not, because tasks stop only after those. */
-  #turn: Timer | undefined;
+  /**
+   * The reserved turns. The first one sends all changes, and the others stay for later ones: a session that
+   * reserved again would lengthen the queue without bound.
+   */
+  readonly #turns = new Set<keyof SendPaces>();
   #sentClusterSize = 0;
   #routesJson = "";
 
@@ -78,7 +84,7 @@ export class AgentConnection {
     this.nodeId = options.nodeId;
     this.address = options.address;
     this.#options = options;
-    this.#session = new AssignmentSession(options.nodeId);
+    this.#session = new AssignmentSession(options.nodeId, options.networks);
     this.#initialState = options.nodeState();
     this.#controller = controller;
   }
@@ -100,16 +106,12 @@ export class AgentConnection {
 
   taskChanged(taskId: TaskId): void {
     this.#session.taskChanged(taskId);
-    if (this.#sending !== "idle" || this.#turn !== undefined) return;
-    const { clock, pace } = this.#options;
-    const waitMs = pace.reserve(clock.nowMs());
-    if (waitMs === 0) this.#schedule(BATCH_DELAY_MS);
-    else this.#turn = clock.after(waitMs, () => this.#schedule(0));
+    this.#takeTurn("tasks", BATCH_DELAY_MS);
   }
 
-  networksChanged(): void {
+  networksChanged(kind: NetworkChange): void {
     this.#session.networksChanged();
-    this.#schedule(0);
+    this.#takeTurn(kind, 0);
   }
 
   setHolds(holds: readonly string[]): void {
@@ -177,9 +179,23 @@ export class AgentConnection {
     return "answered";
   }
 
+  /** @param delayMs applies if there is no wait */
+  #takeTurn(subject: keyof SendPaces, delayMs: number): void {
+    if (this.#sending !== "idle" || this.#turns.has(subject)) return;
+    const { clock, paces } = this.#options;
+    const waitMs = paces[subject].reserve(clock.nowMs());
+    if (waitMs === 0) {
+      this.#schedule(delayMs);
+      return;
+    }
+    this.#turns.add(subject);
+    clock.after(waitMs, () => {
+      this.#turns.delete(subject);
+      this.#schedule(0);
+    });
+  }
+
   #schedule(delayMs: number): void {
-    this.#turn?.cancel();
-    this.#turn = undefined;
     if (this.#sending !== "idle" || !this.#session.hasPending) return;
     this.#sending = "scheduled";
     this.#options.clock.after(delayMs, () => {

@@ -26,7 +26,7 @@ import type { CommittedBatch, StoreAccess } from "../store/store-access.js";
 import { holdsByNode } from "../volumes/core/stops.js";
 import { AgentConnection, type SessionStream } from "./agent-connection.js";
 import { affectedNode } from "./core/assignments.js";
-import { SendPace } from "./core/send-pace.js";
+import { sendPaces } from "./core/send-pace.js";
 import { hasOtherRoots, trustedRoots } from "./core/trusted-roots.js";
 import {
   acceptedStreams,
@@ -76,7 +76,7 @@ export class DispatcherTerm {
   readonly #connections = new Map<NodeId, AgentConnection>();
   /** All open streams, including those before their hello and those that were replaced. */
   readonly #openStreams = new Set<AbortController>();
-  readonly #pace = new SendPace();
+  readonly #paces = sendPaces();
   #holds: ReadonlyMap<NodeId, readonly string[]> = new Map();
   #hasEnded = false;
 
@@ -146,9 +146,10 @@ export class DispatcherTerm {
           accepts: acceptedStreams(hello),
           root: hello.root,
           images: hello.images,
+          networks: hello.networks,
           stream,
           clock,
-          pace: this.#pace,
+          paces: this.#paces,
           currentState: () => ({ ...this.#current(), networks: this.#networkState.of(nodeId) }),
           draining: () => this.#networkState.drainingOn(nodeId),
           nodeState: () => this.#monitor.stateOf(nodeId),

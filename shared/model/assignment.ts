@@ -8,6 +8,7 @@ import type { TaskSpec } from "../docker-api/task-spec.js";
 import type { Fence } from "./fence.js";
 import type { ServiceId, TaskId } from "./ids.js";
 import type { NodeNetworks } from "./node-networks.js";
+import type { Patch } from "./patch.js";
 import type { RegistryCredential } from "./registry-credential.js";
 import type { RoutePorts } from "./route-ports.js";
 import type { Config, Secret } from "./secret.js";
@@ -43,9 +44,14 @@ export interface AssignmentSet {
   readonly templates: readonly TaskTemplate[];
   /**
    * The complete network state of the node; absent if unchanged since it was last sent in this
-   * session.
+   * session. Only for agents that accept no patches.
    */
   readonly networks?: NodeNetworks;
+  /**
+   * Leads from the network state of the earlier sets to the current one, whose peers include the node
+   * itself. In a complete set it begins with nothing.
+   */
+  readonly networksPatch?: Patch;
   /**
    * Set if the node had been marked down: its surplus tasks have been replaced elsewhere, so they
    * must stop within this time, unless their spec sets a longer grace period than the default.

@@ -130,3 +130,13 @@ export function isIngress(network: Network): boolean {
 export function networkName({ Name: name = "" }: NetworkCreateRequest): string {
   return name;
 }
+
+export function isSameAddresses(
+  one: NetworkAddresses,
+  other: NetworkAddresses | undefined,
+): boolean {
+  return (
+    one === other ||
+    (one.networkId === other?.networkId && one.addresses.join() === other.addresses.join())
+  );
+}

@@ -143,3 +143,12 @@ export function isIpv6(address: string): boolean {
 export function hasIpv6(networks: NodeNetworks["networks"]): boolean {
   return networks.some(({ subnets }) => subnets.some(({ cidr }) => isIpv6(cidr)));
 }
+
+/** The managers keep one list of peers for all nodes of a network. */
+export function withoutOwnPeers(node: NodeNetworks): NodeNetworks {
+  const networks = node.networks.map((network) => ({
+    ...network,
+    peers: network.peers.filter(({ gatewayMac }) => gatewayMac !== network.gatewayMac),
+  }));
+  return { ...node, networks };
+}

@@ -1,4 +1,4 @@
-/** Assignments and what they carry of the networks (`proto/dispatcher.proto`). */
+/** Assignments and what they carry of the networks (`proto/dispatcher.proto`, `proto/node-networks.proto`). */
 import type { AssignmentSet, TaskDependencies } from "../model/assignment.js";
 import type { NodeNetworks } from "../model/node-networks.js";
 import {
@@ -62,6 +62,11 @@ export const assignmentSetConverter = objectConverter<AssignmentSet>(
       optionalLists: ["secrets", "configs", "registryCredentials", "holds", "draining"],
       fields: {
         complete: flag("kind", "complete", "incremental"),
+        networksPatchJson: {
+          property: "networksPatch",
+          read: (text) => JSON.parse(text as string) as unknown,
+          write: (patch) => JSON.stringify(patch),
+        },
         networks: {
           property: "networks",
           read: (message) => nodeNetworksFromMessage(message as WireObject),

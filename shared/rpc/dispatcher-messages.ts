@@ -43,6 +43,8 @@ export type AgentMessage =
       readonly root?: "follow";
       /** `prefetch`: the agent accepts that message. Absent from agents of older releases. */
       readonly images?: "prefetch";
+      /** `patch`: the agent accepts `networksPatch`. Absent from agents of older releases. */
+      readonly networks?: "patch";
       /** Where the node answers probes; it also accepts `probe`. Absent from older releases. */
       readonly probePort?: number;
       /** `host:port` of the manager of the last session, if that manager became silent. */

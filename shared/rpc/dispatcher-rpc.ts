@@ -64,6 +64,7 @@ function agentMessageToWire(message: AgentMessage): Encodable<"skep.dispatcher.v
         acceptsVolumes: volumes === "connect",
         followsRoot: message.root === "follow",
         prefetchesImages: message.images === "prefetch",
+        patchesNetworks: message.networks === "patch",
         probePort: message.probePort ?? 0,
         silentManager: message.silentManager ?? "",
       };
@@ -106,7 +107,7 @@ function agentMessageFromWire(wire: Decoded<"skep.dispatcher.v1.AgentMessage">):
   if (isSet(wire.hello)) {
     const { address, descriptionJson, engine, fence, fresh } = wire.hello;
     const { acceptsTunnels, acceptsVolumes, followsRoot, sendsLogs } = wire.hello;
-    const { prefetchesImages, probePort, silentManager } = wire.hello;
+    const { patchesNetworks, prefetchesImages, probePort, silentManager } = wire.hello;
     return {
       kind: "hello",
       ...(descriptionJson !== "" && { description: descriptionFromWire(descriptionJson) }),
@@ -119,6 +120,7 @@ function agentMessageFromWire(wire: Decoded<"skep.dispatcher.v1.AgentMessage">):
       ...(acceptsVolumes && { volumes: "connect" }),
       ...(followsRoot && { root: "follow" }),
       ...(prefetchesImages && { images: "prefetch" }),
+      ...(patchesNetworks && { networks: "patch" }),
       ...(isPort(probePort) && { probePort }),
       ...(silentManager !== "" && { silentManager }),
     };
@@ -165,7 +167,7 @@ function descriptionFromWire(json: string): NodeDescription {
   throw new InvalidArgumentError(`the node's description: ${checked.message}`);
 }
 
-/** Sets of tasks are most of what a busy leader sends. Networks need the conversion to a message. */
+/** Sets of tasks are most of what a busy leader sends. Whole networks need the conversion to a message. */
 function encodeManagerMessage(message: ManagerMessage): Uint8Array {
   if (message.kind !== "assignments" || message.set.networks !== undefined)
     return MANAGER_MESSAGE.encode(message);

@@ -10,7 +10,8 @@
 import type { AssignmentSet, TaskDependencies } from "../../shared/model/assignment.js";
 import type { Fence } from "../../shared/model/fence.js";
 import type { TaskId } from "../../shared/model/ids.js";
-import type { NodeNetworks } from "../../shared/model/node-networks.js";
+import { type NodeNetworks, withoutOwnPeers } from "../../shared/model/node-networks.js";
+import { patched } from "../../shared/model/patch.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { VolumeHolds } from "../volumes/volume-holds.js";
 import { NodeRemovedError, OutdatedManagerError } from "./agent-errors.js";
@@ -56,6 +57,8 @@ export class AssignmentHandler {
   readonly #options: AssignmentHandlerOptions;
   #assignments: Assignments = restoreAssignments([], []);
   #managers: readonly string[] = [];
+  /** The result of the patches so far. */
+  #patchedNetworks: NodeNetworks | undefined;
   #memory: "kept" | "none" = "none";
   /** Messages from managers are handled one at a time, also across sessions. */
   #handling: Promise<unknown> = Promise.resolve();
@@ -155,8 +158,9 @@ export class AssignmentHandler {
       set.kind === "incremental" && result.changed.length + result.removed.length === 0;
     if (hasSameTasks) this.#assignments = result.assignments;
     else await this.#save(result.assignments);
-    if (set.networks !== undefined)
-      await networks?.update(set.networks, (busy = []) => onNetworksApplied(set.fence, busy));
+    const state = this.#networksAfter(set);
+    if (state !== undefined)
+      await networks?.update(state, (busy = []) => onNetworksApplied(set.fence, busy));
     this.#memory = "kept";
     for (const taskId of result.removed) runners.unassign(taskId, set.stopWithinMs);
     for (const taskId of result.changed) {
@@ -168,6 +172,13 @@ export class AssignmentHandler {
     this.#options.holds?.confirm(set.holds ?? []);
     if (set.kind === "complete") runners.allowLaunches();
     return "applied";
+  }
+
+  /** @returns undefined if they have not changed */
+  #networksAfter({ networks, networksPatch }: AssignmentSet): NodeNetworks | undefined {
+    if (networksPatch === undefined) return networks;
+    this.#patchedNetworks = patched(this.#patchedNetworks, networksPatch) as NodeNetworks;
+    return withoutOwnPeers(this.#patchedNetworks);
   }
 
   /** Durable before applied: an assignment lost in a crash must not have had any effect. */

@@ -213,6 +213,7 @@ export class ManagerSessions {
       fence: this.#assignments.assignments.fence,
       memory: this.#assignments.memory,
       images: "prefetch" as const,
+      networks: "patch" as const,
       ...(advertisedAddress !== undefined && { address: advertisedAddress }),
       ...(onConnectLogs && { logs: "connect" as const }),
       ...(onConnectTunnel && { tunnels: "connect" as const }),

@@ -4,9 +4,13 @@ import { expect, test } from "vitest";
 import type { AssignmentSet } from "../../../shared/model/assignment.js";
 import { LOWEST_FENCE } from "../../../shared/model/fence.js";
 import type { NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
+import type { NodeNetworks } from "../../../shared/model/node-networks.js";
+import { patched } from "../../../shared/model/patch.js";
 import type { Task } from "../../../shared/model/task.js";
 import { DESIRED_STATES } from "../../../shared/model/task-state.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
+import { SESSION } from "../../../shared/rpc/dispatcher-rpc.js";
+import { HOSTS, nodeNetworksFor, serviceOf } from "../../../test/network/two-hosts.js";
 import { sampleNode, sampleService, sampleTask } from "../../../test/samples/objects.js";
 import type { Change } from "../../store/core/change.js";
 import { createMemoryStore } from "../../store/memory-store.js";
@@ -179,4 +183,50 @@ test("every set lists the holds, and only a change of them causes a set", async 
   expect([next([]), next(["h"]), next(["h"])]).toEqual([[], ["h"], undefined]);
   session.networksChanged();
   expect([next(["h"]), next([])]).toEqual([["h"], []]);
+});
+
+test("an agent gets the changes of its networks, whatever their size, and an earlier release gets all", async () => {
+  const view = (await newStore()).committed;
+  const stateWith = (count: number): NodeNetworks => {
+    const tasks = Array.from({ length: count }, (_, at) => ({
+      taskId: `t${at}` as TaskId,
+      nodeId: HOSTS[1].nodeId,
+      address: `10.250.${at >> 8}.${at & 255}`,
+    }));
+    const services = [
+      serviceOf(
+        "web",
+        "10.250.9.9",
+        tasks.map(({ address }) => address),
+      ),
+    ];
+    const network = { name: "web", vni: 4097, kind: "overlay", net: "10.250.0" } as const;
+    return nodeNetworksFor(HOSTS[0].nodeId, [{ ...network, tasks, services }]);
+  };
+  const overWire = (session: AssignmentSession, state: NodeNetworks) => {
+    session.networksChanged();
+    const bytes = SESSION.response.encode({
+      kind: "assignments",
+      set: session.next(view, LOWEST_FENCE, state)!,
+    });
+    const { set } = SESSION.response.decode(Buffer.from(bytes)) as { set: AssignmentSet };
+    return { set, size: bytes.length };
+  };
+  const [current, earlier] = [
+    new AssignmentSession(MINE, "patch"),
+    new AssignmentSession(MINE, "whole"),
+  ];
+  let known: unknown;
+  for (const count of [1_000, 1_001, 999]) {
+    const state = stateWith(count);
+    const { set, size } = overWire(current, state);
+    if (known !== undefined) expect(size).toBeLessThan(500);
+    known = patched(known, set.networksPatch!);
+    expect(known).toEqual(state);
+    expect(overWire(earlier, state).set).toMatchObject({ networks: state });
+  }
+  current.needsFullSync();
+  expect(patched(undefined, overWire(current, stateWith(5)).set.networksPatch!)).toEqual(
+    stateWith(5),
+  );
 });

@@ -6,7 +6,8 @@
 import type { AssignmentSet } from "../../../shared/model/assignment.js";
 import type { Fence } from "../../../shared/model/fence.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
-import type { NodeNetworks } from "../../../shared/model/node-networks.js";
+import { type NodeNetworks, withoutOwnPeers } from "../../../shared/model/node-networks.js";
+import { Differ } from "../../../shared/model/patch.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { StoreView } from "../../store/core/view.js";
 import { assignedTasks, isAssignedTo, SentTemplates } from "./assignments.js";
@@ -15,8 +16,18 @@ import { SentDependencies } from "./task-dependencies.js";
 /** Beyond this a complete set is hardly larger than the changes. */
 export const MAX_PENDING_CHANGES = 10_000;
 
+/** What identifies the elements of the lists in a network state. The first one that an element has counts. */
+const KEYS = ["networkId", "taskId", "serviceId", "publishedPort", "address", "nodeId", "cidr"];
+
+/** One for all sessions, because their states share the long lists. */
+const differ = new Differ((element) => {
+  if (typeof element !== "object" || element === null) return element;
+  return (element as Readonly<Record<string, unknown>>)[KEYS.find((key) => key in element) ?? ""];
+});
+
 export class AssignmentSession {
   readonly #nodeId: NodeId;
+  readonly #networksAs: "patch" | "whole";
   readonly #templates = new SentTemplates();
   readonly #dependencies = new SentDependencies();
   readonly #changed = new Set<TaskId>();
@@ -28,7 +39,9 @@ export class AssignmentSession {
   #holds: readonly string[] = [];
   #areHoldsPending = false;
 
-  constructor(nodeId: NodeId) {
+  /** @param networksAs `whole` for an agent of an earlier release */
+  constructor(nodeId: NodeId, networksAs: "patch" | "whole" = "whole") {
+    this.#networksAs = networksAs;
     this.#nodeId = nodeId;
   }
 
@@ -77,8 +90,10 @@ export class AssignmentSession {
         ? { tasks: assignedTasks(view, this.#nodeId), removed: [] }
         : this.#increment(view);
     const kind = this.#pending;
-    const changedNetworks =
-      kind === "complete" || networks !== this.#networks ? networks : undefined;
+    const ofNetworks = this.#networksSince(
+      kind === "complete" ? undefined : this.#networks,
+      networks,
+    );
     this.#networks = networks;
     this.#areNetworksPending = false;
     this.#areHoldsPending = false;
@@ -95,10 +110,20 @@ export class AssignmentSession {
       tasks,
       removed,
       templates,
-      ...(changedNetworks && { networks: changedNetworks }),
+      ...ofNetworks,
       ...(this.#holds.length > 0 && { holds: this.#holds }),
       ...this.#dependencies.missing(view, tasks),
     };
+  }
+
+  #networksSince(
+    before: NodeNetworks | undefined,
+    after: NodeNetworks | undefined,
+  ): Pick<AssignmentSet, "networks" | "networksPatch"> {
+    if (after === undefined || after === before) return {};
+    if (this.#networksAs === "whole") return { networks: withoutOwnPeers(after) };
+    // An equal state is sent too, because stops wait for the report that it is applied.
+    return { networksPatch: differ.between(before, after) ?? { fields: {} } };
   }
 
   #increment(view: StoreView): { readonly tasks: Task[]; readonly removed: TaskId[] } {

@@ -1,21 +1,39 @@
 /**
- * Limits how many sets of changed tasks all agents together are sent. Each set costs the leader a
- * message, a report and its answer, and the agent a write to its disk, however few tasks it has. So
- * when many nodes get many tasks, each waits for its turn and then gets all of its changes at once.
+ * Limits how many sets all agents together are sent. Each set costs the leader a message, a report and
+ * its answer, and the agent a write to its disk, however few changes it has. So when many nodes get
+ * many changes, each waits for its turn and then gets all of them at once.
  */
-const SETS_PER_SECOND = 250;
-/** So many sets after a quiet time are not delayed. */
+import { SECOND_MS } from "../../../shared/core/time.js";
+
+/** So many sets with changed tasks are not delayed after a quiet time. */
 export const BURST_SETS = 1_000;
 
-const INTERVAL_MS = 1_000 / SETS_PER_SECOND;
+export type SendPaces = Readonly<Record<"tasks" | "additions" | "removals", SendPace>>;
 
-export class SendPace {
+export function sendPaces(): SendPaces {
+  return {
+    tasks: new SendPace(250, BURST_SETS),
+    // A task with a published port changes the networks of all nodes twice: it is placed, and it runs.
+    additions: new SendPace(250, 3 * BURST_SETS),
+    // An endpoint that must get no more connections is gone from a thousand nodes within the second for which its stop waits.
+    removals: new SendPace(1_500, BURST_SETS),
+  };
+}
+
+class SendPace {
+  readonly #intervalMs: number;
+  readonly #burstSets: number;
   /** When all sets so far would have been sent at the steady rate. */
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
+  constructor(setsPerSecond: number, burstSets: number) {
+    this.#burstSets = burstSets;
+    this.#intervalMs = SECOND_MS / setsPerSecond;
+  }
+
   /** Reserves the next turn. @returns the milliseconds until then */
   reserve(nowMs: number): number {
-    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + INTERVAL_MS;
-    return Math.max(0, this.#busyUntilMs - nowMs - BURST_SETS * INTERVAL_MS);
+    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + this.#intervalMs;
+    return Math.max(0, this.#busyUntilMs - nowMs - this.#burstSets * this.#intervalMs);
   }
 }

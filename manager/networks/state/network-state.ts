@@ -18,14 +18,18 @@ import {
   unfinishedDrains,
 } from "./core/endpoint-drains.js";
 import { NodeNetworksIndex } from "./core/node-networks.js";
+import { removesEndpoints } from "./core/service-endpoints.js";
 
 /** Combines the commands of one decision. */
 const BATCH_DELAY_MS = 3;
 
+/** `removals`: an endpoint must get no more connections, which is more urgent than any addition. */
+export type NetworkChange = "additions" | "removals";
+
 /** A node's session, as far as it concerns the networks. */
 export interface NetworkStateRecipient {
   /** The node's network state has changed: send it. */
-  networksChanged(): void;
+  networksChanged(kind: NetworkChange): void;
   /** The task can be stopped now: send its desired state. */
   taskChanged(taskId: TaskId): void;
 }
@@ -44,6 +48,8 @@ export class NetworkStatePublisher {
   readonly #drains = new EndpointDrains();
   readonly #watch: Watch;
   #update: "idle" | "scheduled" = "idle";
+  /** The kind of the changes that are not published yet. */
+  #change: NetworkChange = "additions";
   #timeout: Timer | undefined;
   #ended = false;
 
@@ -103,6 +109,7 @@ export class NetworkStatePublisher {
       this.#drains.taskRemoved(event.before.id);
     if (event.type === "node" && event.after !== undefined && isDown(event.after))
       this.nodeDisconnected(event.after.id);
+    if (draining !== undefined || removesEndpoints(event)) this.#change = "removals";
     if (this.#update === "scheduled" || !this.#index.isDirty) return;
     this.#update = "scheduled";
     this.#options.clock.after(BATCH_DELAY_MS, () => {
@@ -116,7 +123,8 @@ export class NetworkStatePublisher {
     const { sessions, store } = this.#options;
     const changed = this.#index.update(store.committed);
     const recipients = [...changed].filter((nodeId) => sessions.has(nodeId));
-    for (const nodeId of recipients) sessions.get(nodeId)?.networksChanged();
+    for (const nodeId of recipients) sessions.get(nodeId)?.networksChanged(this.#change);
+    this.#change = "additions";
     this.#awaitNodes(recipients);
   }
 

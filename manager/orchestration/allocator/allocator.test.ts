@@ -1,10 +1,17 @@
 import { expect, test } from "vitest";
 
 import type { NodeId } from "../../../shared/model/ids.js";
+import { ROUTE_LABEL } from "../../../shared/model/route.js";
+import { ROUTER_MARK, ROUTER_SERVICE } from "../../../shared/model/router.js";
 import type { Task } from "../../../shared/model/task.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
-import { sampleNode, sampleService, sampleTask } from "../../../test/samples/objects.js";
+import {
+  sampleNode,
+  sampleService,
+  sampleTask,
+  type ServiceSketch,
+} from "../../../test/samples/objects.js";
 import { sampleNetwork } from "../../../test/store/samples.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { Store } from "../../store/store.js";
@@ -115,3 +122,45 @@ test("the node of a global service's task serves the networks of that task", asy
   stop.abort();
   await running;
 });
+
+test.each(["before", "after"])(
+  "a router that was placed %s an election joins the network of a new route",
+  async (when) => {
+    const clock = new ManualClock();
+    const { store } = createMemoryStore({ clock });
+    const create = (sketch: ServiceSketch, Labels: Record<string, string>): Promise<unknown> => {
+      const { revision, service } = sampleService(sketch);
+      const frame = { ...service.frame, Labels };
+      return store.update((tx) =>
+        tx.apply({ kind: "create-service", service: { ...service, frame }, revision }),
+      );
+    };
+    const placeRouter = async (): Promise<void> => {
+      await create(
+        { id: "router", name: ROUTER_SERVICE, mode: { Global: {} } },
+        { [ROUTER_MARK]: "" },
+      );
+      const task = sampleTask({ service: "router", slot: 0, node: "host2", state: "running" });
+      await store.update((tx) => tx.apply({ kind: "create-task", task }));
+    };
+    await raise(store, -ROOM);
+    if (when === "before") await placeRouter();
+    const stop = new AbortController();
+    const recentlyReleased = new RecentlyReleased();
+    const running = new Allocator({ store, clock, recentlyReleased, logger: silentLogger }).run(
+      stop,
+    );
+    await clock.advance(1);
+    if (when === "after") await placeRouter();
+    await clock.advance(1);
+
+    const template = { Networks: [{ Target: store.committed.networks()[0]!.id }] };
+    await create({ id: "shop", name: "shop", template }, { [ROUTE_LABEL]: "shop.test:80" });
+    await clock.advance(1);
+
+    const serving = store.committed.nodes().filter(({ gateways = [] }) => gateways.length > 0);
+    expect(serving.map(({ id }) => id)).toEqual(["host2"]);
+    stop.abort();
+    await running;
+  },
+);

@@ -18,9 +18,10 @@ export interface NamedSpec {
 export function aliasConflict(view: StoreView, id: ServiceId, spec: NamedSpec): string | undefined {
   const networkIds = overlayTargets(spec.template);
   if (networkIds.length === 0) return undefined;
+  const hasCheck = hasPrimaryCheck(spec.template);
   for (const { frame, id: otherId, revision } of view.services()) {
     const template = view.revision(otherId, revision)?.template ?? {};
-    if (otherId === id || !(hasPrimaryCheck(template) || hasPrimaryCheck(spec.template))) continue;
+    if (otherId === id || !(hasCheck || hasPrimaryCheck(template))) continue;
     for (const networkId of overlayTargets(template).filter((one) => networkIds.includes(one))) {
       const conflict =
         conflictOn(view, networkId, spec, { frame, template }) ??

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import type { NetworkId, NodeId } from "../../../../shared/model/ids.js";
 import { ENCRYPTION_PLUGIN, encryptionObstacle } from "../../../../shared/model/node.js";
-import type { NodeNetworks } from "../../../../shared/model/node-networks.js";
+import { type NodeNetworks, withoutOwnPeers } from "../../../../shared/model/node-networks.js";
 import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { newSimulation, ordinaryStep, type Step } from "../../../../test/allocation-steps.js";
@@ -74,7 +74,7 @@ test("only a cluster with a router sends its nodes which peers are down", () => 
     step(world);
     for (const event of events.splice(0)) index.observe(event, world.view);
     index.update(world.view);
-    return index.of(a)!.networks[0]!.peers[0]!.node;
+    return withoutOwnPeers(index.of(a)!).networks[0]!.peers[0]!.node;
   });
   expect(seen).toEqual([undefined, undefined, "down", undefined]);
 });
@@ -86,6 +86,25 @@ describe("the network state of the nodes, after any sequence of changes", () => 
         follow(all, (view, index) => {
           const fresh = new NodeNetworksIndex(view);
           for (const { id } of view.nodes()) expect(index.of(id)).toEqual(fresh.of(id));
+        });
+      }),
+      { numRuns: byTier({ gate: 20, release: 100 }) },
+    );
+  });
+
+  test("lists the node among the peers of each of its networks, and only the node is taken out", () => {
+    fc.assert(
+      fc.property(steps, (all) => {
+        follow(all, (view, index) => {
+          for (const { id } of view.nodes()) {
+            const state = index.of(id);
+            const others = state?.networks.map(({ peers }) =>
+              peers.filter(({ nodeId }) => nodeId !== id),
+            );
+            expect(state && withoutOwnPeers(state).networks.map(({ peers }) => peers)).toEqual(
+              others,
+            );
+          }
         });
       }),
       { numRuns: byTier({ gate: 20, release: 100 }) },

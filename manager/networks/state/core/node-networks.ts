@@ -7,14 +7,10 @@
 import type { Attachment } from "../../../../shared/model/attachment.js";
 import { type Cluster, dataPathOf } from "../../../../shared/model/cluster.js";
 import type { NetworkId, NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { offsetIn, rangeOf } from "../../../../shared/model/ip-address.js";
-import { macOf } from "../../../../shared/model/mac-address.js";
 import {
-  isEncrypted,
   isIngress,
-  MTU_OPTION,
   type Network,
-  networkName,
+  type NetworkAddresses,
 } from "../../../../shared/model/network.js";
 import type { NetworkKey } from "../../../../shared/model/network-key.js";
 import {
@@ -28,12 +24,12 @@ import type {
   NodeNetworks,
   OverlayNetwork,
   Peer,
-  Subnet,
 } from "../../../../shared/model/node-networks.js";
 import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { attachedEndpoints } from "./attached-endpoints.js";
+import { ownPart, peerOn, type SharedPart } from "./network-parts.js";
 import {
   endpointsOfService,
   hasEndpoints,
@@ -42,17 +38,16 @@ import {
   type ServiceEndpoints,
   servicesWithEndpoints,
 } from "./service-endpoints.js";
+import { SetMultimap } from "./set-multimap.js";
 
-/**
- * The part of a network's state that is equal for all its nodes. Its peers include the receiving
- * node.
- */
-type SharedPart = Pick<OverlayNetwork, "peers" | "endpoints" | "services">;
+interface KnownOverlay {
+  readonly network: Network;
+  readonly shared: SharedPart;
+  readonly overlay: OverlayNetwork | undefined;
+}
 
 const NO_KEYS: readonly NetworkKey[] = [];
 const NO_PORTS: readonly IngressPort[] = [];
-/** Labels travel with every change of a network. Workers show longer ones as absent. */
-const LABEL_CHARACTERS_MAX = 2_048;
 
 export class NodeNetworksIndex {
   readonly #services = new Map<ServiceId, ServiceEndpoints>();
@@ -60,6 +55,8 @@ export class NodeNetworksIndex {
   readonly #nodesByNetwork = new SetMultimap<NetworkId, NodeId>();
   readonly #publishers = new Set<ServiceId>();
   readonly #sharedParts = new Map<NetworkId, SharedPart>();
+  /** By a node's addresses on a network. A change of one network leaves its others as they are. */
+  readonly #overlays = new WeakMap<NetworkAddresses, KnownOverlay>();
   #ports: readonly IngressPort[] = [];
   readonly #states = new Map<NodeId, NodeNetworks>();
   readonly #dirtyServices = new Set<ServiceId>();
@@ -82,7 +79,10 @@ export class NodeNetworksIndex {
     );
   }
 
-  /** Undefined for a node that cannot use cluster networks. As of the last update. */
+  /**
+   * As of the last update. Its peers include the node itself, so that all nodes share one list.
+   * @returns undefined for a node that cannot use cluster networks
+   */
   of(nodeId: NodeId): NodeNetworks | undefined {
     return this.#states.get(nodeId);
   }
@@ -153,18 +153,21 @@ export class NodeNetworksIndex {
     const hasMoved = (before && underlayAddress(before)) !== (after && underlayAddress(after));
     const hasChangedSupport = hasOverlays(before) !== hasOverlays(after);
     const isSamePeer =
-      before?.gateways === after?.gateways &&
+      !hasMoved &&
       before?.manager?.address === after?.manager?.address &&
       (!this.#hasRouter || isDown(before) === isDown(after));
-    if (isSamePeer && !hasMoved && !hasChangedSupport) return;
+    if (isSamePeer && before?.gateways === after?.gateways && !hasChangedSupport) return;
     this.#dirtyNodes.add(id);
-    for (const { networkId } of before?.gateways ?? []) {
-      this.#nodesByNetwork.delete(networkId, id);
-      this.#dirtyNetworks.add(networkId);
+    const [former, current] = [new Set(before?.gateways), new Set(after?.gateways)];
+    for (const gateways of former) {
+      if (isSamePeer && current.has(gateways)) continue;
+      this.#nodesByNetwork.delete(gateways.networkId, id);
+      this.#dirtyNetworks.add(gateways.networkId);
     }
-    for (const { networkId } of after?.gateways ?? []) {
-      this.#nodesByNetwork.add(networkId, id);
-      this.#dirtyNetworks.add(networkId);
+    for (const gateways of current) {
+      if (isSamePeer && former.has(gateways)) continue;
+      this.#nodesByNetwork.add(gateways.networkId, id);
+      this.#dirtyNetworks.add(gateways.networkId);
     }
   }
 
@@ -211,7 +214,7 @@ export class NodeNetworksIndex {
       .flatMap((serviceId) => this.#services.get(serviceId)?.networks.get(id) ?? []);
     const peers = [...this.#nodesByNetwork.of(id)]
       .sort()
-      .flatMap((nodeId) => peerOn(network, view.node(nodeId)))
+      .flatMap((nodeId) => peerOn(id, view.node(nodeId)) ?? [])
       .map((peer): Peer =>
         this.#hasRouter && isDown(view.node(peer.nodeId)) ? { ...peer, node: "down" } : peer,
       );
@@ -249,12 +252,9 @@ export class NodeNetworksIndex {
   #networksOf(node: Node | undefined, view: StoreView): NodeNetworks | undefined {
     const address = node === undefined ? "" : underlayAddress(node);
     if (node === undefined || !hasOverlays(node) || address === "") return undefined;
-    const networks = (node.gateways ?? []).flatMap(({ networkId, addresses }) => {
-      const network = view.network(networkId);
-      const shared = this.#sharedParts.get(networkId);
-      if (network === undefined || shared === undefined) return [];
-      return overlayFor(node, { network, shared, gateways: addresses });
-    });
+    const networks = (node.gateways ?? []).flatMap(
+      (gateways) => this.#overlayOf(gateways, view) ?? [],
+    );
     const hasIngress = networks.some(({ kind }) => kind === "ingress");
     const isEncrypting = networks.some(({ encryption }) => encryption !== undefined);
     const cluster = view.cluster();
@@ -265,60 +265,20 @@ export class NodeNetworksIndex {
       ...(isEncrypting && { keys: cluster?.networkKeys ?? NO_KEYS }),
     };
   }
-}
 
-function overlayFor(
-  node: Node,
-  on: {
-    readonly network: Network;
-    readonly shared: SharedPart;
-    readonly gateways: readonly string[];
-  },
-): readonly OverlayNetwork[] {
-  const { network, shared, gateways } = on;
-  const subnets = network.subnets.flatMap(({ cidr }) => subnetFor(cidr, gateways));
-  if (subnets.length === 0) return [];
-  const { Labels: labels = {} } = network.spec;
-  const labelCharacters = Object.entries(labels).join().length;
-  const mtu = Number(network.spec.Options?.[MTU_OPTION]);
-  return [
-    {
-      networkId: network.id,
-      name: networkName(network.spec),
-      vni: network.vni,
-      kind: isIngress(network) ? "ingress" : "overlay",
-      exit: network.spec.Internal === true ? "closed" : "open",
-      ...(isEncrypted(network) && { encryption: "esp" }),
-      ...(network.spec.Attachable === true && { access: "attachable" }),
-      ...(labelCharacters > 0 && labelCharacters <= LABEL_CHARACTERS_MAX && { labels }),
-      subnets,
-      ...(mtu > 0 && { mtu }),
-      gatewayMac: macOf(gateways),
-      ...shared,
-      peers: withoutSelf(shared.peers, node.id),
-    },
-  ];
-}
-
-/** Empty while the node has no address in the subnet. */
-function subnetFor(cidr: string, gateways: readonly string[]): readonly Subnet[] {
-  const range = rangeOf(cidr);
-  const gateway = gateways.find((address) => offsetIn(range, address) !== undefined);
-  return gateway === undefined ? [] : [{ cidr, gateway }];
-}
-
-function peerOn(network: Network, node: Node | undefined): readonly Peer[] {
-  const gateways = node?.gateways?.find(({ networkId }) => networkId === network.id)?.addresses;
-  const underlay = node === undefined ? "" : underlayAddress(node);
-  if (node === undefined || gateways === undefined || underlay === "") return [];
-  const peer = {
-    nodeId: node.id,
-    underlay,
-    gatewayMac: macOf(gateways),
-    gateways,
-    ...(node.manager && { manager: node.manager.address }),
-  };
-  return [peer];
+  #overlayOf(gateways: NetworkAddresses, view: StoreView): OverlayNetwork | undefined {
+    const [network, shared] = [
+      view.network(gateways.networkId),
+      this.#sharedParts.get(gateways.networkId),
+    ];
+    if (network === undefined || shared === undefined) return undefined;
+    const known = this.#overlays.get(gateways);
+    if (known?.network === network && known.shared === shared) return known.overlay;
+    const own = known?.network === network ? known.overlay : ownPart(network, gateways.addresses);
+    const overlay = own && { ...own, ...shared };
+    this.#overlays.set(gateways, { network, shared, overlay });
+    return overlay;
+  }
 }
 
 /** Returns the previous list if both are equal. */
@@ -329,17 +289,6 @@ function reuseList<T>(before: readonly T[] | undefined, after: readonly T[]): re
       (one, at) => one === after[at] || JSON.stringify(one) === JSON.stringify(after[at]),
     );
   return isUnchanged ? before : after;
-}
-
-/** Caches the peer list without the node itself, per shared list. */
-const peersOfNodes = new WeakMap<readonly Peer[], Map<NodeId, readonly Peer[]>>();
-
-function withoutSelf(peers: readonly Peer[], self: NodeId): readonly Peer[] {
-  const known = peersOfNodes.get(peers) ?? new Map<NodeId, readonly Peer[]>();
-  peersOfNodes.set(peers, known);
-  const others = known.get(self) ?? peers.filter(({ nodeId }) => nodeId !== self);
-  known.set(self, others);
-  return others;
 }
 
 /** Compares shared parts by reference and per-node parts by value. */
@@ -354,7 +303,7 @@ function isSame(before: NodeNetworks, after: NodeNetworks): boolean {
 }
 
 function isSameNetwork(before: OverlayNetwork, after: OverlayNetwork | undefined): boolean {
-  if (after === undefined) return false;
+  if (after === undefined || after === before) return after === before;
   const { peers, endpoints, services, ...own } = before;
   const { peers: nowPeers, endpoints: nowEndpoints, services: nowServices, ...nowOwn } = after;
   return (
@@ -372,23 +321,4 @@ function hasSameDataPath(before: Cluster | undefined, after: Cluster | undefined
 
 function hasOverlays(node: Node | undefined): boolean {
   return node !== undefined && hasNetworkPlugin(node, "overlay");
-}
-
-class SetMultimap<Key, Member> {
-  readonly #groups = new Map<Key, Set<Member>>();
-
-  of(key: Key): ReadonlySet<Member> {
-    return this.#groups.get(key) ?? new Set();
-  }
-
-  add(key: Key, member: Member): void {
-    const group = this.#groups.get(key) ?? new Set();
-    this.#groups.set(key, group.add(member));
-  }
-
-  delete(key: Key, member: Member): void {
-    const group = this.#groups.get(key);
-    group?.delete(member);
-    if (group?.size === 0) this.#groups.delete(key);
-  }
 }

@@ -25,7 +25,7 @@ import {
   type NetworkAddresses,
   overlayTargets,
 } from "../../../../shared/model/network.js";
-import { nodeHostname } from "../../../../shared/model/node.js";
+import { isDown, nodeHostname } from "../../../../shared/model/node.js";
 import type {
   Endpoint,
   IngressPort,
@@ -40,6 +40,7 @@ import {
   fillPlaceholders,
   placeholderValues,
 } from "../../../../shared/template/core/placeholders.js";
+import type { StoreEvent } from "../../../store/core/change.js";
 import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { type PrimaryRouting, primaryRouting, withAlias, withRole } from "./primary-endpoints.js";
@@ -117,6 +118,14 @@ export function hasEndpoints(task: Task | undefined): boolean {
 export function isServing(task: Task): boolean {
   const isHealthy = task.status.container?.isUnhealthy !== true;
   return isReady(task) && isHealthy && shouldRun(task.desired);
+}
+
+/** Whether the event may take connections from an endpoint that had them. */
+export function removesEndpoints({ after, before, type }: StoreEvent): boolean {
+  if (type === "node") return !isDown(before) && isDown(after);
+  if (type !== "task" || before === undefined || !hasEndpoints(before) || !isServing(before))
+    return false;
+  return after === undefined || !isServing(after) || after.status.role !== before.status.role;
 }
 
 interface PlacedTask {

@@ -11,6 +11,7 @@ import {
   isEncrypted,
   isIngress,
   isRemoved,
+  isSameAddresses,
   type Network,
   type NetworkAddresses,
   overlayTargets,
@@ -131,15 +132,19 @@ function allocateNode(allocation: AllocationContext, id: NodeId): AllocationDeci
   const { view, resources, nowMs } = allocation;
   const node = view.node(id);
   if (node === undefined) return SETTLED;
-  const present = new Map((node.gateways ?? []).map((one) => [one.networkId, one.addresses]));
+  const present = new Map((node.gateways ?? []).map((one) => [one.networkId, one]));
   let outcome: AllocationDecision["outcome"] = "settled";
   const gateways = networksServedBy(view, node).flatMap((network) => {
-    const own = present.get(network.id) ?? [];
-    const addresses = resources.allocateGateways(network, own, nowMs);
+    const own = present.get(network.id);
+    // Subnets are only ever added.
+    if (own?.addresses.length === network.subnets.length) return [own];
+    const addresses = resources.allocateGateways(network, own?.addresses ?? [], nowMs);
     if (addresses.length < network.subnets.length) outcome = "blocked";
     return addresses.length === 0 ? [] : [{ networkId: network.id, addresses }];
   });
-  if (canonicalText(gateways) === canonicalText(node.gateways ?? [])) return { outcome };
+  const isKept = (one: NetworkAddresses): boolean =>
+    isSameAddresses(one, present.get(one.networkId));
+  if (gateways.length === present.size && gateways.every(isKept)) return { outcome };
   return { change: { kind: "allocate-node", nodeId: id, gateways }, outcome };
 }
 

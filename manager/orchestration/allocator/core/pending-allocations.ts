@@ -7,6 +7,7 @@ import { stableRevision } from "../../../../shared/model/canary.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { isIngress } from "../../../../shared/model/network.js";
 import { isRouted } from "../../../../shared/model/route.js";
+import { isRouter } from "../../../../shared/model/router.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
@@ -38,6 +39,9 @@ export class PendingAllocations {
   readonly #pending = new Keys();
   readonly #blocked = new Keys();
   readonly #nodes = new Set<NodeId>();
+  /** The nodes of the router's tasks, which serve the networks of all routed services. */
+  readonly #routers = new Map<TaskId, NodeId>();
+  #router: ServiceId | undefined;
 
   /** @param known releases that the store does not contain */
   constructor(view: StoreView, nowMs: number, { former, recentlyReleased }: Known = {}) {
@@ -55,6 +59,8 @@ export class PendingAllocations {
       ...view.tasksInState("new").map((after) => ({ type: "task", after }) as const),
     ];
     this.observe(events, nowMs);
+    for (const task of this.#router ? view.tasksOfService(this.#router) : [])
+      this.#trackRouter(task, task);
     if (recentlyReleased !== undefined) this.resources.continueCooldowns(recentlyReleased, nowMs);
     for (const task of holders) this.resources.startTaskCooldown(task, nowMs);
     if (former !== undefined) this.resources.startCooldownOfAll(former.resources, nowMs);
@@ -108,8 +114,10 @@ export class PendingAllocations {
       }
       case "service": {
         const { before, after } = event;
-        if (routedRevision(before) !== routedRevision(after)) this.#enqueueNodes();
+        if (routedRevision(before) !== routedRevision(after))
+          for (const id of this.#routers.values()) this.#pending.add({ kind: "node", id });
         if (after === undefined) return;
+        if (isRouter(after.frame)) this.#router = after.id;
         const same =
           before?.frame === after.frame &&
           before.revision === after.revision &&
@@ -158,11 +166,18 @@ export class PendingAllocations {
       this.#pending.add({ kind: "node", id: node });
   }
 
+  #trackRouter({ id, serviceId }: Task, after: Task | undefined): void {
+    if (after === undefined) this.#routers.delete(id);
+    else if (serviceId === this.#router && after.nodeId !== undefined)
+      this.#routers.set(id, after.nodeId);
+  }
+
   #enqueueForTask(before: Task | undefined, after: Task | undefined): void {
     const isNew = before === undefined && after?.status.state === "new";
     if (isNew && shouldRun(after.desired)) this.#pending.add({ kind: "task", id: after.id });
     const task = after ?? before;
     if (task?.nodeId === undefined) return;
+    this.#trackRouter(task, after);
     // It may be a router, whose node serves the networks of routed services.
     if (task.slot === NO_SLOT && (before === undefined || after === undefined))
       this.#pending.add({ kind: "node", id: task.nodeId });

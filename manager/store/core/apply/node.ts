@@ -7,6 +7,7 @@ import {
   FailedPreconditionError,
 } from "../../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
+import { isSameAddresses } from "../../../../shared/model/network.js";
 import { effectiveRole, type Node, nodeRole } from "../../../../shared/model/node.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { ChangeOf } from "../change.js";
@@ -65,11 +66,17 @@ export function setManager(draft: Draft, { nodeId, manager }: ChangeOf<"set-mana
 export function allocateNode(draft: Draft, { nodeId, gateways }: ChangeOf<"allocate-node">): void {
   const before = existingNode(draft.state, nodeId);
   for (const { networkId } of gateways) existingNetwork(draft.state, networkId);
-  const { gateways: _former, ...node } = before;
+  const { gateways: former = [], ...node } = before;
+  // A router is on many networks. What is derived from an entry stays valid if that is the same object.
+  const known = new Map(former.map((one) => [one.networkId, one]));
+  const kept = gateways.map((one) => {
+    const same = known.get(one.networkId);
+    return same !== undefined && isSameAddresses(one, same) ? same : one;
+  });
   draft.setNode(nodeId, before, {
     ...node,
     updatedAtMs: draft.atMs,
-    ...(gateways.length > 0 && { gateways }),
+    ...(gateways.length > 0 && { gateways: kept }),
   });
 }
 
