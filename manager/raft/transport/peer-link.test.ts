@@ -9,6 +9,7 @@ import { RpcServer } from "../../../shared/rpc/rpc-server.js";
 import { testCluster } from "../../../test/identities.js";
 import { patienceMs } from "../../../test/setup/patience.js";
 import type { MemberId } from "../core/member-id.js";
+import type { Message } from "../core/message.js";
 import { PeerLink } from "./peer-link.js";
 import { MESSAGES } from "./raft-rpc.js";
 
@@ -19,16 +20,23 @@ let delaysMs: { hello: number; ping: number };
 /** Pings that the peer has received on its newest connection. */
 let pings: number;
 let electionTimeoutMs: number;
+/** The commit index of each append that the peer has received. */
+let commits: number[];
 
 beforeEach(async () => {
   clock = new ManualClock();
   pings = 0;
+  commits = [];
   electionTimeoutMs = 500;
   const { identity } = await (await testCluster()).certify("manager");
   server = new RpcServer({ identity, clock: systemClock, logger: silentLogger });
   server.stream(MESSAGES, async (stream) => {
     for await (const frame of stream.messages) {
-      if (frame.kind === "messages") continue;
+      if (frame.kind === "messages") {
+        for (const message of frame.messages)
+          if (message.kind === "append") commits.push(message.commit);
+        continue;
+      }
       const pong = frame.kind === "ping" ? frame.ping : 0;
       pings = frame.kind === "ping" ? pings + 1 : 0;
       clock.after(delaysMs[frame.kind], () => stream.send({ pong }));
@@ -84,4 +92,23 @@ test("with a longer election timeout, waits for a silent peer three times as lon
   expect(link.state).toBe("up");
   await clock.advance(1_000);
   expect(link.state).not.toBe("up");
+});
+
+test("an append without entries gives way to a later append, and is sent if none follows", async () => {
+  delaysMs = { hello: 0, ping: 0 };
+  await advanceUntil(() => link.state === "up");
+  const append = (commit: number, entries: readonly object[]): void =>
+    link.send({
+      kind: "append",
+      term: 1,
+      previous: { index: 9, term: 1 },
+      commit,
+      entries,
+    } as Message);
+  append(1, []);
+  append(2, [{ kind: "data", index: 10, term: 1, data: Buffer.of(1) }]);
+  append(3, []);
+  append(4, []);
+  await advanceUntil(() => commits.includes(4));
+  expect(commits).toEqual([2, 4]);
 });

@@ -59,6 +59,12 @@ const PING_TIMEOUT = { firstMs: 1_500, limitMs: 6_000 };
  */
 const ELECTION_TIMEOUTS = { dial: 2, ping: 3, limitMs: 10_000 };
 
+/**
+ * An append without entries mostly announces a commit, and any later append says the same. One write often
+ * leads to the next, and then this wait halves the messages.
+ */
+const EMPTY_APPEND_DELAY_MS = 1;
+
 /** More than the leader has in flight to one member. */
 const LOG_LANE = { messages: 2 * IN_FLIGHT.messages, bytes: IN_FLIGHT.bytes + 8 * 1024 * 1024 };
 /** About ten seconds of heartbeats, or a leader's replies to many reads. */
@@ -81,6 +87,7 @@ export class PeerLink {
   #outage: "none" | "logged" = "none";
   #isUsed = true;
   #lossDue = false;
+  #emptyAppend: Message | undefined;
 
   constructor(options: PeerLinkOptions) {
     this.#options = options;
@@ -102,6 +109,24 @@ export class PeerLink {
 
   send(message: Message): void {
     this.#isUsed = true;
+    if (message.kind !== "append") {
+      this.#enqueue(message);
+    } else if (message.entries.length > 0) {
+      this.#emptyAppend = undefined;
+      this.#enqueue(message);
+    } else {
+      if (this.#emptyAppend === undefined)
+        this.#options.clock.after(EMPTY_APPEND_DELAY_MS, () => this.#sendEmptyAppend());
+      this.#emptyAppend = message;
+    }
+  }
+
+  #sendEmptyAppend(): void {
+    if (this.#emptyAppend !== undefined && !this.#closed) this.#enqueue(this.#emptyAppend);
+    this.#emptyAppend = undefined;
+  }
+
+  #enqueue(message: Message): void {
     // Appends must stay in order, empty ones too: one that overtook earlier ones would be rejected.
     const lane = message.kind === "append" ? this.#log : this.#urgent;
     if (lane.send(message) === "dropped") this.#lost();
