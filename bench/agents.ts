@@ -90,7 +90,7 @@ async function measure(
   const ages = steadyStates.flatMap(({ agesMs }) => agesMs).sort((a, b) => a - b);
   const tookS = restarts.map((restart) => restart.tookS);
   const peakMb = Math.max(...restarts.map(({ peakBytes }) => peakBytes)) / MIB;
-  const bare = { name: "bare TLS handshakes", value: bareS, target: 1.5 };
+  const bare = { name: "bare TLS handshakes", value: bareS };
   const period = {
     name: "heartbeat period",
     value: heartbeatPeriodMs(AGENTS, undefined),

@@ -70,7 +70,7 @@ export async function benchApi(progress: Progress, storage: Storage): Promise<Re
           name: "writes_per_s_64",
           value: atLeader,
           unit: "/s",
-          peers: etcd ? [{ name: "etcd's puts", value: median(rates.etcd), target: 0.6 }] : [],
+          peers: etcd ? [{ name: "etcd's puts", value: median(rates.etcd) }] : [],
         },
         {
           name: "writes_per_s_64_follower",

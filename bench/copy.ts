@@ -15,8 +15,6 @@ import { waitUntil } from "./wait-until.js";
 
 const FILE_MB = 1_000;
 const ROUNDS = 3;
-/** Of the speed of the engine's own socket. */
-const SPEED_TARGET = 0.8;
 const START_LIMIT_MS = 30_000;
 const IMAGE = "skep/busybox:1";
 const TICKS_PER_S = 100;
@@ -107,7 +105,7 @@ function figuresOf(direction: Direction, copies: Copies): Figure[] {
   const engineS = median(copies.viaEngineS);
   const managerS = median(copies.viaManagerS);
   const note = `${managerS.toFixed(1)} s through a manager, ${engineS.toFixed(1)} s to the engine`;
-  const engine = { name: "the engine's socket", value: FILE_MB / engineS, target: SPEED_TARGET };
+  const engine = { name: "the engine's socket", value: FILE_MB / engineS };
   return [
     { name: `${direction}_ratio`, value: engineS / managerS, unit: "x", note },
     { name: `${direction}_mb_per_s`, value: FILE_MB / managerS, unit: "/s", peers: [engine] },

@@ -2,19 +2,19 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { type Part, processorSeconds } from "./cost/host-usage.js";
-import { MeasuredService, type Networking, NETWORKINGS, TASKS } from "./cost/measured-service.js";
-import type { Figure, Peer, Progress, Report } from "./report.js";
+import { MeasuredService, NETWORKINGS, TASKS } from "./cost/measured-service.js";
+import { peerIf } from "./peer-cluster.js";
+import type { Figure, Progress, Report } from "./report.js";
 
 /** The wait for what follows the last container: names, statuses, removals. */
 const SETTLE_MS = 3_000;
-/** Of the engines' processor time. */
-const START_TARGETS: Readonly<Record<Networking, number>> = {
-  plain: 0.12,
-  published: 0.2,
-  overlay: 0.2,
+/** Of the engines' CPU time. */
+const TARGETS: Readonly<Record<string, number>> = {
+  start_plain_s: 0.12,
+  start_published_s: 0.2,
+  start_overlay_s: 0.25,
+  update_overlay_s: 0.35,
 };
-/** Of the time for a task without a network. */
-const OVERLAY_TARGET = 2;
 
 export async function benchCost(progress: Progress): Promise<Report> {
   await using service = await MeasuredService.prepare(progress);
@@ -28,16 +28,12 @@ export async function benchCost(progress: Progress): Promise<Report> {
       await sleep(SETTLE_MS);
       const after = processorSeconds(service.lab, hosts);
       const perTask = (part: Part): number => (after[part] - before[part]) / TASKS;
-      const target = step === "start" && { target: START_TARGETS[networking] };
-      const peers: Peer[] = [{ name: "the engines", value: perTask("engine"), ...target }];
-      const plain = figures.find(({ name }) => name === "start_plain_s");
-      if (step === "start" && networking === "overlay" && plain !== undefined)
-        peers.push({ name: "without a network", value: plain.value, target: OVERLAY_TARGET });
+      const name = `${step}_${networking}_s`;
       figures.push({
-        name: `${step}_${networking}_s`,
+        name,
         value: perTask("skepd") + perTask("programs"),
         unit: "s",
-        peers,
+        peers: peerIf("the engines", perTask("engine"), TARGETS[name]),
         note: `skepd alone ${perTask("skepd").toFixed(3)} s`,
       });
       progress(`${step}, ${networking}`);

@@ -2,14 +2,20 @@
 import { Agent, type IncomingMessage, request } from "node:http";
 import { text as textOf } from "node:stream/consumers";
 
+import type { HostPort } from "../shared/rpc/host-port.js";
+
 export type EngineMethod = "GET" | "POST" | "DELETE";
 
 export class EngineCalls {
+  /** Empty for a server on TCP. */
   readonly socketPath: string;
+  readonly #target: { readonly socketPath: string } | HostPort;
   readonly #agent = new Agent({ keepAlive: true });
 
-  constructor(socketPath: string) {
-    this.socketPath = socketPath;
+  /** @param server the path of its socket, or its address */
+  constructor(server: string | HostPort) {
+    this.socketPath = typeof server === "string" ? server : "";
+    this.#target = typeof server === "string" ? { socketPath: server } : server;
   }
 
   /** @throws Error with the status code if the request fails */
@@ -26,7 +32,7 @@ export class EngineCalls {
     const text = body === undefined ? undefined : JSON.stringify(body);
     return new Promise((resolve, reject) => {
       const outgoing = request({
-        socketPath: this.socketPath,
+        ...this.#target,
         agent: this.#agent,
         method,
         path,

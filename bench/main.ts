@@ -16,12 +16,14 @@ import { benchCron } from "./cron.js";
 import { benchDeploy } from "./deploy.js";
 import { benchGrowth } from "./growth.js";
 import { benchIdle } from "./idle.js";
+import { benchIdleManagers } from "./idle-managers.js";
 import { benchLarge } from "./large.js";
-import { benchMillion } from "./million.js";
+import { benchMillion, benchMillionStacks } from "./million.js";
 import { benchMove } from "./move.js";
 import { benchNetwork } from "./network.js";
 import { benchRaft } from "./raft.js";
 import { benchRecover, benchRecoverShort } from "./recover.js";
+import { benchRedeploy } from "./redeploy.js";
 import { jsonReport, type Progress, type Report, type Storage, textReport } from "./report.js";
 import { benchRoutes } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
@@ -29,6 +31,7 @@ import { benchShells } from "./shells.js";
 import { benchSteady } from "./steady.js";
 import { benchSurvive } from "./survive.js";
 import { benchUpdate } from "./update.js";
+import { benchWrites } from "./writes.js";
 
 type Bench = (progress: Progress, storage: Storage, flags: Flags) => Promise<Report>;
 
@@ -43,6 +46,8 @@ interface Flags {
 }
 
 const WITH_ENCRYPTION = ["api", "converge", "raft"];
+/** What `--mib` may be. */
+const SIZES: Readonly<Record<string, RegExp>> = { move: /^[1-9]\d*$/, redeploy: /^\d+$/ };
 const BENCHES: Readonly<Record<string, Bench>> = {
   agents: benchAgents,
   api: benchApi,
@@ -56,25 +61,31 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   dashboard: async (progress) => (await import("./dashboard.js")).benchDashboard(progress),
   growth: benchGrowth,
   idle: benchIdle,
+  "idle-managers": benchIdleManagers,
   large: benchLarge,
   million: (progress, _storage, { nodes }) => benchMillion(progress, nodes?.split(",").map(Number)),
+  "million-stacks": (progress, _storage, { nodes }) =>
+    benchMillionStacks(progress, nodes?.split(",").map(Number)),
   move: (progress, _storage, { mib = "1024" }) => benchMove(progress, Number(mib)),
   network: benchNetwork,
   raft: benchRaft,
   recover: benchRecover,
   "recover-short": benchRecoverShort,
+  redeploy: (progress, _storage, { mib = "1024" }) => benchRedeploy(progress, Number(mib)),
   routes: benchRoutes,
   shells: benchShells,
   steady: benchSteady,
   survive: benchSurvive,
   update: (progress) => benchUpdate(progress, "installed"),
   "update-newest": (progress) => benchUpdate(progress, "newest"),
+  writes: benchWrites,
 };
 
 const USAGE = `usage: npm run bench -- NAME [--json] [--busy] [--against COMMIT [--turns N]]
        npm run bench -- ${WITH_ENCRYPTION.join("|")} --encrypted
-       npm run bench -- million --nodes N,…   (multiples of 10)
+       npm run bench -- million[-stacks] --nodes N,…   (multiples of 10)
        npm run bench -- move --mib N          (the size of the volume)
+       npm run bench -- redeploy --mib N      (the data of the large image; 0 leaves it out)
 NAME: ${Object.keys(BENCHES).join(", ")}`;
 
 try {
@@ -92,9 +103,12 @@ async function run(): Promise<void> {
   const { against: commit, encrypted, mib, nodes, turns = "2" } = flags;
   if (encrypted === true && !WITH_ENCRYPTION.includes(name))
     throw new InvalidArgumentError(`${name} does not take --encrypted`);
-  if (nodes !== undefined && (name !== "million" || !/^[1-9]\d*0(,[1-9]\d*0)*$/.test(nodes)))
+  if (
+    nodes !== undefined &&
+    (!name.startsWith("million") || !/^[1-9]\d*0(,[1-9]\d*0)*$/.test(nodes))
+  )
     throw new InvalidArgumentError(`${name} does not take --nodes ${nodes}`);
-  if (mib !== undefined && (name !== "move" || !/^[1-9]\d*$/.test(mib)))
+  if (mib !== undefined && SIZES[name]?.test(mib) !== true)
     throw new InvalidArgumentError(`${name} does not take --mib ${mib}`);
   if (!/^[1-9]\d*$/.test(turns)) throw new InvalidArgumentError(`${turns} is no number of turns`);
   const progress: Progress = (line) => console.error(line);

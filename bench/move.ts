@@ -8,13 +8,13 @@ import { join } from "node:path";
 
 import { Laboratory } from "../deploy/lab/laboratory.js";
 import { runProgram } from "../deploy/lab/run-program.js";
-import { provideDebianPackages } from "../deploy/provision/debian-packages.mjs";
 import { IMAGE } from "../deploy/provision/image.mjs";
 import { KIB } from "../shared/core/bytes.js";
 import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
 import { assert } from "../shared/errors/assert.js";
 import { memoryGrowthMb } from "./process-memory.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
+import { prepareSshd, type Sshd } from "./sshd.js";
 import { waitUntil } from "./wait-until.js";
 
 const HOSTS = { manager: "host1", source: "host2", target: "host3" } as const;
@@ -27,14 +27,8 @@ const WAIT_MS = 2 * MINUTE_MS;
 const TASK = `trap 'cat /proc/uptime >/data/stopped; exit' TERM
   cat /proc/uptime >/data/started; sleep 100000 & wait`;
 
-const SSHD = { name: "sshd", packages: ["openssh-server", "libwrap0"] };
-/** The host has its own `/etc` and `/run`. Root gets a shell that reads no files at its start. */
-const START_SSHD = `mount -t overlay -o "lowerdir=$1/usr:/usr" overlay /usr
-  printf 'root:*:0:0::/:/bin/sh\\nsshd:*:990:990::/:/bin/false\\n' >/etc/passwd
-  mkdir /run/sshd
-  ssh-keygen -q -t ed25519 -N '' -f "$0/key"
-  echo "* $(cat "$0/key.pub")" >"$0/known_hosts"
-  /usr/sbin/sshd -f /dev/null -h "$0/key" -o "AuthorizedKeysFile=$0/key.pub" -o StrictModes=no`;
+/** `dir` gets the copy. */
+type RsyncPeer = Sshd & { readonly dir: string };
 
 interface Round {
   readonly rsyncS: number;
@@ -53,11 +47,11 @@ export async function benchMove(progress: Progress, sizeMib: number): Promise<Re
       managers: 1,
       log: progress,
     });
-    const programs = await provideDebianPackages(SSHD, { log: progress });
-    await on(lab, HOSTS.target, "unshare --mount sh -ec", START_SSHD, dir, programs);
+    const sshd = await prepareSshd(lab, HOSTS.target, dir);
+    await runProgram(sshd.command);
     const rounds: Round[] = [];
     for (let number = 1; number <= ROUNDS; number++) {
-      const round = await measure(lab, dir, `data${number}`, sizeMib);
+      const round = await measure(lab, { ...sshd, dir }, `data${number}`, sizeMib);
       progress(
         `rsync ${round.rsyncS.toFixed(1)} s, move ${round.moveS.toFixed(1)} s, downtime ${round.downtimeS.toFixed(1)} s`,
       );
@@ -71,7 +65,7 @@ export async function benchMove(progress: Progress, sizeMib: number): Promise<Re
 
 async function measure(
   lab: Laboratory,
-  dir: string,
+  peer: RsyncPeer,
   name: string,
   sizeMib: number,
 ): Promise<Round> {
@@ -85,7 +79,7 @@ async function measure(
   };
   await startService(lab, name, source);
   const written = await write(FILES);
-  const rsyncS = await rsyncOverSsh(lab, dir, source);
+  const rsyncS = await rsyncOverSsh(lab, peer, source);
 
   await runProgram(["sync", "-f", source]);
   const moving = seconds(() =>
@@ -139,8 +133,12 @@ async function startService(lab: Laboratory, name: string, directory: string): P
   await on(lab, HOSTS.manager, `skep node update --availability active ${HOSTS.target}`);
 }
 
-async function rsyncOverSsh(lab: Laboratory, dir: string, source: string): Promise<number> {
-  const ssh = `ssh -F none -i ${dir}/key -o UserKnownHostsFile=${dir}/known_hosts`;
+async function rsyncOverSsh(
+  lab: Laboratory,
+  { dir, login }: RsyncPeer,
+  source: string,
+): Promise<number> {
+  const ssh = `ssh ${login.join(" ")}`;
   const copy = join(dir, "copy");
   const paths = [`${source}/`, `root@${lab.host(HOSTS.target).address}:${copy}`];
   await runProgram(["sync", "-f", source]);

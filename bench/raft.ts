@@ -27,6 +27,7 @@ const MEASURED = [
 ] as const;
 /** As ratios to etcd. */
 const TO_REACH: Readonly<Record<string, number>> = {
+  committed_per_s_1: 1,
   committed_per_s_64: 5,
   committed_per_s_256: 7,
 };

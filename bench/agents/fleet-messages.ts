@@ -8,8 +8,13 @@ export interface FleetRequest {
   /** Unique per fleet: prefix of the agents' hostnames and data folders. */
   readonly name: string;
   readonly folder: string;
-  /** `instant`: see `instant-host.ts`. Default: a simulated engine, and files in the folder. */
-  readonly hosts?: "instant";
+  /**
+   * `instant`: see `instant-host.ts`. `networked`: the same, and they accept networks and answer probes.
+   * Default: a simulated engine, and files in the folder.
+   */
+  readonly hosts?: "instant" | "networked";
+  /** Networked agents answer probes on this port and the following ones. */
+  readonly firstPort: number;
 }
 
 export interface FleetReport {
@@ -21,6 +26,8 @@ export interface FleetReport {
   readonly running: number;
   /** Number of containers ever started. */
   readonly started: number;
+  /** The backends of published ports that all agents together know. */
+  readonly backends: number;
   /** The longest turn of the process's event loop so far. Its agents are silent for that long. */
   readonly longestPauseMs: number;
 }

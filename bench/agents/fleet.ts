@@ -9,14 +9,19 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 
 import { joinCluster } from "../../node/identity/identity.js";
 import { NS_PER_MS } from "../../shared/core/time.js";
+import type { NodeId } from "../../shared/model/ids.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
+import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
+import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { type EngineOperation, SimulatedEngine } from "../../test/sim/simulated-engine.js";
-import { Agent } from "../../worker/agent/agent.js";
+import { Agent, type AgentOptions } from "../../worker/agent/agent.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { ManagerStream } from "../../worker/agent/session.js";
 import { TaskDb } from "../../worker/agent/task-db.js";
+import { answerProbes } from "../../worker/witness/answer-probes.js";
+import { probeNode } from "../../worker/witness/probe-node.js";
 import { inParallel } from "../in-parallel.js";
 import type { FleetReport, FleetRequest, FleetResponse } from "./fleet-messages.js";
 import { InstantEngine, NO_STORAGE } from "./instant-host.js";
@@ -33,17 +38,20 @@ class FleetAgent {
   readonly engine: InstantEngine | SimulatedEngine;
   started = 0;
   running = 0;
+  backends = 0;
   /** Time of the last acknowledged heartbeat; undefined without a session. */
   lastHeartbeatAtMs: number | undefined;
   readonly #order: FleetRequest;
   readonly #name: string;
+  readonly #port: number;
 
   constructor(order: FleetRequest, number: number) {
     this.#order = order;
     this.#name = `${order.name}-${number}`;
+    this.#port = order.firstPort + number;
     this.engine =
-      order.hosts === "instant"
-        ? new InstantEngine()
+      order.hosts !== undefined
+        ? new InstantEngine(order.hosts === "networked")
         : new SimulatedEngine(systemClock, seededRandom(this.#name), NO_FAULTS);
     this.engine.onOperation = ({ kind }: Pick<EngineOperation, "kind">) => {
       if (kind === "start") this.started++;
@@ -70,14 +78,15 @@ class FleetAgent {
       managers: [address],
       connect: (manager) =>
         this.#trackHeartbeats(
-          hosts === "instant" ? queuedConnection(() => connect(manager)) : connect(manager),
+          hosts !== undefined ? queuedConnection(() => connect(manager)) : connect(manager),
         ),
       checkReachable: reachHost,
+      ...(hosts === "networked" && this.#networkOptions(identity.node.nodeId)),
       onState: ({ kind }) => {
         this.lastHeartbeatAtMs = kind === "connected" ? systemClock.nowMs() : undefined;
       },
       storage:
-        hosts === "instant"
+        hosts !== undefined
           ? NO_STORAGE
           : new TaskDb({ folder: dataDir, clock: systemClock, logger: silentLogger }),
       clock: systemClock,
@@ -88,6 +97,23 @@ class FleetAgent {
       console.error(`${this.#name} ended`, error);
       process.exit(1);
     });
+  }
+
+  /** Its kernel only pretends, too. */
+  #networkOptions(nodeId: NodeId): Pick<AgentOptions, "networks" | "release" | "witness"> {
+    const listen = { host: "127.0.0.1", port: this.#port };
+    void answerProbes({ nodeId, listen, logger: silentLogger }, new AbortController().signal);
+    return {
+      release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT },
+      witness: { port: this.#port, probe: (probe) => probeNode(probe, systemClock) },
+      networks: {
+        update: ({ ports }, applied) => {
+          this.backends = ports.reduce((sum, { backends }) => sum + backends.length, 0);
+          applied();
+          return Promise.resolve();
+        },
+      },
+    };
   }
 
   #trackHeartbeats(conversation: ManagerStream): ManagerStream {
@@ -141,6 +167,7 @@ function report(): FleetReport {
     heartbeatAgesMs: lastHeartbeats.map((atMs) => nowMs - atMs),
     running: fleet.reduce((sum, { running }) => sum + running, 0),
     started: fleet.reduce((sum, { started }) => sum + started, 0),
+    backends: fleet.reduce((sum, { backends }) => sum + backends, 0),
     longestPauseMs: pauses.max / NS_PER_MS,
   };
 }

@@ -1,6 +1,6 @@
 /** Agents spread over several processes. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -15,35 +15,44 @@ export class Fleets {
   readonly folder = mkdtempSync(
     join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skep-fleets-"),
   );
-  readonly #niceness: number;
+  readonly #wrapper: readonly string[];
   readonly #nodeFlags: readonly string[];
   readonly #children: ChildProcess[] = [];
   readonly #stopped: ChildProcess[] = [];
 
-  /** @param niceness as for `nice`: 10 leaves the processors to the managers first */
-  constructor(niceness = 0, nodeFlags: readonly string[] = []) {
+  /** @param wrapper a command that runs each process in its own place, such as `nice` */
+  constructor(wrapper: readonly string[] = [], nodeFlags: readonly string[] = []) {
     this.#nodeFlags = nodeFlags;
-    this.#niceness = niceness;
+    this.#wrapper = wrapper;
   }
 
   /** Resolves once all have joined the cluster; they may not have a session yet. */
-  async join(order: Omit<FleetRequest, "folder" | "name">, processes: number): Promise<void> {
+  async join(
+    order: Omit<FleetRequest, "folder" | "name" | "firstPort">,
+    processes: number,
+  ): Promise<void> {
     const agents = Math.ceil(order.agents / processes);
     await Promise.all(
-      Array.from({ length: processes }, async (_, number) => {
+      Array.from({ length: processes }, async () => {
+        const number = this.#children.length + this.#stopped.length;
         // The kernel kills it when this process ends, also while it is stopped.
         const args = [
           "--pdeathsig",
           "KILL",
-          "nice",
-          `-n${this.#niceness}`,
+          ...this.#wrapper,
           process.execPath,
           ...this.#nodeFlags,
           PROGRAM,
         ];
         const child = spawn("setpriv", args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
         this.#children.push(child);
-        await ask(child, { ...order, agents, folder: this.folder, name: `fleet${number}` });
+        await ask(child, {
+          ...order,
+          agents,
+          folder: this.folder,
+          name: `fleet${number}`,
+          firstPort: firstPortOf(number),
+        });
       }),
     );
   }
@@ -58,14 +67,28 @@ export class Fleets {
       heartbeatAgesMs: reports.flatMap(({ heartbeatAgesMs }) => heartbeatAgesMs),
       running: sum(({ running }) => running),
       started: sum(({ started }) => started),
+      backends: sum(({ backends }) => backends),
       longestPauseMs: Math.max(...reports.map(({ longestPauseMs }) => longestPauseMs)),
     };
   }
 
-  /** The agents of one process fall silent, like lost hosts, and are left out of later reports. */
-  stopOne(): void {
+  /** All that the running processes have read, which is almost only what managers have sent. */
+  get receivedBytes(): number {
+    const read = ({ pid }: ChildProcess): string => readFileSync(`/proc/${String(pid)}/io`, "utf8");
+    return this.#children.reduce(
+      (sum, child) => sum + Number(/rchar: (\d+)/.exec(read(child))?.[1]),
+      0,
+    );
+  }
+
+  /**
+   * The agents of the last process fall silent, like lost hosts, and are left out of later reports.
+   * @returns the port for probes of its first agent
+   */
+  stopOne(): number {
     const child = this.#children.pop();
     if (child?.kill("SIGSTOP") === true) this.#stopped.push(child);
+    return firstPortOf(this.#children.length);
   }
 
   async end(): Promise<void> {
@@ -76,4 +99,9 @@ export class Fleets {
 
 async function ask(child: ChildProcess, question: FleetRequest | "report"): Promise<FleetResponse> {
   return (await askProcess(child, question)) as FleetResponse;
+}
+
+/** Below the ports that the kernel and the managers choose, with room for a thousand agents in each process. */
+function firstPortOf(processNumber: number): number {
+  return 10_000 + 1_000 * processNumber;
 }

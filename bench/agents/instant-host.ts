@@ -37,9 +37,17 @@ export class InstantEngine implements Engine {
   onOperation: (operation: { readonly kind: "start" | "stop" }) => void = () => undefined;
   readonly ping = done;
   readonly #tasks = new Map<TaskId, TaskObservation>();
+  readonly #hasNetworks: boolean;
+
+  constructor(hasNetworks: boolean) {
+    this.#hasNetworks = hasNetworks;
+  }
 
   describe(): Promise<NodeDescription> {
-    return Promise.resolve({ Platform: { OS: "linux", Architecture: "x86_64" } });
+    return Promise.resolve({
+      Platform: { OS: "linux", Architecture: "x86_64" },
+      ...(this.#hasNetworks && { Engine: { Plugins: [{ Type: "Network", Name: "overlay" }] } }),
+    });
   }
 
   prepare({ taskId }: TaskRun): Promise<TaskObservation> {

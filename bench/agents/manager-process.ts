@@ -36,13 +36,13 @@ export class ManagerProcess {
   }
 
   /** Resolves once the API responds. @param cores `first` pins it to the first processor. */
-  async start(cores: "first" | "all" = "first"): Promise<void> {
+  async start(cores: "first" | "all" = "first", wrapper: readonly string[] = []): Promise<void> {
     const log = openSync(`${this.#path}.log`, "a");
     const flags = ["--data-dir", this.#path, "--hostname", basename(this.#path)];
     const listen = ["--socket", this.api.socketPath, "--listen-addr", this.address];
     const program = [process.execPath, "--import", PROBE, SKEPD, "--engine", "process"];
     const list = cores === "first" ? "0" : `0-${cpus().length - 1}`;
-    const args = ["-c", list, ...program, ...flags, ...listen];
+    const args = ["-c", list, ...wrapper, ...program, ...flags, ...listen];
     this.#child = spawn("taskset", args, { stdio: ["ignore", log, log, "ipc"] });
     await waitUntil(() => this.#answers(), START_LIMIT_MS);
   }

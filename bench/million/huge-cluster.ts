@@ -35,12 +35,20 @@ interface Tokens {
 }
 
 export class HugeCluster implements AsyncDisposable {
-  readonly fleets = new Fleets(AGENTS_NICENESS, AGENTS_FLAGS);
+  readonly fleets: Fleets;
   /** Those that run. */
   readonly managers: ManagerProcess[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), "skep-million-"));
+  readonly #wrapper: readonly string[];
+  #agents = 0;
   #started = 0;
   #tokens: Tokens = { Manager: "", Worker: "" };
+
+  /** @param wrapper a command that runs each process */
+  constructor(wrapper: readonly string[] = []) {
+    this.#wrapper = wrapper;
+    this.fleets = new Fleets([...wrapper, "nice", `-n${AGENTS_NICENESS}`], AGENTS_FLAGS);
+  }
 
   /** Resolves once all managers vote. */
   async create(): Promise<void> {
@@ -71,11 +79,16 @@ export class HugeCluster implements AsyncDisposable {
   }
 
   /** Resolves once all have a session. */
-  async addAgents(agents: number): Promise<void> {
+  async addAgents(
+    agents: number,
+    hosts: "instant" | "networked" = "instant",
+    processes = FLEETS,
+  ): Promise<void> {
     const { address } = await this.leader();
     const order = { address, token: this.#tokens.Worker, agents };
-    await this.fleets.join({ ...order, hosts: "instant" }, FLEETS);
-    await until(async () => (await this.fleets.report()).connected === agents);
+    await this.fleets.join({ ...order, hosts }, processes);
+    this.#agents += agents;
+    await until(async () => (await this.fleets.report()).connected === this.#agents);
   }
 
   /** Waits for an election, if there is one. */
@@ -106,7 +119,7 @@ export class HugeCluster implements AsyncDisposable {
   async #startManager(): Promise<ManagerProcess> {
     const manager = await ManagerProcess.create(this.#folder, `manager${++this.#started}`);
     this.managers.push(manager);
-    await manager.start("all");
+    await manager.start("all", this.#wrapper);
     return manager;
   }
 }

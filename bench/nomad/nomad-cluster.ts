@@ -24,7 +24,7 @@ import { jobOf } from "./job.js";
 
 /** Before another version is used, compare its fingerprinters with those in `agent-config.ts`. */
 const NOMAD = { name: "nomad-1.11", packages: ["nomad=1.11"] };
-const HTTP_PORT = 4646;
+export const NOMAD_HTTP_PORT = 4646;
 const LIMIT_MS = 120_000;
 /** Each request starts a process. */
 const POLL_EVERY_MS = 250;
@@ -116,7 +116,7 @@ export class NomadCluster implements PeerCluster {
     path: string,
     { body, host = "host1" }: { readonly body?: object; readonly host?: string | undefined } = {},
   ): Promise<T> {
-    const url = `http://${this.#lab.host(host).address}:${HTTP_PORT}/v1${path}`;
+    const url = `http://${this.#lab.host(host).address}:${NOMAD_HTTP_PORT}/v1${path}`;
     const data = body === undefined ? [] : ["--data", JSON.stringify(body)];
     const flags = ["--silent", "--show-error", "--fail", "--noproxy", "*", "--request", method];
     const curl = this.#lab.commandFor(host, ["curl", ...flags, ...data, url]);

@@ -1,0 +1,125 @@
+/**
+ * What a developer waits for: `skep deploy` to three hosts after the edit of one file, and after no edit,
+ * in turns with `docker compose up --build --wait` on the developer's own host.
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { Laboratory } from "../deploy/lab/laboratory.js";
+import type { LabHost } from "../deploy/lab/layout.js";
+import { runProgram } from "../deploy/lab/run-program.js";
+import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
+import { assert } from "../shared/errors/assert.js";
+import { HostContainers } from "./host-containers.js";
+import { Project, REPLICAS } from "./redeploy/project.js";
+import { type Way, Workstation } from "./redeploy/workstation.js";
+import { type Figure, median, type Progress, type Report } from "./report.js";
+
+const ROUNDS = 3;
+const TARGET = 1.5;
+/** The default, for which `skep deploy` waits after the last new task. */
+const MONITOR_S = 5;
+
+interface Round {
+  /** Until the new version runs in all replicas, and the old one in none. */
+  readonly liveS: number;
+  readonly commandS: number;
+  readonly unchangedS: number;
+}
+
+interface Deployer {
+  readonly project: Project;
+  readonly hosts: readonly LabHost[];
+  readonly deploy: () => Promise<void>;
+}
+
+/** @param largeMib the further data of the large image; with 0, only the small one is measured */
+export async function benchRedeploy(progress: Progress, largeMib: number): Promise<Report> {
+  const folder = mkdtempSync(join(tmpdir(), "skep-redeploy-"));
+  try {
+    await using lab = await Laboratory.up({ dir: join(folder, "lab"), hosts: 4, log: progress });
+    using station = await Workstation.prepare(lab, folder);
+    const [own, peers] = [new Project(folder, "skep"), new Project(folder, "compose")];
+    const compose = {
+      project: peers,
+      hosts: [station.ownHost],
+      deploy: () => station.compose(peers),
+    };
+    const figures: Figure[] = [];
+    const measure = async (dataMib: number, ways: readonly Way[]): Promise<void> => {
+      await station.buildBase(dataMib);
+      for (const way of ways) {
+        const skep = {
+          project: own,
+          hosts: station.clusterHosts,
+          deploy: () => station.deploy(own, way),
+        };
+        const suffix = `${way === "archive" ? "" : `_${way}`}${dataMib === 0 ? "" : "_large"}`;
+        figures.push(...(await inTurns(skep, compose, suffix, progress)));
+      }
+    };
+    await measure(0, ["archive", "ssh", "engine"]);
+    if (largeMib > 0) await measure(largeMib, ["engine", "archive"]);
+    return { bench: "redeploy", figures };
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+async function inTurns(
+  skep: Deployer,
+  compose: Deployer,
+  suffix: string,
+  progress: Progress,
+): Promise<Figure[]> {
+  // The two ways compress a layer differently, so the first push of each may send all of them.
+  skep.project.edit();
+  for (const { deploy } of [skep, compose]) await deploy();
+  await runProgram(["sync"]);
+  const [own, peers]: [Round[], Round[]] = [[], []];
+  while (own.length < ROUNDS) {
+    peers.push(await runRound(compose));
+    own.push(await runRound(skep));
+    progress(
+      `skep${suffix} ${JSON.stringify(own.at(-1))}, Compose ${JSON.stringify(peers.at(-1))}`,
+    );
+  }
+  const of = (rounds: readonly Round[], field: keyof Round): number =>
+    median(rounds.map((round) => round[field]));
+  const composeS = of(peers, "commandS");
+  const figure = (name: string, field: keyof Round, peerS: number, extraS = 0): Figure => ({
+    name: `${name}${suffix}_s`,
+    value: of(own, field),
+    unit: "s",
+    peers: [
+      { name: "Compose", value: peerS, target: Number((TARGET + extraS / peerS).toFixed(2)) },
+    ],
+  });
+  return [
+    figure("edit_to_live", "liveS", composeS),
+    figure("edit_to_return", "commandS", composeS, MONITOR_S),
+    figure("unchanged", "unchangedS", of(peers, "unchangedS")),
+  ];
+}
+
+async function runRound({ deploy, hosts, project }: Deployer): Promise<Round> {
+  const containers = await HostContainers.watch(hosts, project.name);
+  try {
+    project.edit();
+    const editedMs = Date.now();
+    await deploy();
+    const commandS = (Date.now() - editedMs) / SECOND_MS;
+    const isReplaced = (): boolean => containers.running.length === REPLICAS;
+    await containers.waitUntil(isReplaced, AbortSignal.timeout(MINUTE_MS));
+    const starts = containers.running.map(({ startedAtMs }) => startedAtMs);
+    const liveS = Math.round(Math.max(...starts, containers.lastEndAtMs) - editedMs) / SECOND_MS;
+    const againMs = Date.now();
+    await deploy();
+    const isKept = containers.running.every(({ startedAtMs }) => startedAtMs < againMs);
+    assert(isKept, "a deployment without a change replaces no container");
+    return { liveS, commandS, unchangedS: (Date.now() - againMs) / SECOND_MS };
+  } finally {
+    containers.close();
+  }
+}
