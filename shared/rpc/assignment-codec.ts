@@ -49,24 +49,10 @@ export const assignmentSetConverter = objectConverter<AssignmentSet>(
   "skep.dispatcher.v1.AssignmentSet",
   {
     ...TASK_RULES,
-    "skep.dispatcher.v1.TaskTemplate": {
-      fields: {
-        templateJson: {
-          property: "template",
-          read: (text) => JSON.parse(text as string) as unknown,
-          write: (template) => templateText(template as object),
-        },
-      },
-    },
     "skep.dispatcher.v1.AssignmentSet": {
       optionalLists: ["secrets", "configs", "registryCredentials", "holds", "draining"],
       fields: {
         complete: flag("kind", "complete", "incremental"),
-        networksPatchJson: {
-          property: "networksPatch",
-          read: (text) => JSON.parse(text as string) as unknown,
-          write: (patch) => JSON.stringify(patch),
-        },
         networks: {
           property: "networks",
           read: (message) => nodeNetworksFromMessage(message as WireObject),
@@ -80,15 +66,6 @@ export const assignmentSetConverter = objectConverter<AssignmentSet>(
 export const dependenciesConverter = objectConverter<TaskDependencies>(
   "skep.dispatcher.v1.Dependencies",
 );
-
-/** A template never changes, and is sent to each node that has one of its tasks. */
-const templateTexts = new WeakMap<object, string>();
-
-function templateText(template: object): string {
-  let text = templateTexts.get(template);
-  if (text === undefined) templateTexts.set(template, (text = JSON.stringify(template)));
-  return text;
-}
 
 function nodeNetworksToMessage({ underlay, ...rest }: NodeNetworks): WireObject {
   const { address, port } = underlay;

@@ -17,27 +17,21 @@ import type { RouterReport } from "../model/route-table.js";
 import { assignmentSetConverter, dependenciesConverter } from "./assignment-codec.js";
 import type { AgentMessage, ManagerMessage } from "./dispatcher-messages.js";
 import { isPort, parseHostPort } from "./host-port.js";
-import { ProtoWriter } from "./proto-writer.js";
 import { converted, type Decoded, type Encodable, methodAt } from "./protocol.js";
 import { isSet } from "./protos.js";
 import { ANY_NODE, type Empty, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
 import { taskStatusConverter } from "./task-codec.js";
-
-const MANAGER_MESSAGE = converted(
-  "skep.dispatcher.v1.ManagerMessage",
-  managerMessageToWire,
-  managerMessageFromWire,
-);
-/** The number of the field `assignments` in that message. */
-const ASSIGNMENTS_FIELD = 2;
-const writer = new ProtoWriter();
 
 export const SESSION: StreamMethod<AgentMessage, ManagerMessage> = {
   ...methodAt("/skep.dispatcher.v1.Dispatcher/Session"),
   callers: ANY_NODE,
   keepalive: "heartbeats",
   request: converted("skep.dispatcher.v1.AgentMessage", agentMessageToWire, agentMessageFromWire),
-  response: { ...MANAGER_MESSAGE, encode: encodeManagerMessage },
+  response: converted(
+    "skep.dispatcher.v1.ManagerMessage",
+    managerMessageToWire,
+    managerMessageFromWire,
+  ),
 };
 
 /** Called by a node that leaves the cluster, after it has stopped and removed all of its tasks. */
@@ -165,17 +159,6 @@ function descriptionFromWire(json: string): NodeDescription {
   const checked = checkShape(NodeDescription, JSON.parse(json));
   if (checked.ok) return checked.value;
   throw new InvalidArgumentError(`the node's description: ${checked.message}`);
-}
-
-/** Sets of tasks are most of what a busy leader sends. Whole networks need the conversion to a message. */
-function encodeManagerMessage(message: ManagerMessage): Uint8Array {
-  if (message.kind !== "assignments" || message.set.networks !== undefined)
-    return MANAGER_MESSAGE.encode(message);
-  writer.reset();
-  const begun = writer.beginLong(ASSIGNMENTS_FIELD);
-  assignmentSetConverter.append(writer, message.set);
-  writer.endLong(begun);
-  return writer.take();
 }
 
 function managerMessageToWire(
