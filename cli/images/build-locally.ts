@@ -109,7 +109,10 @@ async function runBuild(
     // An attestation has the time of the build, so the same source would give another digest.
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
   };
-  const onLine = (line: string): void => printLine(context.stderr, `${label ?? ""} | ${line}`);
+  const onLine = (line: string): void => {
+    // The last words of a cancelled build would follow the error of the one that has failed.
+    if (!context.interrupted.aborted) printLine(context.stderr, `${label ?? ""} | ${line}`);
+  };
   const options = { what, isQuiet, input, ...(label !== undefined && { onLine }) };
   await runProgram({ ...context, env }, ["docker", ...args, "--", place], options);
 }
