@@ -26,9 +26,7 @@ const RESTARTS = byTier<readonly (readonly [Host, "kill" | "stop"])[]>({
     ["host2", "stop"],
   ],
 });
-/**
- * Monitors of rules, of links and routes, and of FDB entries; each task's namespace has one more.
- */
+/** Monitors of rules, of links and routes, and of FDB entries. */
 const HOST_MONITORS = 3;
 /**
  * Child processes that skepd uses to access the kernel: monitors, and those that wait for commands.
@@ -109,15 +107,16 @@ describeWithLab("a host whose engine restarts", () => {
     await cluster.expectDefaultFirewalls();
   });
 
-  test("the monitors of a killed skepd end with it, in every namespace", async () => {
+  test("tasks need no monitors, and those of the host end with a killed skepd", async () => {
     const programs = async (): Promise<string[]> => {
       const listed = await cluster.run("host3", ["ps", "-eo", "args="]);
       return listed.split("\n").filter((line) => KERNEL_PROGRAMS.test(line));
     };
     const tasks = await idsOn("host3");
+    expect(tasks).not.toEqual([]);
     const allMonitored = async (): Promise<void> => {
       const watching = (await programs()).filter((line) => line.includes(" monitor"));
-      expect(watching).toHaveLength(HOST_MONITORS + tasks.length);
+      expect(watching).toHaveLength(HOST_MONITORS);
     };
     await eventuallyPasses(allMonitored);
     await cluster.lab.kill("host3", "skepd");
