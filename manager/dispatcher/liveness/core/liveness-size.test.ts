@@ -14,6 +14,7 @@ test.each<[string, Verdict, number | undefined, number]>([
   ["no witness reaches its host", "unreachable", undefined, 1_900],
   ["only its daemon hangs", "host-only", undefined, 7_500],
   ["a user has raised the limit", "unreachable", 20_000, 20_000],
+  ["the raised limit is below that of the size", "unreachable", 5_000, 7_500],
 ])(
   "among a thousand nodes, a silent one is down in time if %s",
   (_what, verdict, limitMs, downAtMs) => {

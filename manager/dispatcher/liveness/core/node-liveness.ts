@@ -237,8 +237,10 @@ export class NodeLiveness {
     const silenceMs = atMs - phase.lastMessageMs;
     const limits = this.#limits();
     const { limitMs, periodMs } = expectedContact(phase, limits);
-    // A user who has raised the limit wants to wait that long.
-    const isRaised = limitMs > Math.max(SILENCE_LIMIT_MS, limits.ofSizeMs ?? 0);
+    // A user who has raised the limit or the period wants to wait that long.
+    const isRaised =
+      limits.silenceMs > SILENCE_LIMIT_MS ||
+      limitMs > Math.max(SILENCE_LIMIT_MS, limits.ofSizeMs ?? 0);
     const isUnreachable = this.#evidence?.isUnreachable === true && !isRaised;
     if (silenceMs >= limitMs || isUnreachable) return "due";
     if (silenceMs >= limitMs - periodMs) return "silent";
