@@ -3,9 +3,10 @@ import { json } from "node:stream/consumers";
 
 import type { ImageDescriptor, ImageManifest } from "../../shared/docker-api/engine-bodies.js";
 import { fromJson } from "../../shared/docker-api/json-text.js";
+import { digestOf } from "../../shared/images/digest.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
-import { digestOf, putDocument } from "./manifests.js";
+import { putDocument, splitName } from "./manifests.js";
 import type { LocalImage } from "./programs.js";
 
 interface Document extends ImageManifest {
@@ -43,7 +44,7 @@ export async function storedLayers(
 ): Promise<ReadonlyMap<string, ImageDescriptor>> {
   const found = new Map<string, ImageDescriptor>();
   const search = async (name: string): Promise<void> => {
-    const repository = repositoryOf(name);
+    const { repository } = splitName(name);
     for (const { config, layers = [] } of await documentsOf(client, name)) {
       const ids = config === undefined ? [] : await diffIdsOf(client, repository, config);
       const checks = layers.map(async (layer, at) => {
@@ -78,19 +79,16 @@ async function diffIdsOf(
 
 /** The manifest of that name, or the index with its manifests. Empty if the manager lacks any content. */
 async function documentsOf(client: Client, name: string): Promise<Document[]> {
+  const { repository, tag } = splitName(name);
   const read = async (reference: string): Promise<Document[]> => {
-    const path = { name: repositoryOf(name), reference };
+    const path = { name: repository, reference };
     const text = await unless(
       "missing",
       client.requestText("GET /v2/*name/manifests/*reference", path),
     );
     return text === undefined ? [] : [{ ...fromJson(text), text, digest: digestOf(text) }];
   };
-  const top = await read(name.slice(name.indexOf(":") + 1));
+  const top = await read(tag);
   const children = top.flatMap(({ manifests = [] }) => manifests.map(({ digest }) => read(digest)));
   return [...top, ...(await Promise.all(children)).flat()];
-}
-
-function repositoryOf(name: string): string {
-  return name.slice(0, name.indexOf(":"));
 }

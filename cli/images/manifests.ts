@@ -1,8 +1,8 @@
 /** Writes manifests to the cluster's registry. */
-import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 
 import { fromJson } from "../../shared/docker-api/json-text.js";
+import { digestOf } from "../../shared/images/digest.js";
 import type { Client } from "../daemon/client.js";
 
 /** @param name `repository:tag` @returns its digest */
@@ -21,19 +21,21 @@ export async function putDocument(
   name: string,
   { mediaType, text }: { readonly mediaType: string; readonly text: string },
 ): Promise<string> {
-  const [repository = "", reference = ""] = name.split(":");
+  const { repository, tag } = splitName(name);
   await client.repeatAfterLoss(() =>
     client.request("PUT /v2/*name/manifests/*reference", {
       name: repository,
-      reference,
+      reference: tag,
       upload: { content: Readable.from([Buffer.from(text)]), type: mediaType },
     }),
   );
   return digestOf(text);
 }
 
-export function digestOf(text: string): string {
-  return `sha256:${createHash("sha256").update(text).digest("hex")}`;
+/** @param name `repository:tag`, without a registry's host */
+export function splitName(name: string): { readonly repository: string; readonly tag: string } {
+  const [repository = "", tag = ""] = name.split(":");
+  return { repository, tag };
 }
 
 /**
@@ -47,7 +49,7 @@ export async function putIndex(
   digests: ReadonlyMap<string, string>,
   annotations?: Readonly<Record<string, string>>,
 ): Promise<string> {
-  const [repository = ""] = name.split(":");
+  const { repository } = splitName(name);
   const manifests = [];
   for (const [platform, digest] of digests) {
     const text = await client.requestText("GET /v2/*name/manifests/*reference", {

@@ -15,7 +15,7 @@ import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
 import { storedLayers } from "./former-image.js";
-import { putManifest } from "./manifests.js";
+import { putManifest, splitName } from "./manifests.js";
 import { inspectImage } from "./programs.js";
 import { required, saveImage } from "./saved-image.js";
 
@@ -36,7 +36,7 @@ export async function* pushArchive(
   { image, name, relatives = [] }: ArchivePush,
 ): AsyncIterable<EngineProgress> {
   const { client } = context;
-  const [repository = ""] = name.split(":");
+  const { repository } = splitName(name);
   const folder = await mkdtemp(join(tmpdir(), "skep-image-"));
   try {
     const { diffIds = [], id = image } = (await inspectImage(context, image)) ?? {};

@@ -2,7 +2,6 @@
  * The registry of a manager: the OCI Distribution API, for clients of the public API and for nodes. All
  * repositories share their blobs.
  */
-import { createHash } from "node:crypto";
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 
 import { SECOND_MS } from "../../shared/core/time.js";
@@ -11,6 +10,7 @@ import {
   PermissionDeniedError,
   TooLargeError,
 } from "../../shared/errors/cluster-error.js";
+import { digestOf } from "../../shared/images/digest.js";
 import { sendRegistryError } from "../../shared/images/registry-errors.js";
 import type { AuditedClient } from "../../shared/model/audit-entry.js";
 import type { NodeId } from "../../shared/model/ids.js";
@@ -156,7 +156,7 @@ export class Registry {
     const { client, nodeId, reference, repository, request, response } = exchange;
     const bytes = await documentOf(request);
     const parsed = parseManifest(String(bytes));
-    const actual = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+    const actual = digestOf(bytes);
     await using writer = await this.#options.folder.begin("push");
     await writer.append([bytes]);
     const manifest = await writer.commit(isDigest(reference) ? reference : actual);

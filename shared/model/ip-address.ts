@@ -28,7 +28,7 @@ export function parseRange(cidr: string): IpRange | undefined {
   return { family, first, last: first + size - 1n, bits };
 }
 
-/** A new network is compared with the subnets of all others, and parsing them took most of its time. */
+/** Each new network is compared with the subnets of all others. */
 const parsedRanges = new Map<string, IpRange>();
 const PARSED_RANGES_MAX = 20_000;
 

@@ -2,6 +2,7 @@
  * The difference between two JSON values, whose size follows from what has changed. Parts that both values
  * share by reference are not looked at, and a patched value shares all that the patch leaves alone.
  */
+import { PairCache } from "../core/pair-cache.js";
 
 export type Patch =
   | { readonly set: unknown }
@@ -24,7 +25,7 @@ type Fields = Readonly<Record<string, unknown>>;
 export class Differ {
   readonly #keyOf: KeyOf;
   /** Many values have the same long lists, which change in the same way. */
-  readonly #known = new WeakMap<object, WeakMap<object, Patch | undefined>>();
+  readonly #known = new PairCache<object, object, Patch | undefined>();
 
   constructor(keyOf: KeyOf) {
     this.#keyOf = keyOf;
@@ -46,10 +47,7 @@ export class Differ {
 
   #ofLists(before: readonly unknown[], after: readonly unknown[]): Patch | undefined {
     if (after.length < SHARED_LIST_MIN) return this.#edit(before, after);
-    const known = this.#known.get(after) ?? new WeakMap<object, Patch | undefined>();
-    this.#known.set(after, known);
-    if (!known.has(before)) known.set(before, this.#edit(before, after));
-    return known.get(before);
+    return this.#known.get(after, before, () => this.#edit(before, after));
   }
 
   #edit(before: readonly unknown[], after: readonly unknown[]): Patch | undefined {

@@ -7,6 +7,7 @@ import { createHash } from "node:crypto";
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import type { Client } from "../../daemon/client.js";
 import { packContext } from "../../images/build-context.js";
+import { splitName } from "../../images/manifests.js";
 import { ComposeFileError } from "../core/problems.js";
 import type { BuildStep } from "./build-steps.js";
 import type { PlannedBuild } from "./plan-builds.js";
@@ -47,9 +48,8 @@ export async function reusableImage(
   const stored = await client.request("GET /skep/v1/images");
   const image = stored.find(({ Names }) => Names.includes(`${STORE_HOST}/${name}`));
   if (image === undefined || image.Holders.length === 0) return undefined;
-  const [repository = ""] = name.split(":");
   const { annotations } = await client.request("GET /v2/*name/manifests/*reference", {
-    name: repository,
+    name: splitName(name).repository,
     reference: image.ID,
   });
   return annotations?.[SOURCES] === sources ? image.ID : undefined;

@@ -15,7 +15,7 @@ export function sendPaces(): SendPaces {
     tasks: new SendPace(250, BURST_SETS),
     // A task with a published port changes the networks of all nodes twice: it is placed, and it runs.
     additions: new SendPace(250, 3 * BURST_SETS),
-    // An endpoint that must get no more connections is gone from a thousand nodes within the second for which its stop waits.
+    // A stop waits one second for its endpoint to be removed, so a thousand nodes must have their turn in less.
     removals: new SendPace(1_500, BURST_SETS),
   };
 }

@@ -12,7 +12,6 @@ import { parseReplies } from "./core/netlink.js";
 import { type NetlinkProtocol, openNetlink, type Place } from "./system-calls.js";
 
 const [readLater, writeLater, closeLater] = [promisify(read), promisify(write), promisify(close)];
-const NEVER = new AbortController().signal;
 
 /** One request at a time in the whole process, because the Raft log needs the pool too. */
 const requests = new Limiter(1);
@@ -66,9 +65,9 @@ export class NetlinkSocket implements Disposable {
     void requests.run(() => {
       const fd = this.#fd;
       this.#fd = undefined;
-      if (fd !== undefined) void closings.run(() => closeLater(fd), NEVER);
+      if (fd !== undefined) void closings.run(() => closeLater(fd));
       return Promise.resolve();
-    }, NEVER);
+    });
   }
 
   #exchange(
@@ -93,7 +92,7 @@ export class NetlinkSocket implements Disposable {
         const { code, syscall } = error as NodeJS.ErrnoException;
         throw syscall === undefined ? error : new NetlinkError(code ?? "");
       }
-    }, NEVER);
+    });
   }
 }
 

@@ -1,7 +1,5 @@
-/**
- * The nftables ruleset of a task's namespace, accessed through netlink. Every change of a service reaches
- * every task on its networks, and with `nft` each task needed processes of its own.
- */
+/** The nftables ruleset of a task's namespace, accessed through netlink. */
+import { PairCache } from "../../../shared/core/pair-cache.js";
 import type { Elements, PresentTable } from "../kernel/core/table-changes.js";
 import type { Ruleset } from "../kernel/nft-table-reconciler.js";
 import {
@@ -18,8 +16,10 @@ import type { TaskTable } from "./core/task-rules.js";
 import { NetlinkSocket } from "./netlink-socket.js";
 import type { Place } from "./system-calls.js";
 
-/** Such a change of an existing table takes less time than handing it to another thread. */
+/** A change of an existing table up to this size is made without another thread. */
 const BRIEF_BYTES_MAX = 8_192;
+/** Tasks on the same networks change the same table in the same way. */
+const transactions = new PairCache<PresentTable, TaskTable, Uint8Array | undefined>();
 
 export class TaskRuleset implements Ruleset<TaskTable>, Disposable {
   readonly #socket: NetlinkSocket;
@@ -69,7 +69,8 @@ export class TaskRuleset implements Ruleset<TaskTable>, Disposable {
   }
 
   async change(present: PresentTable | undefined, wanted: TaskTable): Promise<void> {
-    const request = present ? sharedTransaction(present, wanted) : transaction(undefined, wanted);
+    const encode = (): Uint8Array | undefined => transaction(present, wanted);
+    const request = present ? transactions.get(present, wanted, encode) : encode();
     if (request === undefined) return;
     const isBrief = present !== undefined && request.length <= BRIEF_BYTES_MAX;
     await (isBrief ? this.#socket.sendNow(request) : this.#socket.send(request));
@@ -79,14 +80,4 @@ export class TaskRuleset implements Ruleset<TaskTable>, Disposable {
   [Symbol.dispose](): void {
     this.#socket[Symbol.dispose]();
   }
-}
-
-/** Tasks on the same networks change the same table in the same way. */
-const transactions = new WeakMap<PresentTable, WeakMap<TaskTable, Uint8Array | undefined>>();
-
-function sharedTransaction(present: PresentTable, wanted: TaskTable): Uint8Array | undefined {
-  const known = transactions.get(present) ?? new WeakMap<TaskTable, Uint8Array | undefined>();
-  transactions.set(present, known);
-  if (!known.has(wanted)) known.set(wanted, transaction(present, wanted));
-  return known.get(wanted);
 }

@@ -74,7 +74,7 @@ export class VipReconciler {
     return this.#each((_taskId, task) => task.dropStaleFlows(this.#kernel));
   }
 
-  /** The tasks in whose namespaces another program has changed rules. It costs microseconds for each. */
+  /** The tasks in whose namespaces another program has changed rules. */
   async suspects(): Promise<readonly TaskId[]> {
     const found: TaskId[] = [];
     await this.#each(async (taskId, task) => {

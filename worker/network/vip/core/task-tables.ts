@@ -2,6 +2,7 @@
  * The nftables tables in the tasks' namespaces. Tasks on the same networks share one value, so that
  * each change is computed once.
  */
+import { PairCache } from "../../../../shared/core/pair-cache.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { attachmentsOf, isIngressOnly } from "../../core/task-attachments.js";
@@ -52,18 +53,14 @@ function tablesOf(networks: NodeNetworks["networks"], before: TaskTables): TaskT
   });
 }
 
-const cache = new WeakMap<TaskTables, WeakMap<TaskTables, readonly RemovedBackend[]>>();
+const cache = new PairCache<TaskTables, TaskTables, readonly RemovedBackend[]>();
 
 /** See `removedBackends`. */
 export function removedBackendsBetween(
   before: TaskTables,
   after: TaskTables,
 ): readonly RemovedBackend[] {
-  const known = cache.get(before) ?? new WeakMap<TaskTables, readonly RemovedBackend[]>();
-  cache.set(before, known);
-  const found = known.get(after) ?? computeLost(before, after);
-  known.set(after, found);
-  return found;
+  return cache.get(before, after, () => computeLost(before, after));
 }
 
 function computeLost(before: TaskTables, after: TaskTables): readonly RemovedBackend[] {
