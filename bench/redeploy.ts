@@ -58,6 +58,8 @@ export async function benchRedeploy(progress: Progress, largeMib: number): Promi
         const suffix = `${way === "archive" ? "" : `_${way}`}${dataMib === 0 ? "" : "_large"}`;
         figures.push(...(await inTurns(skep, compose, suffix, progress)));
       }
+      const name = `docker_save${dataMib === 0 ? "" : "_large"}_s`;
+      figures.push({ name, value: await station.timeSave(), unit: "s" });
     };
     await measure(0, ["archive", "ssh", "engine"]);
     if (largeMib > 0) await measure(largeMib, ["engine", "archive"]);

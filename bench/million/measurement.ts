@@ -2,7 +2,7 @@
 import { createInterface } from "node:readline";
 
 import { MIB } from "../../shared/core/bytes.js";
-import type { ServiceSpec, ServiceStatus } from "../../shared/docker-api/service-spec.js";
+import type { ServiceStatus } from "../../shared/docker-api/service-spec.js";
 import type { ManagerProcess } from "../agents/manager-process.js";
 import type { Figure, Progress } from "../report.js";
 import { waitUntil } from "../wait-until.js";
@@ -33,10 +33,10 @@ export class Measurement {
     this.#progress = progress;
   }
 
-  /** Measures from the start of `create` until so many tasks are reported as running. */
+  /** Measures from the start of `deploy` until so many tasks are reported as running. */
   async startTasks(
     tasks: number,
-    create: (leader: ManagerProcess) => Promise<unknown>,
+    deploy: (leader: ManagerProcess) => Promise<unknown>,
   ): Promise<void> {
     const { fleets, managers } = this.#cluster;
     const leader = await this.#cluster.leader();
@@ -44,7 +44,7 @@ export class Measurement {
     const beforeBytes = managers.map(({ residentBytes }) => residentBytes);
     let slowestMs = 0;
     await this.timed("running_s", async () => {
-      [, slowestMs] = await Promise.all([create(leader), this.untilAllRun(leader, tasks)]);
+      [, slowestMs] = await Promise.all([deploy(leader), this.untilAllRun(leader, tasks)]);
     });
     this.add({ name: "service_ls_ms_max", value: slowestMs, unit: "ms", target: 1_000 });
     this.add({ name: "nodes_down", value: this.down.size, unit: "count", target: 0 });
@@ -68,7 +68,7 @@ export class Measurement {
     const written = this.timed("next_write_s", async () => {
       const TaskTemplate = { ContainerSpec: { Image: "none" } };
       const spec = { Name: "next-write", TaskTemplate, Mode: { Replicated: { Replicas: 0 } } };
-      await createService(await cluster.leader(), spec);
+      await create(await cluster.leader(), "services", spec);
     });
     await this.timed("agents_back_s", async () => {
       await written;
@@ -113,12 +113,16 @@ export class Measurement {
 }
 
 /** An election fails requests, and must not end the run: the figures show it. */
-export async function createService({ api }: ManagerProcess, spec: ServiceSpec): Promise<void> {
+export async function create(
+  { api }: ManagerProcess,
+  kind: "networks" | "services",
+  spec: object,
+): Promise<void> {
   const exists = (error: unknown): boolean => {
     if (String(error).includes("with 400")) throw error;
     return String(error).includes("with 409");
   };
-  await until(() => api.call("POST", "/services/create", spec).then(Boolean, exists));
+  await until(() => api.call("POST", `/${kind}/create`, spec).then(Boolean, exists));
 }
 
 function isElection(error: unknown): boolean {

@@ -8,7 +8,7 @@ import { inParallel, numbers } from "../in-parallel.js";
 import { serviceSpec } from "../large/large-cluster.js";
 import type { Figure, Progress } from "../report.js";
 import { FLEETS, HugeCluster, raftOf, until } from "./huge-cluster.js";
-import { CALLERS, createService, Measurement } from "./measurement.js";
+import { CALLERS, create, Measurement } from "./measurement.js";
 
 export const TASKS_PER_NODE = 200;
 const REPLICAS = 1_000;
@@ -22,7 +22,7 @@ export async function runScenario(nodes: number, progress: Progress): Promise<Fi
   await run.timed("joined_s", () => cluster.addAgents(nodes));
   await run.startTasks(tasks, (leader) =>
     inParallel(numbers(tasks / REPLICAS), CALLERS, (number) =>
-      createService(leader, serviceSpec(number, REPLICAS)),
+      create(leader, "services", serviceSpec(number, REPLICAS)),
     ),
   );
   const leader = await cluster.leader();

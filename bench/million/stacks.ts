@@ -16,7 +16,7 @@ import { inParallel, numbers } from "../in-parallel.js";
 import { type Figure, median, type Progress } from "../report.js";
 import { waitUntil } from "../wait-until.js";
 import { HugeCluster, LIMIT_MS } from "./huge-cluster.js";
-import { CALLERS, createService, Measurement } from "./measurement.js";
+import { CALLERS, create, Measurement } from "./measurement.js";
 
 const REPLICAS = { web: 3, api: 5, worker: 12 } as const;
 const TASKS_PER_STACK = REPLICAS.web + REPLICAS.api + REPLICAS.worker;
@@ -86,21 +86,21 @@ async function deployStack(leader: ManagerProcess, number: number): Promise<void
   const stack = `stack${number}`;
   const Labels = { [STACK_LABEL]: stack };
   const network = { Name: `${stack}_default`, Driver: "overlay", Labels };
-  const { Id: Target } = await leader.api.call<{ Id: string }>("POST", "/networks/create", network);
+  await create(leader, "networks", network);
   const specOf = (name: keyof typeof REPLICAS): ServiceSpec => ({
     Name: `${stack}_${name}`,
     Labels,
     TaskTemplate: {
       ContainerSpec: { Image: "none" },
-      Networks: [{ Target, Aliases: [name] }],
+      Networks: [{ Target: network.Name, Aliases: [name] }],
       Placement: { Constraints: ["node.role==worker"] },
     },
     Mode: { Replicated: { Replicas: REPLICAS[name] } },
   });
   const Ports = number % STACKS_PER_PUBLISHED_PORT === 0 ? [{ TargetPort: 80 }] : [];
-  await createService(leader, specOf("worker"));
-  await createService(leader, { ...specOf("api"), EndpointSpec: { Ports } });
-  await createService(leader, {
+  await create(leader, "services", specOf("worker"));
+  await create(leader, "services", { ...specOf("api"), EndpointSpec: { Ports } });
+  await create(leader, "services", {
     ...specOf("web"),
     Labels: { ...Labels, [ROUTE_LABEL]: `${stack}.test:80` },
   });

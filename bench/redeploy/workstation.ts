@@ -11,7 +11,7 @@ import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import type { LabHost } from "../../deploy/lab/layout.js";
 import { runProgram, SYSTEM_PATH } from "../../deploy/lab/run-program.js";
 import { MIB } from "../../shared/core/bytes.js";
-import { MINUTE_MS } from "../../shared/core/time.js";
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { BUILDX, DOCKER_29, provideConda } from "../../test/setup/conda.mjs";
 import { type DistantHost, distantHost } from "./distant-host.js";
@@ -82,6 +82,13 @@ export class Workstation implements Disposable {
     await runProgram(["sh", "-c", fill], { cwd: context });
     writeFileSync(join(context, "Dockerfile"), `FROM ${IMAGE_NAMES.node}\nCOPY data /\n`);
     await this.#run(["docker", "build", "--quiet", "--tag", BASE_IMAGE, "."], context);
+  }
+
+  /** @returns the seconds that `docker save` alone takes for the base image */
+  async timeSave(): Promise<number> {
+    const beganMs = performance.now();
+    await this.#run(["sh", "-c", `docker save ${BASE_IMAGE} >/dev/null`], this.#folder);
+    return (performance.now() - beganMs) / SECOND_MS;
   }
 
   async compose({ folder }: Project): Promise<void> {
