@@ -13,6 +13,7 @@ import { isTerminal } from "../../shared/model/task-state.js";
 import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
 import { isOnDownNode } from "../orchestration/orchestrator/core/node-eligibility.js";
 import { hasStopped } from "../orchestration/orchestrator/core/slot.js";
+import { serviceSubset } from "../store/core/service-subset.js";
 import type { StoreView } from "../store/core/view.js";
 import { until, type Work } from "./work.js";
 
@@ -39,9 +40,11 @@ export interface HelperSpec extends Pick<Helper, "key" | "purpose"> {
 /** The helper's program has ended, or is unhealthy. */
 export class HelperFailedError extends FailedPreconditionError {}
 
+const labelledServices = serviceSubset(({ frame }) => BACKUP_HELPER_LABEL in (frame.Labels ?? {}));
+
 /** A helper of 0.3.0 counts as an operation of its own. */
 export function allHelpers(view: StoreView): readonly Helper[] {
-  return view.services().flatMap(({ frame, id }) => {
+  return labelledServices(view).flatMap(({ frame, id }) => {
     const key = frame.Labels?.[BACKUP_HELPER_LABEL];
     const name = serviceName(frame);
     if (key === undefined || !name.startsWith("skep-backup-")) return [];

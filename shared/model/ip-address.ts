@@ -28,16 +28,24 @@ export function parseRange(cidr: string): IpRange | undefined {
   return { family, first, last: first + size - 1n, bits };
 }
 
-/** Each new network is compared with the subnets of all others. */
+/** Each new network is compared with the subnets of all others, and with the addresses of all hosts. */
 const parsedRanges = new Map<string, IpRange>();
 const PARSED_RANGES_MAX = 20_000;
 
+/** The same as `parseRange`, for a text that will be read again. */
+export function parseStoredRange(cidr: string): IpRange | undefined {
+  const known = parsedRanges.get(cidr);
+  if (known !== undefined) return known;
+  if (parsedRanges.size >= PARSED_RANGES_MAX) parsedRanges.clear();
+  const range = parseRange(cidr);
+  if (range !== undefined) parsedRanges.set(cidr, range);
+  return range;
+}
+
 /** @param cidr a valid subnet, such as any from the store */
 export function rangeOf(cidr: string): IpRange {
-  const range = parsedRanges.get(cidr) ?? parseRange(cidr);
+  const range = parseStoredRange(cidr);
   if (range === undefined) throw new TypeError(`${cidr} is not a subnet`);
-  if (parsedRanges.size >= PARSED_RANGES_MAX) parsedRanges.clear();
-  parsedRanges.set(cidr, range);
   return range;
 }
 

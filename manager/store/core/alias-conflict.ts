@@ -6,6 +6,7 @@ import { networkName, overlayTargets } from "../../../shared/model/network.js";
 import { hasPrimaryCheck } from "../../../shared/model/primary.js";
 import { ownNames, primaryAlias } from "../../../shared/model/primary-alias.js";
 import { serviceName } from "../../../shared/model/service.js";
+import { serviceSubset } from "./service-subset.js";
 import type { StoreView } from "./view.js";
 
 export interface NamedSpec {
@@ -14,14 +15,18 @@ export interface NamedSpec {
   readonly template: TaskSpec;
 }
 
+const servicesWithCheck = serviceSubset(({ id, revision }, view) =>
+  hasPrimaryCheck(view.revision(id, revision)?.template),
+);
+
 /** @returns why the service cannot have this spec; undefined if it can */
 export function aliasConflict(view: StoreView, id: ServiceId, spec: NamedSpec): string | undefined {
   const networkIds = overlayTargets(spec.template);
   if (networkIds.length === 0) return undefined;
-  const hasCheck = hasPrimaryCheck(spec.template);
-  for (const { frame, id: otherId, revision } of view.services()) {
+  const others = hasPrimaryCheck(spec.template) ? view.services() : servicesWithCheck(view);
+  for (const { frame, id: otherId, revision } of others) {
     const template = view.revision(otherId, revision)?.template ?? {};
-    if (otherId === id || !(hasCheck || hasPrimaryCheck(template))) continue;
+    if (otherId === id) continue;
     for (const networkId of overlayTargets(template).filter((one) => networkIds.includes(one))) {
       const conflict =
         conflictOn(view, networkId, spec, { frame, template }) ??

@@ -4,10 +4,11 @@
  */
 import {
   type IpRange,
-  offsetIn,
   overlaps,
-  parseRange,
+  parseStoredRange,
+  rangeOf,
 } from "../../../../shared/model/ip-address.js";
+import { isIpv6 } from "../../../../shared/model/node-networks.js";
 
 export interface HostAddress {
   readonly hostname: string;
@@ -28,8 +29,13 @@ export function findHostConflict(
   hostRanges: readonly HostRange[],
 ): HostRange | undefined {
   return hostRanges.find((host) => {
-    if ("address" in host) return offsetIn(range, host.address) !== undefined;
-    const route = parseRange(host.route);
-    return route !== undefined && overlaps(range, route);
+    const cidr = cidrOfHost(host);
+    return cidr !== undefined && overlaps(range, rangeOf(cidr));
   });
+}
+
+/** Undefined if the host has reported something else than an address or a route. */
+export function cidrOfHost(host: HostRange): string | undefined {
+  const cidr = "route" in host ? host.route : `${host.address}/${isIpv6(host.address) ? 128 : 32}`;
+  return parseStoredRange(cidr) && cidr;
 }

@@ -20,7 +20,6 @@ import {
   overlaps,
   parseRange,
   rangeOf,
-  rangeOfAddress,
 } from "../../../../shared/model/ip-address.js";
 import {
   isIngress,
@@ -37,7 +36,7 @@ import { freeVni } from "../../../orchestration/allocator/core/vni-pool.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findNetwork } from "../../core/find-object.js";
-import { findHostConflict, type HostRange } from "./host-range.js";
+import { cidrOfHost, findHostConflict, type HostRange } from "./host-range.js";
 
 /**
  * The ingress network needs an address for every host and every task with published ports, so it
@@ -279,11 +278,6 @@ function chosenSubnet({
 function ingressBits(pools: readonly string[], subnetBits: number): number {
   const widest = Math.min(...pools.map((pool) => rangeOf(pool).bits));
   return Math.min(subnetBits, Math.max(INGRESS_BITS_MAX, widest + INGRESS_SHARE_BITS));
-}
-
-function cidrOfHost(host: HostRange): string | undefined {
-  if ("address" in host) return rangeOfAddress(host.address);
-  return parseRange(host.route) === undefined ? undefined : host.route;
 }
 
 /** The host routes that cover a whole pool. */
