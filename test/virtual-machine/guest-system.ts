@@ -4,7 +4,8 @@
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { createRequire } from "node:module";
+import { basename, dirname, join } from "node:path";
 
 import { Initramfs } from "./initramfs.js";
 
@@ -15,6 +16,9 @@ const LOADER = "ld-linux-x86-64.so.2";
 const PROGRAMS = ["bridge", "dash", "ip", "kmod", "nft", "nsenter", "ping", "unshare"];
 const PROGRAM_FOLDERS = ["usr/sbin", "usr/bin"];
 const MODULE_FOLDERS = ["arch/x86/crypto", "crypto", "drivers/net", "lib", "net"];
+
+const KOFFI = dirname(createRequire(import.meta.url).resolve("koffi"));
+const KOFFI_FILES = ["package.json", "index.js", "build/koffi/linux_x64/koffi.node"];
 
 const INIT = `#!/bin/busybox sh
 /bin/busybox --install -s /bin
@@ -45,11 +49,13 @@ export function kernelVersion(root: string): string {
   return version;
 }
 
-/** @param root of unpacked packages @param program the source of an ES module without imports */
+/** @param root of unpacked packages @param program the source of an ES module that imports only koffi */
 export function guestSystem(root: string, program: string): Uint8Array {
   const archive = new Initramfs();
   archive.addFile("/init", Buffer.from(INIT));
   archive.addFile("/program.mjs", Buffer.from(program));
+  for (const file of KOFFI_FILES)
+    archive.addFile(`/node_modules/koffi/${file}`, readFileSync(join(KOFFI, file)));
   const busybox = ["usr/bin/busybox", "bin/busybox"].map((path) => join(root, path));
   archive.addFile("/bin/busybox", readFileSync(busybox.find(existsSync) ?? ""));
   for (const name of PROGRAMS) addProgram(archive, root, name);

@@ -51,7 +51,7 @@ export async function runInMachine(program: string): Promise<unknown> {
 
 async function bundle(program: string): Promise<string> {
   const transform = { target: "node20" };
-  const build = await rolldown({ input: program, platform: "node", transform });
+  const build = await rolldown({ input: program, platform: "node", transform, external: "koffi" });
   const { output } = await build.generate({ format: "esm", codeSplitting: false });
   await build.close();
   return output[0].code;
