@@ -50,6 +50,12 @@ test("a paused update continues once its task is repaired", async () => {
   expect(run).toMatchObject({ status: 0 });
 });
 
+test("the same files again warn that they continue a paused update", async () => {
+  await pauseUpdate();
+  const { stderr } = await swarm.deploy(file("warms-up-5s", "v1"), "--plan");
+  expect(stderr).toContain("shop_web: its paused update continues");
+});
+
 test("a continued update pauses again after another deadline", async () => {
   await pauseUpdate();
   await swarm.deploy(file("warms-up-5s", "v1"), "--detach");

@@ -88,6 +88,8 @@ class StackDryRun {
   readonly #unread = new Set<string>();
   /** The warnings about policies that a later service of the stack may take over. */
   readonly #interim = new Set<string>();
+  /** Names of the services whose paused updates go on. */
+  readonly #continued: string[] = [];
 
   constructor(input: ExplainContext, random: Random, client: ApiClient) {
     this.#input = input;
@@ -125,6 +127,10 @@ class StackDryRun {
     const Warnings = [
       ...new Set(
         steps.flatMap(({ Plan }) => Plan.Warnings).filter((one) => !this.#interim.has(one)),
+      ),
+      ...this.#continued.map(
+        (name) =>
+          `${name}: its paused update continues, and replaces the remaining tasks with the version that has failed.`,
       ),
       ...mountWarnings(this.#state.view, mounts),
       ...policyWarnings(this.#state.view, before),
@@ -234,7 +240,9 @@ class StackDryRun {
     const Differences = findDifferences(old, namedSpec(view, after));
     const Changes = Differences.map(describeDifference);
     // The same spec continues an update that is paused.
-    const isKept = !isNewRevision && Changes.length === 0 && !isUpdatePaused(before.update);
+    const continues = !isNewRevision && isUpdatePaused(before.update);
+    if (continues) this.#continued.push(Plan.Name);
+    const isKept = !isNewRevision && Changes.length === 0 && !continues;
     if (isKept) return { Do: "keep", Changes, Differences, Forced, Plan };
     const Interruption = interruptionOf(spec, serving, Plan);
     const effects = {
