@@ -13,8 +13,8 @@ export interface FleetRequest {
    * Default: a simulated engine, and files in the folder.
    */
   readonly hosts?: "instant" | "networked";
-  /** Networked agents answer probes on this port and the following ones. */
-  readonly firstPort: number;
+  /** Networked agents have the addresses of this subnet. */
+  readonly subnet: string;
 }
 
 export interface FleetReport {

@@ -10,9 +10,11 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { joinCluster } from "../../node/identity/identity.js";
 import { NS_PER_MS } from "../../shared/core/time.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { addressAt, rangeOf } from "../../shared/model/ip-address.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
+import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { type EngineOperation, SimulatedEngine } from "../../test/sim/simulated-engine.js";
@@ -43,12 +45,12 @@ class FleetAgent {
   lastHeartbeatAtMs: number | undefined;
   readonly #order: FleetRequest;
   readonly #name: string;
-  readonly #port: number;
+  readonly #address: string;
 
   constructor(order: FleetRequest, number: number) {
     this.#order = order;
     this.#name = `${order.name}-${number}`;
-    this.#port = order.firstPort + number;
+    this.#address = addressAt(rangeOf(order.subnet), BigInt(number + 1));
     this.engine =
       order.hosts !== undefined
         ? new InstantEngine(order.hosts === "networked")
@@ -99,13 +101,16 @@ class FleetAgent {
     });
   }
 
-  /** Its kernel only pretends, too. */
-  #networkOptions(nodeId: NodeId): Pick<AgentOptions, "networks" | "release" | "witness"> {
-    const listen = { host: "127.0.0.1", port: this.#port };
+  /** Its kernel only pretends, too. A new leader probes the default port until the agent has connected. */
+  #networkOptions(
+    nodeId: NodeId,
+  ): Pick<AgentOptions, "address" | "networks" | "release" | "witness"> {
+    const listen = { host: this.#address, port: CLUSTER_PORT };
     void answerProbes({ nodeId, listen, logger: silentLogger }, new AbortController().signal);
     return {
+      address: this.#address,
       release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT },
-      witness: { port: this.#port, probe: (probe) => probeNode(probe, systemClock) },
+      witness: { port: CLUSTER_PORT, probe: (probe) => probeNode(probe, systemClock) },
       networks: {
         update: ({ ports }, applied) => {
           this.backends = ports.reduce((sum, { backends }) => sum + backends.length, 0);

@@ -28,7 +28,7 @@ export class Fleets {
 
   /** Resolves once all have joined the cluster; they may not have a session yet. */
   async join(
-    order: Omit<FleetRequest, "folder" | "name" | "firstPort">,
+    order: Omit<FleetRequest, "folder" | "name" | "subnet">,
     processes: number,
   ): Promise<void> {
     const agents = Math.ceil(order.agents / processes);
@@ -51,7 +51,7 @@ export class Fleets {
           agents,
           folder: this.folder,
           name: `fleet${number}`,
-          firstPort: firstPortOf(number),
+          subnet: subnetOf(number),
         });
       }),
     );
@@ -83,12 +83,12 @@ export class Fleets {
 
   /**
    * The agents of the last process fall silent, like lost hosts, and are left out of later reports.
-   * @returns the port for probes of its first agent
+   * @returns the subnet of their addresses
    */
-  stopOne(): number {
+  stopOne(): string {
     const child = this.#children.pop();
     if (child?.kill("SIGSTOP") === true) this.#stopped.push(child);
-    return firstPortOf(this.#children.length);
+    return subnetOf(this.#children.length);
   }
 
   async end(): Promise<void> {
@@ -101,7 +101,6 @@ async function ask(child: ChildProcess, question: FleetRequest | "report"): Prom
   return (await askProcess(child, question)) as FleetResponse;
 }
 
-/** Below the ports that the kernel and the managers choose, with room for a thousand agents in each process. */
-function firstPortOf(processNumber: number): number {
-  return 10_000 + 1_000 * processNumber;
+function subnetOf(processNumber: number): string {
+  return `127.${processNumber + 1}.0.0/16`;
 }

@@ -40,6 +40,7 @@ export async function runStacks(nodes: number, progress: Progress): Promise<Figu
   const { fleets } = cluster;
   await run.timed("joined_s", () => cluster.addAgents(nodes, "networked"));
   await cluster.addAgents(LOSSES, "networked", LOSSES);
+  run.add({ name: "nodes_down_while_joining", value: run.down.size, unit: "count", target: 0 });
   const joinedMs = performance.now();
   await chooseRouters(await cluster.leader());
 
@@ -139,8 +140,8 @@ async function loseHost(
   tasks: number,
 ): Promise<number> {
   const beganMs = performance.now();
-  const port = fleets.stopOne();
-  const chain = `chain input { type filter hook input priority 0; th dport ${port} drop; }`;
+  const subnet = fleets.stopOne();
+  const chain = `chain input { type filter hook input priority 0; ip daddr ${subnet} drop; }`;
   runInside(namespace, ["nft", `table ip lost { ${chain}; }`]);
   await waitUntil(async () => (await fleets.report()).running >= tasks, LIMIT_MS, POLL_EVERY_MS);
   const seconds = (performance.now() - beganMs) / 1_000;
