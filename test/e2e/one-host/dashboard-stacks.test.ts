@@ -12,7 +12,8 @@ import { describeIf } from "../../setup/requirements.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../eventually.js";
 import { SkepdProcess } from "../skepd-process.js";
 
-const SAMPLE = sampleImage();
+/** Without random content, because its digest must not match the searches. */
+const SAMPLE = sampleImage(0);
 const IMAGE = `skep.internal/shop-web:latest@${SAMPLE.digest}`;
 const [FIRST, SECOND] = ["1a2b3c4d".repeat(5), `${"9f8e7d6c".repeat(5)}-dirty`];
 /** With three services each, they need a second page. */
