@@ -19,11 +19,14 @@ const labels = (count: number, name: (at: number) => string, text = ""): Labels 
 const mounts = (Type: string, source: string) =>
   times(3_000, (at) => ({ Type, Source: `${source}${at}`, Target: `/${at}` }));
 
-/** Of creating a service. CPU time does not depend on other processes. */
-async function cost(
-  Labels: Labels,
-  Mounts = mounts("volume", "v"),
-): Promise<{ cpuMs: number; text: string }> {
+/** The lower of two measurements: the threads that compile and collect garbage add to single ones. */
+async function cost(Labels: Labels, Mounts = mounts("volume", "v")) {
+  const [first, second] = [await create(Labels, Mounts), await create(Labels, Mounts)];
+  return { text: first.text, cpuMs: Math.min(first.cpuMs, second.cpuMs) };
+}
+
+/** CPU time does not depend on other processes. */
+async function create(Labels: Labels, Mounts: ReturnType<typeof mounts>) {
   const TaskTemplate = { ContainerSpec: { Image: "a", Mounts } };
   const spec = { Name: "a", Labels, TaskTemplate };
   const before = process.cpuUsage();
