@@ -5,7 +5,7 @@ import { buffer } from "node:stream/consumers";
 import { beforeEach, expect, test } from "vitest";
 
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
-import { digestOf } from "../../test/samples/images.js";
+import { digestOf } from "../../shared/images/digest.js";
 import type { StoreView } from "../store/core/view.js";
 import type { StoreAccess } from "../store/store-access.js";
 import { parseImageSnapshots, unneededSnapshots } from "./core/image-archives.js";

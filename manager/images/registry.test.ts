@@ -8,7 +8,8 @@ import { beforeEach, describe, expect, test } from "vitest";
 
 import type { NodeId } from "../../shared/model/ids.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
-import { digestOf, sampleImage } from "../../test/samples/images.js";
+import { digestOf } from "../../shared/images/digest.js";
+import { sampleImage } from "../../test/samples/images.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
 import { temporaryFolder } from "../../test/test-host.js";
 import { createMemoryStore } from "../store/memory-store.js";

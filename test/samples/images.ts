@@ -1,17 +1,15 @@
 /** Small images for the tests of the cluster's registry, and their push without an engine. */
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { request } from "node:http";
 import { buffer } from "node:stream/consumers";
+
+import { digestOf } from "../../shared/images/digest.js";
 
 export interface SampleImage {
   readonly digest: string;
   readonly manifest: Buffer;
   /** The configuration, then the layer. */
   readonly blobs: readonly [Buffer, Buffer];
-}
-
-export function digestOf(content: Buffer): string {
-  return `sha256:${createHash("sha256").update(content).digest("hex")}`;
 }
 
 /** No engine can run it: its layer is random bytes. */

@@ -6,7 +6,8 @@ import { join as joinPath } from "node:path";
 
 import { beforeAll, expect, test } from "vitest";
 
-import { askRegistry, digestOf, pushSample, sampleImage } from "../../samples/images.js";
+import { digestOf } from "../../../shared/images/digest.js";
+import { askRegistry, pushSample, sampleImage } from "../../samples/images.js";
 import { eventuallyPasses } from "../eventually.js";
 import { expectManagers, joinAsManager } from "../nodes.js";
 import type { SkepdProcess } from "../skepd-process.js";

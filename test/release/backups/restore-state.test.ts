@@ -10,7 +10,8 @@ import { importResticImage } from "../../backups/restic-image.js";
 import { MINIO, StorageHost } from "../../backups/storage-host.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
-import { askRegistry, digestOf, pushSample, sampleImage } from "../../samples/images.js";
+import { digestOf } from "../../../shared/images/digest.js";
+import { askRegistry, pushSample, sampleImage } from "../../samples/images.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";
 
