@@ -75,9 +75,8 @@ export function addressOfBytes(bytes: Uint8Array): string {
 
 /** Undefined if `address` is invalid or not in the range. */
 export function offsetIn(range: IpRange, address: string): bigint | undefined {
-  if (!ipaddr.isValid(address)) return undefined;
-  const parsed = ipaddr.parse(address);
-  if (parsed.kind() !== range.family) return undefined;
+  const parsed = parseAddress(address);
+  if (parsed?.kind() !== range.family) return undefined;
   const value = valueOf(parsed);
   return value >= range.first && value <= range.last ? value - range.first : undefined;
 }
@@ -98,6 +97,15 @@ export function formatRange(range: IpRange): string {
 
 export function overlaps(a: IpRange, b: IpRange): boolean {
   return a.family === b.family && a.first <= b.last && b.first <= a.last;
+}
+
+/** The library's `isValid` and `parse` would read the text three times. */
+function parseAddress(text: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
+  try {
+    return (text.includes(":") ? ipaddr.IPv6 : ipaddr.IPv4).parse(text);
+  } catch {
+    return undefined; // it is no address
+  }
 }
 
 function valueOf(address: ipaddr.IPv4 | ipaddr.IPv6): bigint {
