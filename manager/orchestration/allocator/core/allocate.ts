@@ -69,8 +69,19 @@ export function decideAllocation(
   }
 }
 
+/** The list is the same until a network changes, and one pass may ask for a thousand tasks and nodes. */
+const ingressByList = new WeakMap<readonly Network[], readonly Network[]>();
+
+/** A removed one stays until its tasks have ended. */
+function ingressNetworks(view: StoreView): readonly Network[] {
+  const all = view.networks();
+  const ingress = ingressByList.get(all) ?? all.filter(isIngress);
+  ingressByList.set(all, ingress);
+  return ingress;
+}
+
 function ingressNetwork(view: StoreView): Network | undefined {
-  return view.networks().find((network) => isIngress(network) && !isRemoved(network));
+  return ingressNetworks(view).find((network) => !isRemoved(network));
 }
 
 function presentNetwork(view: StoreView, id: NetworkId): Network | undefined {
@@ -161,10 +172,11 @@ function networksServedBy(view: StoreView, node: Node): readonly Network[] {
     ].flatMap(({ addresses = [] }) => addresses.map(({ networkId }) => networkId)),
   );
   for (const id of networksOfRouter(view, node)) ids.add(id);
+  for (const { id } of ingressNetworks(view)) ids.add(id);
   const canEncrypt = encryptionObstacle(node) === undefined;
-  return view
-    .networks()
-    .filter((network) => isIngress(network) || ids.has(network.id))
+  return [...ids]
+    .sort()
+    .flatMap((id) => view.network(id) ?? [])
     .filter((network) => canEncrypt || !isEncrypted(network));
 }
 
