@@ -3,9 +3,10 @@ import { expect, test } from "vitest";
 import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { livenessLimits } from "../../../../shared/model/liveness-limits.js";
+import { LivenessWorld } from "../../../../test/liveness-world.js";
 import { heartbeatPeriodMs } from "./heartbeat-period.js";
 import { Liveness } from "./liveness.js";
-import type { Verdict } from "./witnesses.js";
+import { type Verdict, Witnesses } from "./witnesses.js";
 
 const NODES = Array.from({ length: 1_000 }, (_, at) => `n${at}` as NodeId);
 const [SILENT, ...OTHERS] = NODES as [NodeId, ...NodeId[]];
@@ -35,5 +36,60 @@ test.each<[string, Verdict, number | undefined, number]>([
       for (const id of liveness.suspects) liveness.probed(id, verdict, nowMs);
     }
     expect(nowMs).toBe(downAtMs);
+  },
+);
+
+function newLeader() {
+  const world = new LivenessWorld();
+  const initial = { state: "ready", periodMs: 500, expectedSessions: NODES.length } as const;
+  for (const id of NODES) world.liveness.expect(id, initial, world.nowMs);
+  const down = () => world.log.filter((line) => line.endsWith("down"));
+  return { world, down };
+}
+
+test.each(["close", "mute"] as const)(
+  "a node that loses its new session may queue again while others return: %s",
+  (loseSession) => {
+    const { world, down } = newLeader();
+    world.connect(SILENT);
+    world[loseSession](SILENT);
+    for (const id of OTHERS) world.run(100).connect(id);
+    expect(down()).toEqual([]);
+    world.run(11_000);
+    expect(down()).toEqual([`110.0 ${SILENT} down`]);
+  },
+);
+
+test("the return of others does not delay the loss of a host that no witness reaches", () => {
+  const { world, down } = newLeader();
+  world.connect(SILENT);
+  world.mute(SILENT);
+  for (const id of OTHERS.slice(0, 900)) world.connect(id);
+  for (const id of OTHERS.slice(900, 930)) {
+    world.run(100).connect(id);
+    world.liveness.probed(SILENT, "unreachable", world.nowMs);
+  }
+  expect(down()).toEqual([`1.2 ${SILENT} down`]);
+});
+
+test.each([100, 700])(
+  "if only %i of a thousand agents reach a new leader, the others that answer probes stay up",
+  (connected) => {
+    const { world, down } = newLeader();
+    const witnesses = new Witnesses();
+    const described = (nodeId: NodeId) => ({ nodeId, address: nodeId, role: "worker" as const });
+    const [lost, reach] = [NODES.at(-1)!, { hostAnswers: true, daemonAnswers: true }];
+    world.connect(...NODES.slice(0, connected));
+    for (let check = 0; check < 400; check++) {
+      // A busy leader's checks are late.
+      const { liveness, nowMs } = world.run(300);
+      const suspects = liveness.suspects.map(described);
+      for (const { probe, witness } of witnesses.plan(suspects, [described(SILENT)], nowMs)) {
+        const verdict =
+          probe.nodeId !== lost && witnesses.answered(witness, { ...probe, ...reach });
+        if (verdict) liveness.probed(probe.nodeId, verdict, nowMs);
+      }
+    }
+    expect(down().map((line) => line.split(" ")[1])).toEqual([lost]);
   },
 );

@@ -23,7 +23,7 @@ import {
   NodeLiveness,
   silenceLimitMs,
 } from "./node-liveness.js";
-import type { Verdict } from "./witnesses.js";
+import { probeTurnMs, type Verdict } from "./witnesses.js";
 
 /**
  * Time to accept one session at the start of a term, when all agents connect at once: a thousand of
@@ -43,6 +43,8 @@ export class Liveness {
   readonly #nodes = new Map<NodeId, NodeLiveness>();
   /** Whether an awaited node has connected since the last check. */
   #hasArrivals = false;
+  /** As of the last check. */
+  #suspectCount = 0;
 
   readonly #readLimits: () => LivenessLimits;
   #currentLimits: LivenessLimits;
@@ -151,7 +153,8 @@ export class Liveness {
 
   /** Takes effect at the next check. */
   probed(nodeId: NodeId, verdict: Verdict, nowMs: number): void {
-    this.#nodes.get(nodeId)?.evidence?.probed(verdict, this.#clock.at(nowMs));
+    const turnMs = probeTurnMs(this.#suspectCount, this.shortestCheckPeriodMs + TOLERANCE_MS);
+    this.#nodes.get(nodeId)?.evidence?.probed(verdict, this.#clock.at(nowMs), turnMs);
   }
 
   /** No other host is in contact with the leader. */
@@ -172,15 +175,21 @@ export class Liveness {
   check(nowMs: number, quorum: "fresh" | "stale"): readonly NodeId[] {
     const atMs = this.#clock.tick(nowMs);
     this.#currentLimits = this.#readLimits();
-    if (this.#hasArrivals && this.#nodes.size >= LARGE_CLUSTER_NODES)
-      for (const node of this.#nodes.values()) node.keepAwaiting(atMs);
+    if (this.#hasArrivals && this.#nodes.size >= LARGE_CLUSTER_NODES) {
+      for (const node of this.#nodes.values()) {
+        node.keepAwaiting(atMs);
+        node.evidence?.mayBeQueued(atMs + this.#nodes.size * SESSION_START_MS);
+      }
+    }
     this.#hasArrivals = false;
     const down = this.#massFailureGuard.suppressesDown(this.#contactSummary(atMs, quorum), atMs)
       ? "suppress"
       : "allow";
     const changed: NodeId[] = [];
+    this.#suspectCount = 0;
     for (const [nodeId, node] of this.#nodes) {
       if (node.check(atMs, down) === "changed") changed.push(nodeId);
+      if (node.evidence !== undefined) this.#suspectCount++;
     }
     return changed;
   }

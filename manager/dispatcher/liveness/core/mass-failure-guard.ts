@@ -23,6 +23,8 @@ export interface ContactSummary {
 /** In a smaller cluster a third is a single node, which may well have failed. */
 const MIN_NODES = 6;
 const MAX_SUPPRESSION_MS = 5_000;
+/** A large cluster waits longer, so that witnesses can probe each silent node several times. */
+const MAX_SUPPRESSION_PER_NODE_MS = 50;
 /**
  * Used if at least half of the nodes respond throughout: then a rack has failed, not the manager.
  * (Fewer may just be those on the manager's own host.)
@@ -59,7 +61,7 @@ export class MassFailureGuard {
   }
 
   #endMs({ silent, expected }: ContactSummary, sinceMs: number): number {
-    const maxEndMs = sinceMs + MAX_SUPPRESSION_MS;
+    const maxEndMs = sinceMs + Math.max(MAX_SUPPRESSION_MS, expected * MAX_SUPPRESSION_PER_NODE_MS);
     const minEndMs = sinceMs + MIN_SUPPRESSION_MS;
     if (!exceedsThird(silent, expected)) {
       return Math.min(maxEndMs, Math.max(minEndMs, this.#lastOutageMs + RECONNECT_MS));

@@ -237,7 +237,7 @@ export class NodeLiveness {
     const silenceMs = atMs - phase.lastMessageMs;
     const limits = this.#limits();
     const { limitMs, periodMs } = expectedContact(phase, limits);
-    // A user who has raised the limit or the period wants to wait that long.
+    // Witnesses shorten only the limits that the defaults and the cluster's size give.
     const isRaised =
       limits.silenceMs > SILENCE_LIMIT_MS ||
       limitMs > Math.max(SILENCE_LIMIT_MS, limits.ofSizeMs ?? 0);

@@ -198,8 +198,13 @@ function verdictOf({ answers, node }: Round, baseline: Baseline): Verdict | unde
   return counted.length >= WITNESSES_MIN && !all.includes(undefined) ? "unreachable" : "unanswered";
 }
 
-/** Three rounds of probes, and enough for an agent to reconnect. */
-const VALID_MS = 3_000;
+/** The time until each of so many suspects has been probed, if checks are so far apart. */
+export function probeTurnMs(suspects: number, checkPeriodMs: number): number {
+  return Math.max(ROUND_MS, Math.ceil(suspects / SUSPECTS_AT_ONCE) * checkPeriodMs);
+}
+
+/** So many turns of probes an answer counts: at least 3 s, which is enough for an agent to reconnect. */
+const VALID_TURNS = 3;
 /**
  * In session limits. The failed tasks of a node without a session are not replaced, so even a
  * reachable one is given up in the end.
@@ -211,7 +216,8 @@ const UNNOTICED_MS = ROUND_MS + PROBE_ATTEMPTS * PROBE_INTERVAL_MS;
 /** What is known about a node since its last message: whether the fault is the node's or the path's. */
 export class SilenceEvidence {
   #verdict: Verdict | undefined;
-  #reachedMs = Number.NEGATIVE_INFINITY;
+  #reachedUntilMs = Number.NEGATIVE_INFINITY;
+  #queuedUntilMs = Number.NEGATIVE_INFINITY;
   #leaderIsolatedMs = Number.NEGATIVE_INFINITY;
   /** When the first probe failed, if none has succeeded since. */
   #unansweredMs: number | undefined;
@@ -231,13 +237,19 @@ export class SilenceEvidence {
     return atMs - (this.#unansweredMs ?? atMs) >= Math.max(ROUND_MS, silenceMs - UNNOTICED_MS);
   }
 
-  probed(verdict: Verdict, atMs: number): void {
+  /** @param turnMs see `probeTurnMs` */
+  probed(verdict: Verdict, atMs: number, turnMs: number): void {
     const hostAnswers = verdict === "reachable" || verdict === "host-only";
     this.#unansweredMs = hostAnswers ? undefined : (this.#unansweredMs ?? atMs);
     if (verdict === "unanswered") return;
     this.#verdict = verdict;
-    if (verdict === "reachable") this.#reachedMs = atMs;
-    if (verdict === "unreachable") this.#reachedMs = Number.NEGATIVE_INFINITY;
+    if (verdict === "reachable") this.#reachedUntilMs = atMs + VALID_TURNS * turnMs;
+    if (verdict === "unreachable") this.#reachedUntilMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Agents queue for a new leader, and this node's may be among them. */
+  mayBeQueued(untilMs: number): void {
+    this.#queuedUntilMs = untilMs;
   }
 
   /** All other nodes are silent. That says nothing about a host that the leader's host reaches. */
@@ -248,10 +260,12 @@ export class SilenceEvidence {
 
   /** Why the node stays up although it is silent; undefined if there is no reason. */
   reasonToWait(silenceMs: number, atMs: number, { closedMs }: LivenessLimits): string | undefined {
-    if (atMs - this.#reachedMs < VALID_MS && silenceMs < REACHABLE_LIMITS * closedMs)
+    if (atMs < this.#reachedUntilMs && silenceMs < REACHABLE_LIMITS * closedMs)
       return "no heartbeats reach the leader, but the node answers probes";
-    if (atMs - this.#leaderIsolatedMs < VALID_MS && silenceMs < closedMs)
+    if (atMs - this.#leaderIsolatedMs < VALID_TURNS * ROUND_MS && silenceMs < closedMs)
       return "the leader reaches no other node";
+    if (atMs < this.#queuedUntilMs && !this.isUnanswered)
+      return "agents are still connecting to the new leader";
     return undefined;
   }
 }
