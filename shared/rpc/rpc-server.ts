@@ -2,7 +2,6 @@
  * gRPC server with mutual TLS. An interceptor authorizes every call according to the declaration of
  * its method. Handlers receive the authenticated caller and throw `ClusterError`s.
  */
-import { type AddressInfo, createServer, type Server as Listener } from "node:net";
 import type { PeerCertificate, TLSSocket } from "node:tls";
 
 import {
@@ -39,6 +38,7 @@ import {
   type UnaryMethod,
 } from "./rpc-method.js";
 import { DuplexStream, type RpcStream } from "./rpc-stream.js";
+import { TcpListener } from "./tcp-listener.js";
 import { type CertifiedNode, type IdentitySource, readNodeCertificate } from "./tls-identity.js";
 
 export type UnaryHandler<Request, Response> = (
@@ -66,8 +66,6 @@ const PING_PERIOD_MS = 10_000;
 const PING_TIMEOUT_MS = 10_000;
 /** Callers without a certificate send a join token, a certificate request and a node's id. */
 const OPEN_MESSAGE_LIMIT_BYTES = 64 * 1024;
-/** The accept queue has Linux's default `somaxconn`. To agents a full queue looks like a partition. */
-const BACKLOG = 4_096;
 /** Anyone can cause them. */
 const REJECTIONS_LOGGED_PER_SECOND = 10;
 
@@ -86,7 +84,7 @@ export class RpcServer {
   readonly #logger: Logger;
   readonly #connections: PeerConnections;
   readonly #handshakes = new HandshakeQueue();
-  readonly #listeners = new Set<Listener>();
+  readonly #listeners = new Set<TcpListener>();
   #rejections = { secondMs: 0, count: 0 };
 
   constructor(options: {
@@ -164,9 +162,9 @@ export class RpcServer {
    * @returns the port that was chosen if the address has port 0
    * @throws UnavailableError cannot listen on the address
    */
-  listen(address: HostPort): Promise<number> {
+  async listen(address: HostPort): Promise<number> {
     const injector = this.#server.createConnectionInjector(this.#credentials);
-    const listener = createServer((socket) => {
+    const listener = new TcpListener((socket) => {
       this.#connections.add(socket);
       // Without a listener a reset before the handshake would end the process.
       socket.on("error", () => undefined);
@@ -178,17 +176,14 @@ export class RpcServer {
             if (!socket.destroyed && !this.#bulk.take(socket)) injector.injectConnection(socket);
           });
       });
-    });
+    }, this.#logger);
     this.#listeners.add(listener);
-    return new Promise((resolve, reject) => {
-      listener.once("error", (cause) => {
-        const target = formatHostPort(address);
-        reject(new UnavailableError(`cannot listen on ${target}: ${cause.message}`, { cause }));
-      });
-      listener.listen({ ...address, backlog: BACKLOG }, () =>
-        resolve((listener.address() as AddressInfo).port),
-      );
-    });
+    try {
+      return await listener.listen(address);
+    } catch (cause) {
+      const reason = `cannot listen on ${formatHostPort(address)}: ${(cause as Error).message}`;
+      throw new UnavailableError(reason, { cause });
+    }
   }
 
   /** Closes all connections immediately. */
