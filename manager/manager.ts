@@ -29,6 +29,8 @@ import type { HttpAnswer, HttpRequest } from "./forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
 import { RequestForwarder } from "./forward/request-forwarder.js";
 import { ImageStore } from "./images/image-store.js";
+import { runInTurns } from "./loops/run-in-turns.js";
+import { parseCertificates } from "./routes/certificates/route-certificates.js";
 import { LeaderLoops } from "./loops/leader-loops.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
 import { EventLog } from "./monitoring/events/event-log.js";
@@ -165,7 +167,9 @@ export class Manager implements ApiManager {
         notifier,
         new RouteMonitor({ ...options, store, routers: () => this.routers }),
       ]);
-    this.#loops = new LeaderLoops({ loops, logger, onFailed: options.onFatal });
+    const prepare = (signal: AbortSignal): Promise<void> =>
+      runInTurns(parseCertificates(store.committed, clock.wallMs()), clock, signal);
+    this.#loops = new LeaderLoops({ loops, prepare, logger, onFailed: options.onFatal });
     const locking = { ...options, store, catchUp: () => this.#catchUp() };
     const spareKeys = new SpareKeys(options.dataDir, random);
     this.#autolock = new Autolock({ ...locking, files: log.files, spareKeys });

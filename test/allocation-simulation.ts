@@ -2,6 +2,7 @@
  * A store with an allocator that decides synchronously, on a manual clock: a minimal cluster for
  * testing allocations.
  */
+import { runAtOnce } from "../shared/core/steps.js";
 import { expect } from "vitest";
 
 import type { AllocationContext } from "../manager/orchestration/allocator/core/allocate.js";
@@ -31,7 +32,7 @@ export class AllocationSimulation {
   /** @param observe called with each event after it was applied */
   constructor(observe: (event: StoreEvent) => void = () => undefined) {
     this.#observe = observe;
-    this.#pending = new PendingAllocations(this.view, this.#nowMs);
+    this.#pending = runAtOnce(PendingAllocations.load(this.view, this.#nowMs));
   }
 
   get view() {
@@ -56,9 +57,9 @@ export class AllocationSimulation {
 
   /** Leadership moves to a manager that has tracked all events. */
   changeLeader(): void {
-    this.#pending = new PendingAllocations(this.view, this.#nowMs, {
-      recentlyReleased: this.#freed,
-    });
+    this.#pending = runAtOnce(
+      PendingAllocations.load(this.view, this.#nowMs, { recentlyReleased: this.#freed }),
+    );
   }
 
   /**

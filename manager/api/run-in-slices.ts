@@ -1,11 +1,9 @@
 /** Runs a long computation for a request without holding up the manager. */
+import type { Steps } from "../../shared/core/steps.js";
 import type { Clock } from "../../shared/ports/clock.js";
 
 /** After this much work it pauses for as long as it has worked, so it uses half a core at most. */
 const SLICE_MS = 10;
-
-/** A computation that yields wherever it may pause. */
-export type Steps<T> = Generator<undefined, T>;
 
 /** @throws the signal's reason */
 export async function runInSlices<T>(
@@ -22,20 +20,4 @@ export async function runInSlices<T>(
     await clock.sleep(workedMs, signal);
     resumedMs = clock.nowMs();
   }
-}
-
-export function runAtOnce<T>(steps: Steps<T>): T {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
-
-export function* mapInSteps<T, R>(items: readonly T[], map: (item: T) => R): Steps<R[]> {
-  const results: R[] = [];
-  for (const item of items) {
-    results.push(map(item));
-    yield;
-  }
-  return results;
 }

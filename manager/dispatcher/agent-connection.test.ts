@@ -31,6 +31,7 @@ async function sessionAfter(otherSets: number) {
         ended: new AbortController().signal,
       },
       draining: () => [],
+      whenCurrent: (then) => then(),
       currentState: () => ({ view: new Tables(), fence: LOWEST_FENCE, networks: undefined }),
       nodeState: () => "up",
     },

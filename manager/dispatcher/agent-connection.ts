@@ -38,6 +38,8 @@ export interface AgentConnectionOptions {
   readonly clock: Clock;
   /** Shared by all sessions. */
   readonly paces: SendPaces;
+  /** Calls back when `currentState` may be asked. */
+  readonly whenCurrent: (then: () => void) => void;
   /** The committed state with its fence, and the node's network state. */
   readonly currentState: () => {
     readonly view: StoreView;
@@ -200,7 +202,7 @@ export class AgentConnection {
     this.#sending = "scheduled";
     this.#options.clock.after(delayMs, () => {
       void this.#options.stream.drained().then(() => {
-        this.#sendPending();
+        this.#options.whenCurrent(() => this.#sendPending());
       });
     });
   }

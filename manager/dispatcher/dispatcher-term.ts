@@ -150,6 +150,7 @@ export class DispatcherTerm {
           stream,
           clock,
           paces: this.#paces,
+          whenCurrent: (then) => this.#networkState.whenCurrent(then),
           currentState: () => ({ ...this.#current(), networks: this.#networkState.of(nodeId) }),
           draining: () => this.#networkState.drainingOn(nodeId),
           nodeState: () => this.#monitor.stateOf(nodeId),

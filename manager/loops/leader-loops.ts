@@ -15,6 +15,7 @@ export interface LeaderLoop {
 
 export class LeaderLoops {
   readonly #loops: () => readonly LeaderLoop[];
+  readonly #prepare: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly #logger: Logger;
   readonly #onFailed: (error: unknown) => void;
   #leadershipLost: AbortController | undefined;
@@ -23,14 +24,17 @@ export class LeaderLoops {
 
   /**
    * @param options.loops creates the loops of a term, without state of an earlier one.
+   * @param options.prepare what several loops would otherwise do at once when they start.
    * @param options.onFailed a loop ended by itself, which is a bug: the process should exit.
    */
   constructor(options: {
     readonly loops: () => readonly LeaderLoop[];
+    readonly prepare?: (signal: AbortSignal) => Promise<void>;
     readonly logger: Logger;
     readonly onFailed: (error: unknown) => void;
   }) {
     this.#loops = options.loops;
+    this.#prepare = options.prepare;
     this.#logger = options.logger;
     this.#onFailed = options.onFailed;
   }
@@ -58,6 +62,9 @@ export class LeaderLoops {
   }
 
   async #runTerm(term: number, leadershipLost: AbortSignal): Promise<void> {
+    await this.#prepare?.(leadershipLost).catch((error: unknown) => {
+      if (!leadershipLost.aborted) throw error;
+    });
     if (leadershipLost.aborted) return;
     this.#logger.info({ term }, "leading: starting the leader's loops");
     await runWhileLeader(this.#loops(), leadershipLost);

@@ -56,7 +56,11 @@ async function happen(steps: string): Promise<void> {
 }
 
 /** As the host of slot 3 has it. */
-const hostState = () => new NodeNetworksIndex(swarm.api.store.committed).of(taskOf(3).nodeId!)!;
+const hostState = () => {
+  const index = new NodeNetworksIndex(swarm.api.store.committed);
+  index.update(swarm.api.store.committed);
+  return index.of(taskOf(3).nodeId!)!;
+};
 
 function lookUp(name: string) {
   const state = dnsState(

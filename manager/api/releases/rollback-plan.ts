@@ -41,7 +41,7 @@ import { checkServiceChanges } from "../access/check-service-changes.js";
 import { findService } from "../core/find-object.js";
 import { dryRunChange } from "../explain/core/dry-run-change.js";
 import { checkRouterObjects } from "../routes/check-routes.js";
-import { mapInSteps, type Steps } from "../run-in-slices.js";
+import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { usersOf } from "../secrets/core/rotation.js";
 import { mountsByService, mountWarnings } from "../services/core/mount-warnings.js";
 import { policyWarnings } from "../services/core/policy-warnings.js";

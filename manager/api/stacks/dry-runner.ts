@@ -5,7 +5,8 @@ import { copyState } from "../../store/core/copy-state.js";
 import { Head } from "../../store/core/head.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { dryRunInput } from "../explain/explain-routes.js";
-import { runAtOnce, runInSlices, type Steps } from "../run-in-slices.js";
+import { runAtOnce, type Steps } from "../../../shared/core/steps.js";
+import { runInSlices } from "../run-in-slices.js";
 
 /** A small stack is planned at once, because a copy of a large state would take longer than the plan. */
 const OBJECTS_AT_ONCE = 50;

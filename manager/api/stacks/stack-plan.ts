@@ -54,7 +54,7 @@ import { planNetwork } from "../networks/core/network-changes.js";
 import { hostRanges } from "../networks/host-ranges.js";
 import { disconnection, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { mapInSteps, type Steps } from "../run-in-slices.js";
+import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { checkFileSpec } from "../secrets/core/file-changes.js";
 import { earlierVersions, planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";

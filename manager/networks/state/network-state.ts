@@ -3,11 +3,13 @@
  * affected nodes, and holds back orders to stop until the endpoints of the tasks are drained.
  * Changes in quick succession are combined.
  */
+import type { Steps } from "../../../shared/core/steps.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import { isDown } from "../../../shared/model/node.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import { runInTurns } from "../../loops/run-in-turns.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../../store/store-access.js";
 import {
@@ -22,6 +24,8 @@ import { removesEndpoints } from "./core/service-endpoints.js";
 
 /** Combines the commands of one decision. */
 const BATCH_DELAY_MS = 3;
+/** The store changes during each round. What is left after these is done at once, so that no session starves. */
+const CATCH_UP_ROUNDS = 3;
 
 /** `removals`: an endpoint must get no more connections, which is more urgent than any addition. */
 export type NetworkChange = "additions" | "removals";
@@ -51,7 +55,9 @@ export class NetworkStatePublisher {
   /** The kind of the changes that are not published yet. */
   #change: NetworkChange = "additions";
   #timeout: Timer | undefined;
-  #ended = false;
+  readonly #term = new AbortController();
+  /** Set while the index catches up. */
+  #waiting: (() => void)[] | undefined;
 
   /** Must be created before the dispatcher watches the store, which asks `isDraining`. */
   constructor(options: NetworkStatePublisherOptions) {
@@ -61,20 +67,32 @@ export class NetworkStatePublisher {
     this.#watch = store.watch(({ events }) => {
       for (const event of events) this.#observe(event);
     });
+    this.whenCurrent(() => this.#publishIfDirty());
     const { routers, taskIds } = unfinishedDrains(store.committed);
     for (const taskId of taskIds) this.#drains.start(taskId);
     this.#awaitNodes(routers);
   }
 
   close(): void {
-    this.#ended = true;
+    this.#term.abort();
     this.#timeout?.cancel();
     this.#watch.close();
   }
 
+  /** Calls back as soon as `of` takes little time, which is usually at once. */
+  whenCurrent(then: () => void): void {
+    if (this.#waiting !== undefined) this.#waiting.push(then);
+    else if (this.#index.isFarBehind) {
+      const { signal } = this.#term;
+      runInTurns(this.#catchUp([then]), this.#options.clock, signal).catch((error: unknown) => {
+        if (!signal.aborted) throw error;
+      });
+    } else then();
+  }
+
   /** The node's current network state; the same object as long as it has not changed. */
   of(nodeId: NodeId): NodeNetworks | undefined {
-    this.#publish();
+    this.#publishIfDirty();
     return this.#index.of(nodeId);
   }
 
@@ -114,12 +132,27 @@ export class NetworkStatePublisher {
     this.#update = "scheduled";
     this.#options.clock.after(BATCH_DELAY_MS, () => {
       this.#update = "idle";
-      if (!this.#ended) this.#publish();
+      if (!this.#term.signal.aborted) this.whenCurrent(() => this.#publishIfDirty());
     });
   }
 
+  *#catchUp(waiting: (() => void)[]): Steps<void> {
+    this.#waiting = waiting;
+    for (let round = 0; round < CATCH_UP_ROUNDS && this.#index.isFarBehind; round++)
+      yield* this.#index.catchUp(this.#options.store.committed);
+    this.#waiting = undefined;
+    this.#publish();
+    for (const then of waiting) {
+      this.whenCurrent(then);
+      yield;
+    }
+  }
+
+  #publishIfDirty(): void {
+    if (this.#index.isDirty) this.#publish();
+  }
+
   #publish(): void {
-    if (!this.#index.isDirty) return;
     const { sessions, store } = this.#options;
     const changed = this.#index.update(store.committed);
     const recipients = [...changed].filter((nodeId) => sessions.has(nodeId));
@@ -140,7 +173,7 @@ export class NetworkStatePublisher {
     const { clock } = this.#options;
     const { dueMs } = this.#drains;
     this.#timeout?.cancel();
-    if (this.#ended || dueMs === Infinity) return;
+    if (this.#term.signal.aborted || dueMs === Infinity) return;
     this.#timeout = clock.after(Math.max(0, dueMs - clock.nowMs()), () => {
       this.#releaseOverdue(dueMs);
       this.#scheduleTimeout();

@@ -6,6 +6,7 @@ import { ROUTER_MARK, ROUTER_SERVICE } from "../../../shared/model/router.js";
 import type { Task } from "../../../shared/model/task.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
+import { BusyClock } from "../../../test/busy-clock.js";
 import {
   sampleNode,
   sampleService,
@@ -164,3 +165,35 @@ test.each(["before", "after"])(
     await running;
   },
 );
+
+test("a new leader lets other work through while it reads the addresses, and misses no change meanwhile", async () => {
+  const clock = new BusyClock();
+  const { store } = createMemoryStore({ clock });
+  const lead = async (meanwhile: () => void): Promise<void> => {
+    const stop = new AbortController();
+    const recentlyReleased = new RecentlyReleased();
+    clock.after(0, meanwhile);
+    const allocator = new Allocator({ store, clock, recentlyReleased, logger: silentLogger });
+    const running = allocator.run(stop);
+    await clock.advance(1);
+    stop.abort();
+    await running;
+  };
+  const addTask = (slot: number): Promise<unknown> => {
+    const task = sampleTask({ service: "web", slot, state: "new" });
+    return store.update((tx) => tx.apply({ kind: "create-task", task }));
+  };
+  await raise(store, -10);
+  await lead(() => undefined);
+  await addTask(ROOM - 1);
+
+  let unallocated = 0;
+  await lead(() => {
+    unallocated = store.committed.tasksInState("new").length;
+    void addTask(ROOM);
+  });
+
+  expect(unallocated).toBe(1);
+  const addresses = store.committed.tasks().flatMap((task) => addressOf(task) ?? []);
+  expect(new Set(addresses).size).toBe(ROOM - 8);
+});

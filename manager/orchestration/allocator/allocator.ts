@@ -8,10 +8,13 @@
  * another manager was leader when it was released. If an allocation fails, the reason is stored on
  * the task and the allocation is retried.
  */
+import type { Steps } from "../../../shared/core/steps.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
+import { runInTurns } from "../../loops/run-in-turns.js";
+import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreAccess } from "../../store/store-access.js";
 import { decideAllocation } from "./core/allocate.js";
 import { type AllocationKey, PendingAllocations } from "./core/pending-allocations.js";
@@ -36,8 +39,10 @@ export class Allocator implements LeaderLoop {
   readonly name = "allocator";
   readonly #options: AllocatorOptions;
   readonly #loop: ControlLoop<Key>;
-  /** Set once it runs. */
+  /** Undefined until it is loaded, at the start and after a failed command. */
   #pending: PendingAllocations | undefined;
+  /** What was pending before a failed command. */
+  #former: PendingAllocations | undefined;
 
   constructor(options: AllocatorOptions) {
     this.#options = options;
@@ -45,13 +50,12 @@ export class Allocator implements LeaderLoop {
       name: this.name,
       clock: options.clock,
       logger: options.logger.child({ part: this.name }),
-      reconcile: (key) => this.#pass(key),
+      reconcile: (key, signal) => this.#pass(key, signal),
     });
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { store, clock, recentlyReleased } = this.#options;
-    this.#pending = new PendingAllocations(store.committed, clock.nowMs(), { recentlyReleased });
+    const { store, clock } = this.#options;
     const watch = store.watch(({ events }) => {
       this.#pending?.observe(events, clock.nowMs());
       this.#enqueueWork();
@@ -92,13 +96,29 @@ export class Allocator implements LeaderLoop {
         pending.retryBlocked();
         throw error;
       }
-      const former = this.#pending ?? pending;
-      this.#pending = new PendingAllocations(store.committed, clock.nowMs(), { former });
+      this.#former ??= this.#pending;
+      this.#pending = undefined;
       throw error;
     }
   }
 
-  async #pass(key: Key): Promise<void> {
+  *#load(): Steps<void> {
+    const { store, clock, recentlyReleased } = this.#options;
+    const missed: (readonly StoreEvent[])[] = [];
+    const watch = store.watch(({ events }) => void missed.push(events));
+    try {
+      const known = { former: this.#former, recentlyReleased };
+      const pending = yield* PendingAllocations.load(store.committed, clock.nowMs(), known);
+      for (const events of missed) pending.observe(events, clock.nowMs());
+      this.#pending = pending;
+      this.#former = undefined;
+    } finally {
+      watch.close();
+    }
+  }
+
+  async #pass(key: Key, signal: AbortSignal): Promise<void> {
+    if (this.#pending === undefined) await runInTurns(this.#load(), this.#options.clock, signal);
     if (key === "blocked") this.#pending?.retryBlocked();
     await this.#write(this.#pending?.take(KEYS_PER_COMMAND) ?? []);
     this.#enqueueWork();
@@ -106,6 +126,6 @@ export class Allocator implements LeaderLoop {
   }
 
   #enqueueWork(): void {
-    if (this.#pending?.hasWork === true) this.#loop.enqueue("pending");
+    if (this.#pending === undefined || this.#pending.hasWork) this.#loop.enqueue("pending");
   }
 }

@@ -1,10 +1,12 @@
 /** The certificate of each route and what is wrong with it, for the routers and the API. It only reads. */
+import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Route } from "../../../shared/model/route.js";
 import { ROUTER_SECRET_PREFIX } from "../../../shared/model/router.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { findRecord, listRecords } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
+import { claimedRoutes } from "../core/claimed-routes.js";
 import { type NameState, nextStep } from "./core/attempts.js";
 import { localCertificates } from "./core/housekeeping.js";
 import { warningMs } from "./core/lifetime.js";
@@ -67,6 +69,12 @@ export function routeCertificates(view: StoreView, wallMs: number): RouteCertifi
       return served ? statusOf(served, wallMs) : { state: "pending" };
     },
   };
+}
+
+/** Parsing a certificate takes milliseconds, and is done once. A new leader needs all of them. */
+export function parseCertificates(view: StoreView, wallMs: number): Steps<unknown> {
+  const certificates = routeCertificates(view, wallMs);
+  return mapInSteps(claimedRoutes(view), ({ route }) => certificates.of(route));
 }
 
 /** Accepts every route without `cert`. @throws InvalidArgumentError */

@@ -28,11 +28,17 @@ const encrypted: readonly Step[] = [
   (world) => world.allocateAll(),
 ];
 
+function indexOf(view: StoreView): NodeNetworksIndex {
+  const index = new NodeNetworksIndex(view);
+  index.update(view);
+  return index;
+}
+
 /** Applies the steps and settles the index after each one. */
 function follow(all: readonly Step[], check: (view: StoreView, index: NodeNetworksIndex) => void) {
   const events: StoreEvent[] = [];
   const world = newSimulation((event) => void events.push(event));
-  const index = new NodeNetworksIndex(world.view);
+  const index = indexOf(world.view);
   for (const step of all) {
     step(world);
     const before = networksByNode(world.view, index);
@@ -69,7 +75,7 @@ test("only a cluster with a router sends its nodes which peers are down", () => 
   ];
   const events: StoreEvent[] = [];
   const world = newSimulation((event) => void events.push(event));
-  const index = new NodeNetworksIndex(world.view);
+  const index = indexOf(world.view);
   const seen = all.map((step) => {
     step(world);
     for (const event of events.splice(0)) index.observe(event, world.view);
@@ -84,11 +90,31 @@ describe("the network state of the nodes, after any sequence of changes", () => 
     fc.assert(
       fc.property(steps, (all) => {
         follow(all, (view, index) => {
-          const fresh = new NodeNetworksIndex(view);
+          const fresh = indexOf(view);
           for (const { id } of view.nodes()) expect(index.of(id)).toEqual(fresh.of(id));
         });
       }),
       { numRuns: byTier({ gate: 20, release: 100 }) },
+    );
+  });
+
+  test("equals it too if they occur while it catches up", () => {
+    fc.assert(
+      fc.property(steps, steps, (before, meanwhile) => {
+        const events: StoreEvent[] = [];
+        const world = newSimulation((event) => void events.push(event));
+        for (const step of before) step(world);
+        const [index, left] = [new NodeNetworksIndex(world.view), [...meanwhile]];
+        for (const _ of index.catchUp(world.view)) {
+          events.length = 0;
+          left.shift()?.(world);
+          for (const event of events) index.observe(event, world.view);
+        }
+        index.update(world.view);
+        const fresh = indexOf(world.view);
+        for (const { id } of world.view.nodes()) expect(index.of(id)).toEqual(fresh.of(id));
+      }),
+      { numRuns: byTier({ gate: 40, release: 400 }) },
     );
   });
 

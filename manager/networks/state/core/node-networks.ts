@@ -4,6 +4,7 @@
  * service's networks and their nodes. Unchanged parts keep their object identity, down to single
  * endpoint lists, so that comparing references is enough.
  */
+import { mapInSteps, runAtOnce, type Steps } from "../../../../shared/core/steps.js";
 import type { Attachment } from "../../../../shared/model/attachment.js";
 import { type Cluster, dataPathOf } from "../../../../shared/model/cluster.js";
 import type { NetworkId, NodeId, ServiceId } from "../../../../shared/model/ids.js";
@@ -48,6 +49,8 @@ interface KnownOverlay {
 
 const NO_KEYS: readonly NetworkKey[] = [];
 const NO_PORTS: readonly IngressPort[] = [];
+/** So many changed services and networks take about a tenth of a second. */
+const FAR_BEHIND = 200;
 
 export class NodeNetworksIndex {
   readonly #services = new Map<ServiceId, ServiceEndpoints>();
@@ -63,20 +66,25 @@ export class NodeNetworksIndex {
   readonly #dirtyNetworks = new Set<NetworkId>();
   readonly #dirtyNodes = new Set<NodeId>();
   #arePortsDirty = false;
+  /** Since the last `update`. */
+  readonly #changedNodes = new Set<NodeId>();
   /** Only routers need to know which peers are down, and each such change is sent to all nodes. */
   #hasRouter = false;
 
+  /** It has no states before the first update. */
   constructor(view: StoreView) {
     for (const id of servicesWithEndpoints(view)) this.#dirtyServices.add(id);
     for (const node of view.nodes()) this.#observeNode(undefined, node);
-    this.update(view);
+  }
+
+  /** Whether an update would take long, as the first one does, and that after many nodes were lost. */
+  get isFarBehind(): boolean {
+    return this.#dirtyServices.size + this.#dirtyNetworks.size > FAR_BEHIND;
   }
 
   get isDirty(): boolean {
-    return (
-      this.#arePortsDirty ||
-      this.#dirtyServices.size + this.#dirtyNetworks.size + this.#dirtyNodes.size > 0
-    );
+    const sets = [this.#dirtyServices, this.#dirtyNetworks, this.#dirtyNodes, this.#changedNodes];
+    return this.#arePortsDirty || sets.some(({ size }) => size > 0);
   }
 
   /**
@@ -124,19 +132,23 @@ export class NodeNetworksIndex {
 
   /** @returns the nodes whose network state has changed */
   update(view: StoreView): ReadonlySet<NodeId> {
+    runAtOnce(this.catchUp(view));
+    return new Set(takeAll(this.#changedNodes));
+  }
+
+  /** The work of an update. The events between its steps are left to the next one, which must follow. */
+  *catchUp(view: StoreView): Steps<void> {
     const hasRouter = view.serviceByName(ROUTER_SERVICE) !== undefined;
     if (hasRouter !== this.#hasRouter) for (const { id } of view.networks()) this.#markNetwork(id);
     this.#hasRouter = hasRouter;
-    for (const id of this.#dirtyServices) this.#settleService(id, view);
-    this.#dirtyServices.clear();
-    for (const id of this.#dirtyNetworks) this.#settleNetwork(id, view);
+    yield* mapInSteps(takeAll(this.#dirtyServices), (id) => this.#settleService(id, view));
+    yield* mapInSteps(takeAll(this.#dirtyNetworks), (id) => this.#settleNetwork(id, view));
     if (this.#arePortsDirty) this.#settlePorts(view);
-    this.#dirtyNetworks.clear();
     this.#arePortsDirty = false;
-    const changed = new Set<NodeId>();
-    for (const id of this.#dirtyNodes) if (this.#settleNode(id, view)) changed.add(id);
-    this.#dirtyNodes.clear();
-    return changed;
+    for (const id of takeAll(this.#dirtyNodes)) {
+      if (this.#settleNode(id, view)) this.#changedNodes.add(id);
+      yield;
+    }
   }
 
   #markNetwork(id: NetworkId | undefined): void {
@@ -279,6 +291,12 @@ export class NodeNetworksIndex {
     this.#overlays.set(gateways, { network, shared, overlay });
     return overlay;
   }
+}
+
+function takeAll<T>(set: Set<T>): readonly T[] {
+  const all = [...set];
+  set.clear();
+  return all;
 }
 
 /** Returns the previous list if both are equal. */

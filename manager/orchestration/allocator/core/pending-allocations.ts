@@ -2,6 +2,7 @@
  * The work queue of the allocator and the addresses in use, both derived from the store's events.
  * Failed allocations are kept separately and retried periodically.
  */
+import type { Steps } from "../../../../shared/core/steps.js";
 import { type Attachment, isAllocated } from "../../../../shared/model/attachment.js";
 import { stableRevision } from "../../../../shared/model/canary.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
@@ -29,7 +30,7 @@ export type AllocationKey =
 
 interface Known {
   /** The state before a command that failed. */
-  readonly former?: PendingAllocations;
+  readonly former?: PendingAllocations | undefined;
   /** Releases tracked by this manager before it became leader. */
   readonly recentlyReleased?: RecentlyReleased;
 }
@@ -43,8 +44,17 @@ export class PendingAllocations {
   readonly #routers = new Map<TaskId, NodeId>();
   #router: ServiceId | undefined;
 
-  /** @param known releases that the store does not contain */
-  constructor(view: StoreView, nowMs: number, { former, recentlyReleased }: Known = {}) {
+  /**
+   * The result is as of the first step. If the view changes afterwards, it must observe these events.
+   * @param known releases that the store does not contain
+   */
+  static *load(
+    view: StoreView,
+    nowMs: number,
+    { former, recentlyReleased }: Known = {},
+  ): Steps<PendingAllocations> {
+    const loaded = new PendingAllocations();
+    const { resources } = loaded;
     const tasks = view.unorderedTasks();
     // The newest last: round-robin allocation continues after it, so that recently released
     // addresses come last.
@@ -58,12 +68,20 @@ export class PendingAllocations {
       ...view.attachments().map((after) => ({ type: "attachment", after }) as const),
       ...view.tasksInState("new").map((after) => ({ type: "task", after }) as const),
     ];
-    this.observe(events, nowMs);
-    for (const task of this.#router ? view.tasksOfService(this.#router) : [])
-      this.#trackRouter(task, task);
-    if (recentlyReleased !== undefined) this.resources.continueCooldowns(recentlyReleased, nowMs);
-    for (const task of holders) this.resources.startTaskCooldown(task, nowMs);
-    if (former !== undefined) this.resources.startCooldownOfAll(former.resources, nowMs);
+    for (const event of events) {
+      resources.observe(event, nowMs);
+      loaded.#enqueue(event);
+      yield;
+    }
+    for (const task of loaded.#router ? view.tasksOfService(loaded.#router) : [])
+      loaded.#trackRouter(task, task);
+    if (recentlyReleased !== undefined) resources.continueCooldowns(recentlyReleased, nowMs);
+    for (const task of holders) {
+      resources.startTaskCooldown(task, nowMs);
+      yield;
+    }
+    if (former !== undefined) resources.startCooldownOfAll(former.resources, nowMs);
+    return loaded;
   }
 
   get hasWork(): boolean {

@@ -2,6 +2,7 @@
  * A copy of the cluster state for dry runs. The real allocator and scheduler decide on it, changes
  * are applied to the copy alone, and its clock advances only on request.
  */
+import { runAtOnce } from "../../../../shared/core/steps.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { applyChange } from "../../../store/core/apply/change.js";
 import type { Change } from "../../../store/core/change.js";
@@ -99,7 +100,7 @@ export class SimulatedState {
     if (this.#pending === undefined) {
       // Most services need no addresses, and building the list of allocations reads every task.
       if (this.#state.tasksInState("new").length === 0) return false;
-      this.#pending = new PendingAllocations(this.#state, this.#time.nowMs);
+      this.#pending = runAtOnce(PendingAllocations.load(this.#state, this.#time.nowMs));
     }
     const pending = this.#pending;
     const keys = pending.take(NO_LIMIT);

@@ -1,0 +1,23 @@
+/**
+ * Runs work of the leader that grows with the state, such as that with which a term begins. A leader that
+ * did it at once would send no heartbeats meanwhile, and be replaced by another that does the same.
+ */
+import type { Steps } from "../../shared/core/steps.js";
+import type { Clock } from "../../shared/ports/clock.js";
+
+/** Several of these in a row are still far below the shortest election timeout. */
+export const TURN_MS = 40;
+
+/** Work that fits into one turn is done before this returns. @throws the signal's reason */
+export async function runInTurns(
+  steps: Steps<unknown>,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  let resumedMs = clock.nowMs();
+  for (const _ of steps) {
+    if (clock.nowMs() - resumedMs < TURN_MS) continue;
+    await clock.sleep(0, signal);
+    resumedMs = clock.nowMs();
+  }
+}
