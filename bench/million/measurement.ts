@@ -64,7 +64,9 @@ export class Measurement {
   /** @param survivors the agents that are expected back */
   async loseLeader(survivors: number): Promise<void> {
     const cluster = this.#cluster;
-    await cluster.kill(await cluster.leader());
+    const killed = await cluster.leader();
+    const { term } = await raftOf(killed);
+    await cluster.kill(killed);
     const written = this.timed("next_write_s", async () => {
       const TaskTemplate = { ContainerSpec: { Image: "none" } };
       const spec = { Name: "next-write", TaskTemplate, Mode: { Replicated: { Replicas: 0 } } };
@@ -74,6 +76,8 @@ export class Measurement {
       await written;
       await until(async () => (await cluster.fleets.report()).connected === survivors);
     });
+    const elections = (await raftOf(await cluster.leader())).term - term;
+    this.add({ name: "elections_after_loss", value: elections, unit: "count", target: 1 });
   }
 
   /** Repeats the request of `service ls`. @returns the milliseconds that the slowest one took */

@@ -15,7 +15,7 @@ import type { ManagerProcess } from "../agents/manager-process.js";
 import { inParallel, numbers } from "../in-parallel.js";
 import { type Figure, median, type Progress } from "../report.js";
 import { waitUntil } from "../wait-until.js";
-import { HugeCluster, LIMIT_MS } from "./huge-cluster.js";
+import { FLEETS, HugeCluster, LIMIT_MS } from "./huge-cluster.js";
 import { CALLERS, create, Measurement } from "./measurement.js";
 
 const REPLICAS = { web: 3, api: 5, worker: 12 } as const;
@@ -38,7 +38,11 @@ export async function runStacks(nodes: number, progress: Progress): Promise<Figu
   await using cluster = new HugeCluster(["nsenter", `--net=${namespacePath(namespace)}`]);
   const run = await Measurement.begin(cluster, `${nodes} nodes`, progress);
   const { fleets } = cluster;
-  await run.timed("joined_s", () => cluster.addAgents(nodes, "networked"));
+  await run.timed("joined_s", async () => {
+    // Ten busy processes on one core would pause for longer than a small cluster lets a node be silent.
+    for (let fleet = 0; fleet < FLEETS; fleet++)
+      await cluster.addAgents(nodes / FLEETS, "networked", 1);
+  });
   await cluster.addAgents(LOSSES, "networked", LOSSES);
   run.add({ name: "nodes_down_while_joining", value: run.down.size, unit: "count", target: 0 });
   const joinedMs = performance.now();
