@@ -7,6 +7,8 @@ export interface LivenessLimits {
   readonly silenceMs: number;
   /** The same limit as the size of the cluster requires it. The longer one applies. */
   readonly ofSizeMs?: number;
+  /** The time that witnesses currently need to probe every silent node once. */
+  readonly turnMs?: number;
   /** The limit after the daemon ended its session, or before its first one. */
   readonly closedMs: number;
   /** While the node's engine is unavailable. */

@@ -65,12 +65,12 @@ const BUGS: Readonly<Record<string, DeliberateBug>> = {
   "a silent node is never marked down": {
     kind: "any",
     found: /after \d+ ms of silence/,
-    plant: () => void vi.spyOn(MassFailureGuard.prototype, "suppressesDown").mockReturnValue(true),
+    plant: () => void vi.spyOn(MassFailureGuard.prototype, "decide").mockReturnValue("suppress"),
   },
   "the mass-failure guard is disabled": {
     kind: "isolated",
     found: /into an isolation/,
-    plant: () => void vi.spyOn(MassFailureGuard.prototype, "suppressesDown").mockReturnValue(false),
+    plant: () => void vi.spyOn(MassFailureGuard.prototype, "decide").mockReturnValue("allow"),
   },
   "witnesses that reach a node are ignored": {
     kind: "witnesses",

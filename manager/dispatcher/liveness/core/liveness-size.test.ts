@@ -39,9 +39,9 @@ test.each<[string, Verdict, number | undefined, number]>([
   },
 );
 
-function newLeader() {
+function newLeader(state: "ready" | "disconnected" = "ready") {
   const world = new LivenessWorld();
-  const initial = { state: "ready", periodMs: 500, expectedSessions: NODES.length } as const;
+  const initial = { state, periodMs: 500, expectedSessions: NODES.length };
   for (const id of NODES) world.liveness.expect(id, initial, world.nowMs);
   const down = () => world.log.filter((line) => line.endsWith("down"));
   return { world, down };
@@ -93,3 +93,29 @@ test.each([100, 700])(
     expect(down().map((line) => line.split(" ")[1])).toEqual([lost]);
   },
 );
+
+test("the nodes that the last leader left disconnected may queue too", () => {
+  const { world, down } = newLeader("disconnected");
+  for (const id of OTHERS.slice(0, 400)) world.run(100).connect(id);
+  world.connect(...OTHERS.slice(400));
+  expect(down()).toEqual([]);
+  world.run(31_000);
+  expect(down()).toEqual([`70.1 ${SILENT} down`]);
+});
+
+test("an answer to a probe counts for less time once the turns are short again", () => {
+  const { world, down } = newLeader();
+  world.run(5_000).liveness.probed(SILENT, "reachable", world.nowMs);
+  world.connect(...OTHERS);
+  world.run(12_000);
+  expect(down()).toEqual([`15.1 ${SILENT} down`]);
+});
+
+test("when most hosts are lost, those that no witness reaches wait no longer than in a small cluster", () => {
+  const { world, down } = newLeader();
+  world.connect(...NODES);
+  world.run(11_000).mute(...NODES.slice(0, 700));
+  world.run(2_000).liveness.probed(SILENT, "unreachable", world.nowMs);
+  world.run(20_000);
+  expect(down()).toEqual([`18.1 ${SILENT} down`]);
+});

@@ -52,7 +52,11 @@ export class Liveness {
 
   /** @param limits read at every check, so that changed cluster settings apply immediately */
   constructor(nowMs: number, limits: () => LivenessLimits = () => DEFAULT_LIVENESS_LIMITS) {
-    this.#readLimits = () => ({ ...limits(), ofSizeMs: silenceLimitOfSizeMs(this.#nodes.size) });
+    this.#readLimits = () => ({
+      ...limits(),
+      ofSizeMs: silenceLimitOfSizeMs(this.#nodes.size),
+      turnMs: probeTurnMs(this.#suspectCount, this.shortestCheckPeriodMs + TOLERANCE_MS),
+    });
     this.#currentLimits = this.#readLimits();
     this.#clock = new StallCompensatedClock(nowMs);
   }
@@ -153,8 +157,7 @@ export class Liveness {
 
   /** Takes effect at the next check. */
   probed(nodeId: NodeId, verdict: Verdict, nowMs: number): void {
-    const turnMs = probeTurnMs(this.#suspectCount, this.shortestCheckPeriodMs + TOLERANCE_MS);
-    this.#nodes.get(nodeId)?.evidence?.probed(verdict, this.#clock.at(nowMs), turnMs);
+    this.#nodes.get(nodeId)?.evidence?.probed(verdict, this.#clock.at(nowMs));
   }
 
   /** No other host is in contact with the leader. */
@@ -182,9 +185,7 @@ export class Liveness {
       }
     }
     this.#hasArrivals = false;
-    const down = this.#massFailureGuard.suppressesDown(this.#contactSummary(atMs, quorum), atMs)
-      ? "suppress"
-      : "allow";
+    const down = this.#massFailureGuard.decide(this.#contactSummary(atMs, quorum), atMs);
     const changed: NodeId[] = [];
     this.#suspectCount = 0;
     for (const [nodeId, node] of this.#nodes) {

@@ -20,11 +20,14 @@ export interface ContactSummary {
   readonly quorum: "fresh" | "stale";
 }
 
+/** Which silent nodes may be marked down. */
+export type Down = "allow" | "if-unreachable" | "suppress";
+
 /** In a smaller cluster a third is a single node, which may well have failed. */
 const MIN_NODES = 6;
 const MAX_SUPPRESSION_MS = 5_000;
-/** A large cluster waits longer, so that witnesses can probe each silent node several times. */
-const MAX_SUPPRESSION_PER_NODE_MS = 50;
+/** A large cluster waits longer for the nodes that witnesses have not found unreachable: they probe in turns. */
+const PROBING_PER_NODE_MS = 50;
 /**
  * Used if at least half of the nodes respond throughout: then a rack has failed, not the manager.
  * (Fewer may just be those on the manager's own host.)
@@ -44,8 +47,7 @@ export class MassFailureGuard {
   /** The last time when more than a third of the nodes did not respond. */
   #lastOutageMs = Number.NEGATIVE_INFINITY;
 
-  /** Whether silent nodes must not be marked down yet. */
-  suppressesDown(contact: ContactSummary, nowMs: number): boolean {
+  decide(contact: ContactSummary, nowMs: number): Down {
     const { due, expected, fresh, silent } = contact;
     if (doOthersRespond(contact)) this.#othersRespondSinceMs ??= nowMs;
     else this.#othersRespondSinceMs = undefined;
@@ -53,15 +55,18 @@ export class MassFailureGuard {
     // One suppression per incident: it ends when all silent nodes have returned or are down.
     if (silent === 0) this.#sinceMs = undefined;
     if (due > 0 && this.#isSuspicious(contact, nowMs)) this.#sinceMs ??= nowMs;
-    return this.#sinceMs !== undefined && nowMs < this.#endMs(contact, this.#sinceMs);
+    if (this.#sinceMs === undefined) return "allow";
+    if (nowMs < this.#endMs(contact, this.#sinceMs, MAX_SUPPRESSION_MS)) return "suppress";
+    const probedMs = this.#endMs(contact, this.#sinceMs, expected * PROBING_PER_NODE_MS);
+    return nowMs < probedMs ? "if-unreachable" : "allow";
   }
 
   #isSuspicious({ silent, expected }: ContactSummary, nowMs: number): boolean {
     return exceedsThird(silent, expected) || nowMs - this.#lastOutageMs < RECONNECT_MS;
   }
 
-  #endMs({ silent, expected }: ContactSummary, sinceMs: number): number {
-    const maxEndMs = sinceMs + Math.max(MAX_SUPPRESSION_MS, expected * MAX_SUPPRESSION_PER_NODE_MS);
+  #endMs({ silent, expected }: ContactSummary, sinceMs: number, maxMs: number): number {
+    const maxEndMs = sinceMs + maxMs;
     const minEndMs = sinceMs + MIN_SUPPRESSION_MS;
     if (!exceedsThird(silent, expected)) {
       return Math.min(maxEndMs, Math.max(minEndMs, this.#lastOutageMs + RECONNECT_MS));

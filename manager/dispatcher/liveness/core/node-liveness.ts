@@ -9,6 +9,7 @@ import { type LivenessLimits, SILENCE_LIMIT_MS } from "../../../../shared/model/
 import type { NodeState } from "../../../../shared/model/node.js";
 import { FailureHistory } from "./failure-history.js";
 import { SILENCE_LIMIT_PERIODS } from "./heartbeat-period.js";
+import type { Down } from "./mass-failure-guard.js";
 import { SilenceEvidence } from "./witnesses.js";
 
 /** Maximum length of the engine's error in a node's status. */
@@ -58,11 +59,8 @@ interface Hold {
 type Phase =
   /** Ready when the term started, but not connected since. */
   | { readonly kind: "awaited"; readonly lastMessageMs: number; readonly limitMs: number }
-  /**
-   * Not expected to be connected when the term started: it has just joined, or its host had ended
-   * the session.
-   */
-  | { readonly kind: "absent"; readonly sinceMs: number }
+  /** Not expected to be connected when the term started: it has just joined, or was disconnected. */
+  | { readonly kind: "absent"; readonly sinceMs: number; readonly isNew: boolean }
   | {
       readonly kind: "connected";
       readonly lastMessageMs: number;
@@ -120,9 +118,9 @@ export class NodeLiveness {
     return this.#phase.kind === "down";
   }
 
-  /** Was ready in an earlier term, and has not connected in this one. */
+  /** Was up in an earlier term, and has not connected in this one. */
   get isAwaited(): boolean {
-    return this.#phase.kind === "awaited";
+    return this.#phase.kind === "awaited" || (this.#phase.kind === "absent" && !this.#phase.isNew);
   }
 
   /** Its daemon has ended the session, and nothing suggests that the host is gone. */
@@ -216,8 +214,9 @@ export class NodeLiveness {
 
   /** The node may be queued behind others that connect, so its timeout starts again. */
   keepAwaiting(atMs: number): void {
-    if (this.#phase.kind !== "awaited" || this.#evidence?.isUnreachable === true) return;
-    this.#phase = { ...this.#phase, lastMessageMs: atMs };
+    if (!this.isAwaited || this.#evidence?.isUnreachable === true) return;
+    if (this.#phase.kind === "awaited") this.#phase = { ...this.#phase, lastMessageMs: atMs };
+    if (this.#phase.kind === "absent") this.#phase = { ...this.#phase, sinceMs: atMs };
   }
 
   /** The node's host answers, so its daemon is restarting. */
@@ -255,8 +254,8 @@ export class NodeLiveness {
     return phase.lastMessageMs + overdueAfterMs(phase.periodMs) - atMs;
   }
 
-  /** @param down `suppress`: a silent node keeps its status for now. @returns whether it changed. */
-  check(atMs: number, down: "allow" | "suppress"): "changed" | "same" {
+  /** @returns whether the status has changed */
+  check(atMs: number, down: Down): "changed" | "same" {
     if (this.#isOverdue(atMs)) this.#evidence ??= new SilenceEvidence();
     const next = this.#nextStatus(atMs, down);
     if (next === undefined || isSame(next, this.#status)) return "same";
@@ -264,18 +263,20 @@ export class NodeLiveness {
     return "changed";
   }
 
-  #nextStatus(atMs: number, down: "allow" | "suppress"): LivenessStatus | undefined {
+  #nextStatus(atMs: number, down: Down): LivenessStatus | undefined {
     const phase = this.#phase;
+    const isSuppressed =
+      down === "suppress" || (down === "if-unreachable" && this.#evidence?.isUnreachable !== true);
     switch (phase.kind) {
       case "connected":
       case "awaited":
         if (this.contact(atMs) !== "due") return this.#whileConnected(atMs);
-        if (down === "suppress") return undefined;
+        if (isSuppressed) return undefined;
         return this.#timeOut(HEARTBEAT_FAILURE, phase.lastMessageMs, atMs);
       case "closed":
         if (atMs - phase.sinceMs >= this.#limits().closedMs)
           return this.#timeOut(NO_SESSION, phase.sinceMs, atMs);
-        if (down === "allow" && this.#evidence?.isHostGone(atMs, this.#limits()) === true)
+        if (!isSuppressed && this.#evidence?.isHostGone(atMs, this.#limits()) === true)
           return this.#timeOut(HOST_GONE, phase.sinceMs, atMs);
         if (atMs - phase.sinceMs < DISCONNECTED_AFTER_MS) return undefined;
         return this.#status?.state === "disconnected" ? undefined : DISCONNECTED;
@@ -363,7 +364,7 @@ function firstPhase(
       return { kind: "awaited", lastMessageMs: atMs, limitMs: initial.limitMs };
     case "unknown":
     case "disconnected":
-      return { kind: "absent", sinceMs: atMs };
+      return { kind: "absent", sinceMs: atMs, isNew: initial.state === "unknown" };
     case "down":
       return { kind: "down" };
     default:

@@ -216,7 +216,7 @@ const UNNOTICED_MS = ROUND_MS + PROBE_ATTEMPTS * PROBE_INTERVAL_MS;
 /** What is known about a node since its last message: whether the fault is the node's or the path's. */
 export class SilenceEvidence {
   #verdict: Verdict | undefined;
-  #reachedUntilMs = Number.NEGATIVE_INFINITY;
+  #reachedMs = Number.NEGATIVE_INFINITY;
   #queuedUntilMs = Number.NEGATIVE_INFINITY;
   #leaderIsolatedMs = Number.NEGATIVE_INFINITY;
   /** When the first probe failed, if none has succeeded since. */
@@ -237,14 +237,13 @@ export class SilenceEvidence {
     return atMs - (this.#unansweredMs ?? atMs) >= Math.max(ROUND_MS, silenceMs - UNNOTICED_MS);
   }
 
-  /** @param turnMs see `probeTurnMs` */
-  probed(verdict: Verdict, atMs: number, turnMs: number): void {
+  probed(verdict: Verdict, atMs: number): void {
     const hostAnswers = verdict === "reachable" || verdict === "host-only";
     this.#unansweredMs = hostAnswers ? undefined : (this.#unansweredMs ?? atMs);
     if (verdict === "unanswered") return;
     this.#verdict = verdict;
-    if (verdict === "reachable") this.#reachedUntilMs = atMs + VALID_TURNS * turnMs;
-    if (verdict === "unreachable") this.#reachedUntilMs = Number.NEGATIVE_INFINITY;
+    if (verdict === "reachable") this.#reachedMs = atMs;
+    if (verdict === "unreachable") this.#reachedMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Agents queue for a new leader, and this node's may be among them. */
@@ -259,8 +258,9 @@ export class SilenceEvidence {
   }
 
   /** Why the node stays up although it is silent; undefined if there is no reason. */
-  reasonToWait(silenceMs: number, atMs: number, { closedMs }: LivenessLimits): string | undefined {
-    if (atMs < this.#reachedUntilMs && silenceMs < REACHABLE_LIMITS * closedMs)
+  reasonToWait(silenceMs: number, atMs: number, limits: LivenessLimits): string | undefined {
+    const { closedMs, turnMs = ROUND_MS } = limits;
+    if (atMs - this.#reachedMs < VALID_TURNS * turnMs && silenceMs < REACHABLE_LIMITS * closedMs)
       return "no heartbeats reach the leader, but the node answers probes";
     if (atMs - this.#leaderIsolatedMs < VALID_TURNS * ROUND_MS && silenceMs < closedMs)
       return "the leader reaches no other node";
