@@ -29,9 +29,8 @@ import type { HttpAnswer, HttpRequest } from "./forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
 import { RequestForwarder } from "./forward/request-forwarder.js";
 import { ImageStore } from "./images/image-store.js";
-import { runInTurns } from "./loops/run-in-turns.js";
-import { parseCertificates } from "./routes/certificates/route-certificates.js";
 import { LeaderLoops } from "./loops/leader-loops.js";
+import { runInTurns } from "./loops/run-in-turns.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
@@ -44,6 +43,7 @@ import {
   NO_OBSERVATIONS,
 } from "./orchestration/orchestrator/core/leader-observations.js";
 import { TaskLoops } from "./orchestration/task-loops.js";
+import { parseCertificates } from "./routes/certificates/route-certificates.js";
 import type { RouterObservations } from "./routes/route-publisher.js";
 import { RouteMonitor } from "./routes/traffic/route-monitor.js";
 import { serveCalls } from "./serve-calls.js";
@@ -159,17 +159,7 @@ export class Manager implements ApiManager {
     this.usage = this.#nodeAccess.usage;
     this.volumes = this.#nodeAccess.volumes;
     store.watch(({ events }) => this.#recentlyReleased.observe(events, clock.nowMs()));
-    const notifier = new Notifier(this.events, { ...options, store });
-    const loops = (): ReturnType<typeof loopsOfLeader> =>
-      loopsOfLeader(options, consensus, this, [
-        this.#dispatcher,
-        ...this.#createTaskLoops().all,
-        notifier,
-        new RouteMonitor({ ...options, store, routers: () => this.routers }),
-      ]);
-    const prepare = (signal: AbortSignal): Promise<void> =>
-      runInTurns(parseCertificates(store.committed, clock.wallMs()), clock, signal);
-    this.#loops = new LeaderLoops({ loops, prepare, logger, onFailed: options.onFatal });
+    this.#loops = this.#createLoops(consensus);
     const locking = { ...options, store, catchUp: () => this.#catchUp() };
     const spareKeys = new SpareKeys(options.dataDir, random);
     this.#autolock = new Autolock({ ...locking, files: log.files, spareKeys });
@@ -378,6 +368,25 @@ export class Manager implements ApiManager {
     this.#knownManagers = managers;
     this.#consensus.connectToOthers();
     this.#dispatcher.managersChanged();
+  }
+
+  #createLoops(consensus: Consensus): LeaderLoops {
+    const [options, { store }] = [this.#options, consensus];
+    const { clock, logger, onFatal } = options;
+    const notifier = new Notifier(this.events, { ...options, store });
+    return new LeaderLoops({
+      loops: () =>
+        loopsOfLeader(options, consensus, this, [
+          this.#dispatcher,
+          ...this.#createTaskLoops().all,
+          notifier,
+          new RouteMonitor({ ...options, store, routers: () => this.routers }),
+        ]),
+      prepare: (signal) =>
+        runInTurns(parseCertificates(store.committed, clock.wallMs()), clock, signal),
+      logger,
+      onFailed: onFatal,
+    });
   }
 
   #createTaskLoops(): TaskLoops {

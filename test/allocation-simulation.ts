@@ -2,7 +2,6 @@
  * A store with an allocator that decides synchronously, on a manual clock: a minimal cluster for
  * testing allocations.
  */
-import { runAtOnce } from "../shared/core/steps.js";
 import { expect } from "vitest";
 
 import type { AllocationContext } from "../manager/orchestration/allocator/core/allocate.js";
@@ -13,6 +12,7 @@ import { RecentlyReleased } from "../manager/orchestration/allocator/core/recent
 import { applyCommand, type ApplyResult } from "../manager/store/core/apply.js";
 import type { Change, StoreEvent } from "../manager/store/core/change.js";
 import { emptyReplicatedState } from "../manager/store/core/replicated-state.js";
+import { runAtOnce } from "../shared/core/steps.js";
 import { offsetIn, rangeOf } from "../shared/model/ip-address.js";
 import type { NetworkAddresses } from "../shared/model/network.js";
 import { isTerminal } from "../shared/model/task-state.js";

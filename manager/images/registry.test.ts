@@ -6,9 +6,9 @@ import { join } from "node:path";
 
 import { beforeEach, describe, expect, test } from "vitest";
 
+import { digestOf } from "../../shared/images/digest.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
-import { digestOf } from "../../shared/images/digest.js";
 import { sampleImage } from "../../test/samples/images.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
 import { temporaryFolder } from "../../test/test-host.js";

@@ -3,11 +3,11 @@ import { createServer } from "node:http";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { digestOf } from "../../shared/images/digest.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { RpcServer } from "../../shared/rpc/rpc-server.js";
 import { testCluster } from "../../test/identities.js";
-import { digestOf } from "../../shared/images/digest.js";
 import { COPIED_HEADER } from "./core/registry-route.js";
 import { Replicator, type ReplicatorOptions } from "./replicator.js";
 

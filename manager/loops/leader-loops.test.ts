@@ -3,7 +3,6 @@ import { expect, test } from "vitest";
 import { whenAborted } from "../../shared/async/signals.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
-import type { Leadership } from "../raft/replicated-log.js";
 import { LeaderLoops } from "./leader-loops.js";
 
 test("the loops start once their term is prepared, and not if it ends meanwhile", async () => {
@@ -24,7 +23,7 @@ test("the loops start once their term is prepared, and not if it ends meanwhile"
     onFailed: (error) => seen.push(error),
   });
   for (const term of [1, 2]) {
-    loops.leadershipChanged({ kind: "leader", term } as Leadership);
+    loops.leadershipChanged({ kind: "leader", term });
     await clock.advance(60);
   }
   await clock.advance(100);

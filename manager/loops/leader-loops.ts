@@ -24,7 +24,7 @@ export class LeaderLoops {
 
   /**
    * @param options.loops creates the loops of a term, without state of an earlier one.
-   * @param options.prepare what several loops would otherwise do at once when they start.
+   * @param options.prepare fills the caches that the loops would otherwise fill at once when they start.
    * @param options.onFailed a loop ended by itself, which is a bug: the process should exit.
    */
   constructor(options: {
@@ -63,7 +63,7 @@ export class LeaderLoops {
 
   async #runTerm(term: number, leadershipLost: AbortSignal): Promise<void> {
     await this.#prepare?.(leadershipLost).catch((error: unknown) => {
-      if (!leadershipLost.aborted) throw error;
+      if (!leadershipLost.aborted) this.#logger.error({ error }, "cannot prepare the term");
     });
     if (leadershipLost.aborted) return;
     this.#logger.info({ term }, "leading: starting the leader's loops");

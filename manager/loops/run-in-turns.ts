@@ -6,7 +6,7 @@ import type { Steps } from "../../shared/core/steps.js";
 import type { Clock } from "../../shared/ports/clock.js";
 
 /** Several of these in a row are still far below the shortest election timeout. */
-export const TURN_MS = 40;
+const TURN_MS = 40;
 
 /** Work that fits into one turn is done before this returns. @throws the signal's reason */
 export async function runInTurns(

@@ -3,10 +3,11 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
-import { describeIf } from "../../test/setup/requirements.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
+import { describeIf } from "../../test/setup/requirements.js";
+import { waitFor } from "../../test/setup/wait-for.js";
 import { TcpListener } from "./tcp-listener.js";
 
 const HOST = "127.0.0.1";
@@ -14,7 +15,7 @@ const HOST = "127.0.0.1";
 /** This process is blocked meanwhile, so all connections wait in the kernel. */
 function queueConnections(port: number, count: number): void {
   const program = `for (let i = 0; i < ${count}; i++) net.connect(${port}, "${HOST}").on("connect", function () { this.destroy(); })`;
-  execFileSync(process.execPath, ["-e", program]);
+  execFileSync(process.execPath, ["-e", program], { timeout: 10_000 });
 }
 
 async function listening() {
@@ -26,7 +27,7 @@ async function listening() {
   onTestFinished(() => listener.close());
   const port = await listener.listen({ host: HOST, port: 0 });
   queueConnections(port, 50);
-  await vi.waitFor(() => expect(seen.accepted).toBe(50));
+  await waitFor(() => expect(seen.accepted).toBe(50));
   await import("koffi");
   await sleep(0);
   return { listener, port, seen };

@@ -1,12 +1,12 @@
 /** Computes the predictions of drills between a manager's other work. */
 import { Limiter } from "../../../shared/async/limiter.js";
+import type { Steps } from "../../../shared/core/steps.js";
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import type { Loss, StackSurvey } from "../../../shared/docker-api/drill.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findImageHosts } from "../images/image-hosts.js";
 import { SerializedJson } from "../route-handler.js";
-import type { Steps } from "../../../shared/core/steps.js";
 import { runInSlices } from "../run-in-slices.js";
 import { doubtfulImages } from "./core/judge-images.js";
 import { type DrillRequest, predictLosses } from "./core/predict-loss.js";

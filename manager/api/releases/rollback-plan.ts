@@ -2,6 +2,7 @@
  * Makes all changes of a rollback on a copy of the state, with the checks of the real ones. So a rollback
  * that cannot be whole is refused before its first change.
  */
+import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { findDifferences } from "../../../shared/differences.js";
 import type {
   Release,
@@ -41,7 +42,6 @@ import { checkServiceChanges } from "../access/check-service-changes.js";
 import { findService } from "../core/find-object.js";
 import { dryRunChange } from "../explain/core/dry-run-change.js";
 import { checkRouterObjects } from "../routes/check-routes.js";
-import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { usersOf } from "../secrets/core/rotation.js";
 import { mountsByService, mountWarnings } from "../services/core/mount-warnings.js";
 import { policyWarnings } from "../services/core/policy-warnings.js";

@@ -1,11 +1,11 @@
 /** Runs the dry runs of whole stacks without holding up the manager. */
 import { Limiter } from "../../../shared/async/limiter.js";
+import { runAtOnce, type Steps } from "../../../shared/core/steps.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
 import { copyState } from "../../store/core/copy-state.js";
 import { Head } from "../../store/core/head.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { dryRunInput } from "../explain/explain-routes.js";
-import { runAtOnce, type Steps } from "../../../shared/core/steps.js";
 import { runInSlices } from "../run-in-slices.js";
 
 /** A small stack is planned at once, because a copy of a large state would take longer than the plan. */

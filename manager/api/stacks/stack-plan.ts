@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 
 import type { FastifyInstance } from "fastify";
 
+import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { describeDifference, findDifferences } from "../../../shared/differences.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
@@ -54,7 +55,6 @@ import { planNetwork } from "../networks/core/network-changes.js";
 import { hostRanges } from "../networks/host-ranges.js";
 import { disconnection, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { checkFileSpec } from "../secrets/core/file-changes.js";
 import { earlierVersions, planNewVersion, usersOf } from "../secrets/core/rotation.js";
 import { checkIsCurrent } from "../secrets/rotate.js";

@@ -53,17 +53,17 @@ async function newLeader() {
 test("a new leader lets other work through while it computes the state of the networks", async () => {
   const { ask, clock, seen } = await newLeader();
   ask();
-  await clock.advance(1);
+  await clock.advance(60_000);
   expect(seen).toEqual(["other work", "changed", SERVICES]);
 });
 
 test("so does a leader whose lost node had tasks of many services", async () => {
   const { ask, clock, seen, store } = await newLeader();
-  await clock.advance(1);
+  await clock.advance(60_000);
   const { status } = sampleNode({ state: "down" });
   await store.update((tx) => tx.apply({ kind: "observe-node", nodeId: HOST, status }));
   ask();
-  await clock.advance(5);
+  await clock.advance(60_000);
   expect(seen).toEqual(["changed", "other work", "changed", 0]);
 });
 
@@ -71,6 +71,6 @@ test("the work ends with the term", async () => {
   const { ask, clock, publisher, seen } = await newLeader();
   ask();
   publisher.close();
-  await clock.advance(1);
+  await clock.advance(60_000);
   expect(seen).toEqual(["other work"]);
 });

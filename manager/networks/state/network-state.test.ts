@@ -4,6 +4,7 @@ import { SECOND_NS } from "../../../shared/core/time.js";
 import type { NetworkId, NodeId, TaskId } from "../../../shared/model/ids.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
+import { BusyClock } from "../../../test/busy-clock.js";
 import {
   sampleCluster,
   sampleNode,
@@ -11,6 +12,7 @@ import {
   sampleTask,
 } from "../../../test/samples/objects.js";
 import { testLogger } from "../../../test/setup/bug-watch.js";
+import { sampleNetwork } from "../../../test/store/samples.js";
 import type { Change } from "../../store/core/change.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import { NetworkStatePublisher } from "./network-state.js";
@@ -19,8 +21,7 @@ const [EDGE, INNER] = ["edge", "inner"] as [NodeId, NodeId];
 const [T1, T2, T3] = ["task1", "task2", "task3"] as [TaskId, TaskId, TaskId];
 
 /** A routed service with three tasks on `inner`, and a router on `edge`. */
-async function world(graceSeconds = 10) {
-  const clock = new ManualClock();
+async function world(graceSeconds = 10, clock = new ManualClock()) {
   const { store } = createMemoryStore({ clock });
   const apply = async (...changes: Change[]): Promise<void> => {
     await store.update((tx) => changes.forEach((change) => tx.apply(change)));
@@ -94,5 +95,26 @@ test("a new leader does not wait for the router of a host that is down", async (
   lead();
   expect(stopped).toEqual([]);
   await apply({ kind: "observe-node", nodeId: EDGE, status: sampleNode({ state: "down" }).status });
+  expect(stopped).toEqual([T1]);
+});
+
+test("a new leader that must catch up first gives the routers their time afterwards", async () => {
+  const { apply, clock, lead, stop, stopped } = await world(1, new BusyClock());
+  const template = { Networks: [{ Target: "net" }] };
+  await apply(
+    { kind: "create-network", network: { ...sampleNetwork("net"), id: "net" as NetworkId } },
+    ...Array.from({ length: 300 }, (_, at): Change => {
+      return {
+        kind: "create-service",
+        ...sampleService({ id: `s${at}`, name: `s${at}`, template }),
+      };
+    }),
+  );
+  await stop(T1);
+  const leader = lead();
+  const inFirstSet: TaskId[] = [];
+  leader.whenCurrent(() => inFirstSet.push(...leader.drainingOn(INNER)));
+  await clock.advance(60_000);
+  expect(inFirstSet).toEqual([T1]);
   expect(stopped).toEqual([T1]);
 });

@@ -4,6 +4,7 @@
  * Changes in quick succession are combined.
  */
 import type { Steps } from "../../../shared/core/steps.js";
+import { assert } from "../../../shared/errors/assert.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import { isDown } from "../../../shared/model/node.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
@@ -24,8 +25,10 @@ import { removesEndpoints } from "./core/service-endpoints.js";
 
 /** Combines the commands of one decision. */
 const BATCH_DELAY_MS = 3;
-/** The store changes during each round. What is left after these is done at once, so that no session starves. */
+/** The store changes during each round. What is left after these is done at once, so that it ends. */
 const CATCH_UP_ROUNDS = 3;
+/** The first one after a pause pays for the changes meanwhile. */
+const SESSIONS_PER_STEP = 16;
 
 /** `removals`: an endpoint must get no more connections, which is more urgent than any addition. */
 export type NetworkChange = "additions" | "removals";
@@ -67,10 +70,12 @@ export class NetworkStatePublisher {
     this.#watch = store.watch(({ events }) => {
       for (const event of events) this.#observe(event);
     });
-    this.whenCurrent(() => this.#publishIfDirty());
-    const { routers, taskIds } = unfinishedDrains(store.committed);
-    for (const taskId of taskIds) this.#drains.start(taskId);
-    this.#awaitNodes(routers);
+    this.whenCurrent(() => {
+      this.#publishIfDirty();
+      const { routers, taskIds } = unfinishedDrains(store.committed);
+      for (const taskId of taskIds) this.#drains.start(taskId);
+      this.#awaitNodes(routers);
+    });
   }
 
   close(): void {
@@ -92,6 +97,10 @@ export class NetworkStatePublisher {
 
   /** The node's current network state; the same object as long as it has not changed. */
   of(nodeId: NodeId): NodeNetworks | undefined {
+    assert(
+      this.#waiting === undefined,
+      "the state of the networks is not read while it catches up",
+    );
     this.#publishIfDirty();
     return this.#index.of(nodeId);
   }
@@ -142,8 +151,8 @@ export class NetworkStatePublisher {
       yield* this.#index.catchUp(this.#options.store.committed);
     this.#waiting = undefined;
     this.#publish();
-    for (const then of waiting) {
-      this.whenCurrent(then);
+    while (waiting.length > 0) {
+      for (const then of waiting.splice(0, SESSIONS_PER_STEP)) this.whenCurrent(then);
       yield;
     }
   }

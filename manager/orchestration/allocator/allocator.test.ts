@@ -175,7 +175,7 @@ test("a new leader lets other work through while it reads the addresses, and mis
     clock.after(0, meanwhile);
     const allocator = new Allocator({ store, clock, recentlyReleased, logger: silentLogger });
     const running = allocator.run(stop);
-    await clock.advance(1);
+    await clock.advance(30_000);
     stop.abort();
     await running;
   };

@@ -68,7 +68,10 @@ export class Allocator implements LeaderLoop {
     }
   }
 
-  /** Proposes one command before it returns. The objects need not be committed yet. */
+  /**
+   * Proposes one command before it returns. The objects need not be committed yet. While the pools are
+   * loaded it does nothing, and leaves them to the loop.
+   */
   allocate(keys: readonly AllocationKey[]): Promise<void> {
     return this.#write(keys).finally(() => this.#enqueueWork());
   }

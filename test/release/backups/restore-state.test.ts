@@ -5,12 +5,12 @@ import { dirname, join } from "node:path";
 
 import { beforeAll, expect, test } from "vitest";
 
+import { digestOf } from "../../../shared/images/digest.js";
 import { BackupClient } from "../../backups/backup-client.js";
 import { importResticImage } from "../../backups/restic-image.js";
 import { MINIO, StorageHost } from "../../backups/storage-host.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
-import { digestOf } from "../../../shared/images/digest.js";
 import { askRegistry, pushSample, sampleImage } from "../../samples/images.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf, describeWithLab } from "../../setup/requirements.js";

@@ -5,16 +5,11 @@ import { expect, test } from "vitest";
 
 import { labUnsupportedReason } from "../../../deploy/lab/machine.js";
 import type { ClusterImage } from "../../../shared/docker-api/stored-images.js";
+import { digestOf } from "../../../shared/images/digest.js";
 import { type DiskImage, DiskImages } from "../../e2e/disk-images.js";
 import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
-import {
-  askRegistry,
-  digestOf,
-  pushSample,
-  type SampleImage,
-  sampleImage,
-} from "../../samples/images.js";
+import { askRegistry, pushSample, type SampleImage, sampleImage } from "../../samples/images.js";
 import { describeIf } from "../../setup/requirements.js";
 
 /** After the first acknowledged push of each round. A push takes some tens of milliseconds. */
