@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
 import type { NodeId } from "../../../shared/model/ids.js";
 import { ROUTE_LABEL } from "../../../shared/model/route.js";
@@ -196,4 +196,29 @@ test("a new leader lets other work through while it reads the addresses, and mis
   expect(unallocated).toBe(1);
   const addresses = store.committed.tasks().flatMap((task) => addressOf(task) ?? []);
   expect(new Set(addresses).size).toBe(ROOM - 8);
+});
+
+test("the addresses of a failed command are not used again, because it may have been committed", async () => {
+  const clock = new BusyClock();
+  const { store } = createMemoryStore({ clock });
+  await raise(store, 20 - ROOM);
+  const update = store.update.bind(store);
+  const attempted: (string | undefined)[] = [];
+  vi.spyOn(store, "update").mockImplementationOnce((write) =>
+    update((tx) => {
+      write(tx);
+      attempted.push(...tx.view.tasks().map(addressOf));
+      throw new Error("the answer was lost");
+    }),
+  );
+  const stop = new AbortController();
+  const recentlyReleased = new RecentlyReleased();
+  const running = new Allocator({ store, clock, recentlyReleased, logger: silentLogger }).run(stop);
+
+  await clock.advance(30_000);
+
+  const all = [...attempted, ...store.committed.tasks().map(addressOf)];
+  expect(new Set(all.filter(Boolean)).size).toBe(40);
+  stop.abort();
+  await running;
 });

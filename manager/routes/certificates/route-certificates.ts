@@ -72,9 +72,9 @@ export function routeCertificates(view: StoreView, wallMs: number): RouteCertifi
 }
 
 /** Parsing a certificate takes milliseconds, and is done once. A new leader needs all of them. */
-export function parseCertificates(view: StoreView, wallMs: number): Steps<unknown> {
+export function* parseCertificates(view: StoreView, wallMs: number): Steps<void> {
   const certificates = routeCertificates(view, wallMs);
-  return mapInSteps(claimedRoutes(view), ({ route }) => certificates.of(route));
+  yield* mapInSteps(claimedRoutes(view), ({ route }) => certificates.of(route));
 }
 
 /** Accepts every route without `cert`. @throws InvalidArgumentError */
