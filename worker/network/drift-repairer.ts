@@ -17,8 +17,6 @@ import type { OverlayReconciler } from "./overlay/overlay-reconciler.js";
 import { reattachVeths } from "./overlay/reattach-veths.js";
 import type { VipReconciler } from "./vip/vip-reconciler.js";
 
-/** Task namespaces checked between two chances to apply pending changes. */
-const TASKS_AT_ONCE = 4;
 /** Repairs listed in one log line. */
 const LOGGED_REPAIRS = 3;
 
@@ -87,13 +85,11 @@ export class DriftRepairer {
     { applied, applyPending }: RepairContext,
   ): Promise<readonly TaskId[]> {
     const repaired: TaskId[] = [];
-    for (let from = 0; from < taskIds.length; from += TASKS_AT_ONCE) {
+    for (const taskId of taskIds) {
       await applyPending();
-      const batch = taskIds.slice(from, from + TASKS_AT_ONCE);
-      for (const { taskId, repairs } of await this.#reconcilers.vips.repair(applied(), batch)) {
-        this.#log(repairs, { what: "virtual addresses", taskId });
-        if (repairs.length > 0) repaired.push(taskId);
-      }
+      const repairs = await this.#reconcilers.vips.repair(applied(), taskId);
+      this.#log(repairs, { what: "virtual addresses", taskId });
+      if (repairs.length > 0) repaired.push(taskId);
     }
     return repaired;
   }

@@ -198,14 +198,12 @@ describeWithLab("in the kernel", () => {
     await reconciler.applyDeferred();
     expect(await answersTo(a, { host: VIP, port: 80 }, 2)).toEqual({ ECONNREFUSED: 2 });
 
+    const wanted = networksWith(["10.250.1.7"]);
+    await reconciler.apply(wanted);
     runInside(a, ["nft", "flush", "ruleset"]);
-    const wanted = networksWith(["10.250.1.6", "10.250.1.7"]);
-    expect(await reconciler.repair(wanted, ["a" as TaskId])).toEqual([
-      { taskId: "a", repairs: ["add table ip skep_vip"] },
-    ]);
-    expect(await reconciler.repair(wanted, ["a" as TaskId])).toEqual([
-      { taskId: "a", repairs: [] },
-    ]);
+    expect(await reconciler.repair(wanted, "a" as TaskId)).toEqual(["add table ip skep_vip"]);
+    expect(await reconciler.repair(wanted, "a" as TaskId)).toEqual([]);
+    expect(await answersTo(a, { host: VIP, port: 80 })).toEqual({ "c 10.250.1.5": 1 });
     expect(failures).toEqual([]);
     reconciler.closeIdle();
   });
@@ -270,7 +268,7 @@ describeWithLab("in the kernel", () => {
       const vips = new VipReconciler(kernel, (_task, cause) => expect.unreachable(String(cause)));
       vips.addTask("a" as TaskId, server.pid);
       await vips.apply(node);
-      await vips.repair(node, ["a" as TaskId]);
+      await vips.repair(node, "a" as TaskId);
       const answers = await answersTo(outside, { host: HOST1.address, port: 8080 });
       expect(answers).toEqual({ "a 192.0.2.9": 1 });
       ingress.closeIdle();

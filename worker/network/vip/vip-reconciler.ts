@@ -7,19 +7,14 @@ import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { Kernel } from "../kernel/kernel.js";
 import type { Repairs } from "../kernel/nft-table-reconciler.js";
 import { linksOf } from "./core/task-routes.js";
-import { type TablesByNetworks, vipTablesOfTasks } from "./core/task-tables.js";
+import { type ComputedTables, vipTablesOfTasks } from "./core/task-tables.js";
 import { TaskNamespace } from "./task-namespace.js";
-
-export interface TaskRepairs {
-  readonly taskId: TaskId;
-  readonly repairs: Repairs;
-}
 
 export class VipReconciler {
   readonly #kernel: Kernel;
   readonly #tasks = new Map<TaskId, TaskNamespace>();
   /** The tables that were applied last. */
-  #tables: TablesByNetworks = new Map();
+  #tables: ComputedTables = { byTask: new Map(), byNetworks: new Map() };
   /** The namespace could not be programmed: its task has ended, or the next pass retries. */
   readonly #onFailure: (taskId: TaskId, cause: unknown) => void;
 
@@ -55,8 +50,8 @@ export class VipReconciler {
 
   /** @returns the tasks whose namespaces are up to date */
   async apply(node: NodeNetworks): Promise<ReadonlySet<TaskId>> {
-    const { byTask, byNetworks } = vipTablesOfTasks(node, this.#tasks.keys(), this.#tables);
-    this.#tables = byNetworks;
+    this.#tables = vipTablesOfTasks(node, this.#tasks.keys(), this.#tables.byNetworks);
+    const { byTask } = this.#tables;
     const upToDate = new Set<TaskId>();
     await this.#each(async (taskId, task) => {
       await task.apply(linksOf(node, taskId), byTask.get(taskId) ?? []);
@@ -83,16 +78,14 @@ export class VipReconciler {
     return found;
   }
 
-  /** Reads the namespaces of these tasks and repairs drift. */
-  async repair(node: NodeNetworks, taskIds: readonly TaskId[]): Promise<readonly TaskRepairs[]> {
-    const { byTask } = vipTablesOfTasks(node, taskIds, this.#tables);
-    const results: TaskRepairs[] = [];
-    await this.#each(async (taskId, task) => {
-      const tables = byTask.get(taskId);
-      if (tables)
-        results.push({ taskId, repairs: await task.repair(linksOf(node, taskId), tables) });
+  /** Reads the task's namespace, and restores what was applied last. */
+  async repair(node: NodeNetworks, taskId: TaskId): Promise<Repairs> {
+    const [task, tables] = [this.#tasks.get(taskId), this.#tables.byTask.get(taskId)];
+    if (task === undefined || tables === undefined) return [];
+    return await task.repair(linksOf(node, taskId), tables).catch((cause: unknown) => {
+      this.#onFailure(taskId, cause);
+      return [];
     });
-    return results;
   }
 
   /** The sockets and the runner of programs limit what happens at once. */
