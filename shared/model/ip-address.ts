@@ -18,8 +18,7 @@ const BYTE_MAX = 0xffn;
 
 /** Undefined if `cidr` is invalid. Host bits are ignored. */
 export function parseRange(cidr: string): IpRange | undefined {
-  // The library would try IPv6 first, which costs an exception.
-  const parser = cidr.includes(":") ? ipaddr.IPv6 : ipaddr.IPv4;
+  const parser = parserOf(cidr);
   if (!parser.isValidCIDR(cidr)) return undefined;
   const [address, bits] = parser.parseCIDR(cidr);
   const family = address.kind();
@@ -65,12 +64,12 @@ export function canonicalAddress(text: string): string {
 
 /** @param address a valid one, such as any from the store */
 export function addressBytes(address: string): Uint8Array {
-  return Uint8Array.from(ipaddr.parse(address).toByteArray());
+  return Uint8Array.from(parserOf(address).parse(address).toByteArray());
 }
 
 /** @param bytes 4 or 16 */
 export function addressOfBytes(bytes: Uint8Array): string {
-  return ipaddr.fromByteArray([...bytes]).toString();
+  return bytes.length === 4 ? bytes.join(".") : ipaddr.fromByteArray([...bytes]).toString();
 }
 
 /** Undefined if `address` is invalid or not in the range. */
@@ -99,10 +98,14 @@ export function overlaps(a: IpRange, b: IpRange): boolean {
   return a.family === b.family && a.first <= b.last && b.first <= a.last;
 }
 
-/** The library's `isValid` and `parse` would read the text three times. */
+/** The library's own choice reads the text three times, and may cost an exception. */
+function parserOf(text: string): typeof ipaddr.IPv4 | typeof ipaddr.IPv6 {
+  return text.includes(":") ? ipaddr.IPv6 : ipaddr.IPv4;
+}
+
 function parseAddress(text: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
   try {
-    return (text.includes(":") ? ipaddr.IPv6 : ipaddr.IPv4).parse(text);
+    return parserOf(text).parse(text);
   } catch {
     return undefined; // it is no address
   }

@@ -2,7 +2,7 @@
  * MAC addresses of endpoints on overlay networks. They are derived from IP addresses, so that every
  * host can compute them.
  */
-import ipaddr from "ipaddr.js";
+import { addressBytes } from "./ip-address.js";
 
 /** The locally administered prefix that Docker engines use. */
 const PREFIX = ["02", "42"];
@@ -14,8 +14,7 @@ const DERIVED_BYTES = 4;
  * @param addresses at least one
  */
 export function macOf(addresses: readonly string[]): string {
-  const parsed = addresses.map((address) => ipaddr.parse(address));
-  const chosen = parsed.find((address) => address.kind() === "ipv4") ?? parsed[0];
-  const bytes = chosen?.toByteArray().slice(-DERIVED_BYTES) ?? [];
+  const chosen = addresses.find((address) => !address.includes(":")) ?? addresses[0];
+  const bytes = chosen === undefined ? [] : [...addressBytes(chosen).slice(-DERIVED_BYTES)];
   return [...PREFIX, ...bytes.map((byte) => byte.toString(16).padStart(2, "0"))].join(":");
 }
