@@ -8,7 +8,7 @@ import { AgentConnection } from "./agent-connection.js";
 import { BURST_SETS, sendPaces } from "./core/send-pace.js";
 
 /** A session that has sent its complete set, after so many sets of other sessions. */
-async function sessionAfter(otherSets: number) {
+async function sessionAfter(otherSets: number, whenCurrent = (then: () => void) => then()) {
   const clock = new ManualClock();
   const paces = sendPaces();
   const sets: (readonly string[])[] = [];
@@ -31,7 +31,7 @@ async function sessionAfter(otherSets: number) {
         ended: new AbortController().signal,
       },
       draining: () => [],
-      whenCurrent: (then) => then(),
+      whenCurrent,
       currentState: () => ({ view: new Tables(), fence: LOWEST_FENCE, networks: undefined }),
       nodeState: () => "up",
     },
@@ -91,4 +91,17 @@ test("additions that removals take along do not lengthen the queue", async () =>
     await clock.advance(0);
   }
   expect(paces.additions.reserve(clock.nowMs())).toBeLessThan(1_020);
+});
+
+test("a set waits until the networks that it contains are computed", async () => {
+  let waiting: (() => void)[] | undefined;
+  const { clock, connection, sets } = await sessionAfter(0, (then) =>
+    waiting ? void waiting.push(then) : then(),
+  );
+  waiting = [];
+  connection.taskChanged("t1" as TaskId);
+  await clock.advance(1_000);
+  expect(sets).toEqual([]);
+  for (const then of waiting) then();
+  expect(sets).toEqual([["t1"]]);
 });
