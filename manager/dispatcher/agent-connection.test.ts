@@ -94,11 +94,12 @@ test("additions that removals take along do not lengthen the queue", async () =>
 });
 
 test("a set waits until the networks that it contains are computed", async () => {
-  let waiting: (() => void)[] | undefined;
+  const waiting: (() => void)[] = [];
+  let isCurrent = true;
   const { clock, connection, sets } = await sessionAfter(0, (then) =>
-    waiting ? void waiting.push(then) : then(),
+    isCurrent ? then() : void waiting.push(then),
   );
-  waiting = [];
+  isCurrent = false;
   connection.taskChanged("t1" as TaskId);
   await clock.advance(1_000);
   expect(sets).toEqual([]);
