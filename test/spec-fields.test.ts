@@ -179,7 +179,7 @@ describe("each field", () => {
 
   test.each(IGNORED)("%s, which is ignored, has its reason in the manual", (end) => {
     expect(FIELDS.some(({ path }) => path.endsWith(`.${end}`))).toBe(true);
-    expect(read("docs/from-swarm.md")).toContain(`\`${end}\``);
+    expect(read("docs/reference/swarm-differences.md")).toContain(`\`${end}\``);
   });
 });
 

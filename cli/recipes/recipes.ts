@@ -22,9 +22,9 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map([
       db: { condition: service_healthy }
 
 A service that lists its networks also needs \`default\`. Then run \`skep deploy\` on a cluster with at least three managers.
-The files are yours to read and to change. Skep's docs/postgres.md covers backups, upgrades and failures.`,
+The files are yours to read and to change. Skep's docs/guides/postgres.md covers backups, upgrades and failures.`,
       ifTaken:
-        'If that is a database with data, first follow "Moving a database in" of Skep\'s docs/postgres.md.',
+        'If that is a database with data, first follow "Moving a database in" of Skep\'s docs/guides/postgres.md.',
     },
   ],
 ]);

@@ -3,7 +3,7 @@
 #   npm run package -- --only deb --dir deploy/container
 #   docker build --tag skepd deploy/container
 #
-# docs/operations.md says how to run it.
+# docs/guides/install.md says how to run it.
 FROM debian:12-slim
 COPY skep_*.deb /tmp/
 # The package has all that skepd starts. Docker runs on the host.

@@ -69,9 +69,9 @@ function problemOf(
   if (nodeId)
     return "is in another cluster, which this command never changes: leave the host out, or run skep swarm leave on it. To extend that cluster, use skep cluster add";
   if (nodeId === undefined && facts.hasState)
-    return "has the state of a cluster in /var/lib/skep, but no Skep: install Skep to go on with it, or purge it (docs/operations.md)";
+    return "has the state of a cluster in /var/lib/skep, but no Skep: install Skep to go on with it, or purge it (docs/guides/install.md)";
   if (facts.isInDockerSwarm)
-    return "is in a Docker Swarm, which this command never changes: run docker swarm leave on it, or see docs/from-swarm.md to run both";
+    return "is in a Docker Swarm, which this command never changes: run docker swarm leave on it, or see docs/guides/from-swarm.md to run both";
   const twin = cluster?.nodes.find(({ Description }) => Description.Hostname === facts.hostname);
   return (
     twin &&

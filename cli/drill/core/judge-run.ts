@@ -93,7 +93,7 @@ function judgeUrl({ isolation, run }: DrillRecord, { obstacle, url }: DrillUrl):
       Reason: `all ${all.length} requests were answered`,
     };
   const Remedy =
-    "apply the remedies of its services, and lead its name only to hosts that are up (docs/routes.md#when-a-host-is-lost)";
+    "apply the remedies of its services, and lead its name only to hosts that are up (docs/concepts/routes.md#when-a-host-is-lost)";
   const last = during.toSorted((a, b) => a.endedAtMs - b.endedAtMs).slice(-LAST_REQUESTS);
   if (!last.every(({ isAnswered }) => isAnswered))
     return staysDown("requests", "it still failed at the end of the isolation", Remedy);

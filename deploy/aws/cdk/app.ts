@@ -1,4 +1,4 @@
-/** The CDK app: `npx aws-cdk deploy` in this folder. Manual: docs/aws.md. */
+/** The CDK app: `npx aws-cdk deploy` in this folder. Manual: docs/guides/aws.md. */
 import { App } from "aws-cdk-lib";
 
 import { SkepStack } from "./skep-stack.js";

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Entry point of `skep-aws`: what a host on EC2 does with AWS. Manual: docs/aws.md. */
+/** Entry point of `skep-aws`: what a host on EC2 does with AWS. Manual: docs/guides/aws.md. */
 import { text } from "node:stream/consumers";
 
 import { Argument, Command, Option } from "commander";

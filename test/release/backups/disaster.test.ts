@@ -1,5 +1,5 @@
 // The shop is backed up under writes, all of its hosts are destroyed, and new hosts follow the steps of
-// `docs/disaster.md`. host4 has the S3 server.
+// `docs/guides/disaster.md`. host4 has the S3 server.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -21,7 +21,7 @@ import { describeIf, describeWithLab } from "../../setup/requirements.js";
 import { importImages, SINGLE_DATABASE_FOLDER } from "../../shop/images.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
-const PAGE = readFileSync(new URL("../../../docs/disaster.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../docs/guides/disaster.md", import.meta.url), "utf8");
 const SECTION = PAGE.split(/^## /m)
   .filter((text) => text.startsWith("Restore the"))
   .join("");

@@ -1,4 +1,4 @@
-// The commands of docs/postgres.md, and what it promises of ports and deployments. The tests share one database.
+// The commands of docs/guides/postgres.md, and what it promises of ports and deployments. The tests share one database.
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -14,7 +14,7 @@ import { isReady, RunningDatabase } from "../../postgres/running-database.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
-const PAGE = readFileSync(new URL("../../../docs/postgres.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../docs/guides/postgres.md", import.meta.url), "utf8");
 
 function blocksOf(title: string, language: "sh" | "yaml"): string[] {
   const section = PAGE.split(/^#+ /m).find((text) => text.startsWith(title))!;

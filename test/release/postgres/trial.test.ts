@@ -1,4 +1,4 @@
-/** The PostgreSQL recipe, with Skep's verdict, under seeded faults. docs/testing.md describes the trial. */
+/** The PostgreSQL recipe, with Skep's verdict, under seeded faults. docs/design/testing.md describes the trial. */
 import { beforeAll, beforeEach, expect, test } from "vitest";
 
 import { useOwnLab } from "../../e2e/cluster/labs.js";

@@ -1,4 +1,4 @@
-// Runs the commands of `docs/tutorial.md` on a laptop, with three fresh hosts that have only Docker. They
+// Runs the commands of `docs/tutorial/shop.md` on a laptop, with three fresh hosts that have only Docker. They
 // reach no registry, so they get the public images from packages, and Pebble stands in for Let's Encrypt.
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -19,7 +19,7 @@ import { describeIf } from "../../setup/requirements.js";
 import { importImages } from "../../shop/images.js";
 import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
-const PAGE = readFileSync(new URL("../../../docs/tutorial.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../docs/tutorial/shop.md", import.meta.url), "utf8");
 /** By the number of their section. */
 const STEPS = PAGE.split(/^## (?=\d)/m).map((section) =>
   [...section.matchAll(/^```sh\n([^`]*)```$/gm)].map(([, script]) => script!).join(""),

@@ -1,4 +1,4 @@
-// The files and commands of docs/uploads.md. host1 is the manager, and host4 has the storage.
+// The files and commands of docs/guides/uploads.md. host1 is the manager, and host4 has the storage.
 import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -58,7 +58,7 @@ describeIf("the guide for uploaded files", condaObstacle(MINIO), () => {
     let exported: string;
 
     function block(containing: string): string {
-      const blocks = readFileSync(join(ROOT, "docs/uploads.md"), "utf8").split(/^```\w*\n/m);
+      const blocks = readFileSync(join(ROOT, "docs/guides/uploads.md"), "utf8").split(/^```\w*\n/m);
       return blocks
         .find((text, index) => index % 2 === 1 && text.includes(containing))!
         .replaceAll("/mnt/share", mountPoint)

@@ -1,5 +1,5 @@
 # Keeps A and AAAA records at the healthy routers, on a DNS server that takes updates (RFC 2136).
-# See docs/address-job.md.
+# See docs/guides/address-job.md.
 name: rfc2136
 
 services:

@@ -1,5 +1,5 @@
 # Keeps A and AAAA records at the healthy routers, in Amazon Route 53.
-# See docs/address-job.md.
+# See docs/guides/address-job.md.
 name: route53
 
 services:

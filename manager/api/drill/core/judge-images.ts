@@ -48,11 +48,11 @@ export function judgeImage(
     return unchecked(
       "image",
       `no manager that is left has the image ${name}, and ${To} may lack it`,
-      "deploy or push the image again, until `skep image ls` shows several copies (docs/images.md)",
+      "deploy or push the image again, until `skep image ls` shows several copies (docs/concepts/images.md)",
     );
   }
   if (isInRegistry(template) && !isLostHost(scene, registryOf(image))) return undefined;
-  const remedy = `run \`skep image push --from ${From} ${name}\`, and use ${STORE_HOST}/${storeNameOf(name)} without a pull policy; or put the image on the other hosts (docs/images.md)`;
+  const remedy = `run \`skep image push --from ${From} ${name}\`, and use ${STORE_HOST}/${storeNameOf(name)} without a pull policy; or put the image on the other hosts (docs/concepts/images.md)`;
   const lack = `${To} ${Lacking.includes(To) ? "lacks" : "may lack"} the image ${name}`;
   if (containerOptions(template.ContainerSpec).pull !== "never")
     return unchecked("image", `${lack}, and no registry is known to give it then`, remedy);

@@ -45,7 +45,7 @@ export function* judgeLoss(
   }
   for (const { Address, Outcome, Reason } of Addresses) {
     const remedy =
-      "let another router take it over (docs/floating-address.md, docs/address-job.md)";
+      "let another router take it over (docs/guides/floating-address.md, docs/guides/address-job.md)";
     const address: Observation =
       Outcome === "lost"
         ? staysDown("address", Reason, remedy)
@@ -95,6 +95,6 @@ function judgeDns({ before }: Scene): Observation | undefined {
   return unchecked(
     "dns",
     "the names of routes may still lead visitors to the lost host",
-    "use a floating address or an address job (docs/routes.md#when-a-host-is-lost); test a load balancer with `skep drill --live NODE`",
+    "use a floating address or an address job (docs/concepts/routes.md#when-a-host-is-lost); test a load balancer with `skep drill --live NODE`",
   );
 }

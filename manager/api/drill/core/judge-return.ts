@@ -49,7 +49,7 @@ export function judgeReturn(
       LostWrites: Math.round(restore.ageMs) * NS_PER_MS,
       Cause: "recovery",
       Reason: `${start} from a backup (${times.join(", ")}); ${restore.outlook}`,
-      Remedy: `${KEEP_DATA}; or back it up more often (docs/backups.md)`,
+      Remedy: `${KEEP_DATA}; or back it up more often (docs/guides/backups.md)`,
     };
   const volumes = writableVolumes(template);
   if (volumes.length > 0) {

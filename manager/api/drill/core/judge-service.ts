@@ -39,7 +39,7 @@ export function judgeService(scene: Scene, facts: ServiceFacts): Observation[] {
     return [unchecked("not-ready", reason, findCause(name))];
   }
   if (hasPrimaryCheck(template) && primary === undefined)
-    return [unchecked("not-ready", "even now it has no primary", "see docs/primary.md")];
+    return [unchecked("not-ready", "even now it has no primary", "see docs/guides/primary.md")];
   if (lost.length === 0) return [];
   // Without a minimum, nothing says that other tasks have the data of one that is recovered.
   const needsStart =
@@ -79,7 +79,7 @@ function judgeRemainder(
       return unchecked(
         "volume",
         `${keeps}, but nothing says that they have the data of the lost volume ${someOf(own)}`,
-        "if its tasks replicate their data, give it the label skep.volumes.replicated=true (docs/availability.md); otherwise see docs/uploads.md",
+        "if its tasks replicate their data, give it the label skep.volumes.replicated=true (docs/concepts/availability.md); otherwise see docs/guides/uploads.md",
       );
     const Reason = `${keeps}, and needs ${minimum}${change}`;
     return { Verdict: "survives", Cause: former ? "primary" : "minimum", Reason };
@@ -88,14 +88,14 @@ function judgeRemainder(
     return unchecked(
       "not-replaced",
       `${keeps}, and has no minimum that says if that is enough; ${obstacle.Reason}`,
-      `declare how many tasks it needs with x-min-available (docs/availability.md), or ${obstacle.Remedy ?? ""}`,
+      `declare how many tasks it needs with x-min-available (docs/concepts/availability.md), or ${obstacle.Remedy ?? ""}`,
     );
   if (writableVolumes(template).length === 0 && former === undefined) return undefined;
   const majority = Math.floor((service.frame.Mode?.Replicated?.Replicas ?? left + 1) / 2) + 1;
   return unchecked(
     "no-minimum",
     `${keeps}, but nothing says that the lost data is replicated, or how many it needs${change}`,
-    `if its tasks replicate their data, declare how many it needs, such as \`x-min-available: ${majority}\` for a majority (docs/availability.md); otherwise see docs/uploads.md`,
+    `if its tasks replicate their data, declare how many it needs, such as \`x-min-available: ${majority}\` for a majority (docs/concepts/availability.md); otherwise see docs/guides/uploads.md`,
   );
 }
 
@@ -116,7 +116,7 @@ function belowMinimum(
   return staysDown(
     "minimum",
     `${reason}; ${obstacle.Reason}`,
-    `run more than ${minimum} tasks on hosts that are not lost together, with max_replicas_per_node: 1 (docs/availability.md)`,
+    `run more than ${minimum} tasks on hosts that are not lost together, with max_replicas_per_node: 1 (docs/concepts/availability.md)`,
   );
 }
 
@@ -149,7 +149,7 @@ function obstacleOf(scene: Scene, facts: ServiceFacts, task: LostTask): Observat
       return staysDown(
         "placement",
         `${Name} finds no node`,
-        "add a host that fits, or relax its placement or reservations (docs/services.md)",
+        "add a host that fits, or relax its placement or reservations (docs/concepts/services.md)",
       );
     case "stops":
       return scene.hasQuorum
@@ -177,7 +177,7 @@ function waitsForVolumes({ after, atMs, copies, hasQuorum }: Scene, task: LostTa
     return staysDown(
       "volume",
       reason,
-      `${KEEP_DATA}; or let it return from a backup with recover_after (docs/backups.md)`,
+      `${KEEP_DATA}; or let it return from a backup with recover_after (docs/guides/backups.md)`,
     );
   const recovery = hasQuorum ? recoveryOf(after, key) : undefined;
   if (recovery?.kind !== "waits")
@@ -185,7 +185,7 @@ function waitsForVolumes({ after, atMs, copies, hasQuorum }: Scene, task: LostTa
   return staysDown(
     "volume",
     `${reason}; its recovery would fail: ${recovery.reason}`,
-    "meet the conditions of a recovery (docs/backups.md#when-a-host-is-lost)",
+    "meet the conditions of a recovery (docs/guides/backups.md#when-a-host-is-lost)",
   );
 }
 

@@ -5,7 +5,7 @@ import { numeric } from "../syntax.js";
 export const AVAILABILITY = group(
   {
     title: "Minimum of ready tasks",
-    page: "availability.md",
+    page: "concepts/availability.md",
     place: "service",
     labelPrefix: "skep.min-available",
     flagPrefix: "min-available",

@@ -41,7 +41,7 @@ const COMMAND = anyText("a shell command");
 export const BACKUP = group(
   {
     title: "Backups",
-    page: "backups.md",
+    page: "guides/backups.md",
     place: "service",
     labelPrefix: `skep.backup.${VOLUME}`,
     // A policy without settings needs a label, too.

@@ -16,7 +16,7 @@ const HEADER: Syntax<{ readonly name: string; readonly value: string }> = {
 export const CANARY = group(
   {
     title: "Canaries",
-    page: "services.md",
+    page: "concepts/services.md",
     place: "service",
     labelPrefix: "skep.canary",
     flagPrefix: "canary",

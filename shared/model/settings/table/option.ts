@@ -28,7 +28,7 @@ const TMPFS = satisfying(
 export const OPTION = group(
   {
     title: "Options of containers",
-    page: "services.md#container-options",
+    page: "reference/container-options.md",
     place: "container",
     labelPrefix: "skep.option",
     flagPrefix: "",

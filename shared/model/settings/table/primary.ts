@@ -9,7 +9,7 @@ const PERIOD = { ...DURATION, ...durationUpTo(HOUR_MS, "a duration from 100ms to
 export const PRIMARY = group(
   {
     title: "Primary",
-    page: "primary.md",
+    page: "guides/primary.md",
     place: "container",
     labelPrefix: "skep.primary",
     flagPrefix: "primary",

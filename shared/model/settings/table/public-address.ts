@@ -20,7 +20,7 @@ const ADDRESSES: Syntax<readonly string[]> = {
 export const PUBLIC_ADDRESS = group(
   {
     title: "Public addresses",
-    page: "address-job.md",
+    page: "guides/address-job.md",
     place: "node",
     labelPrefix: "skep.public-address",
     main: "addresses",

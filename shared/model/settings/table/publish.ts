@@ -45,7 +45,7 @@ const BOUND_PORTS: Syntax<readonly BoundPort[]> = {
 export const PUBLISH = group(
   {
     title: "Published ports",
-    page: "networking.md",
+    page: "concepts/networking.md",
     place: "service",
     labelPrefix: "skep.publish",
     unknown: "ignored",

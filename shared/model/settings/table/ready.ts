@@ -40,7 +40,7 @@ const PERIOD = { ...DURATION, ...durationUpTo(HOUR_MS, "a duration from 1s to 1h
 export const READY = group(
   {
     title: "Readiness",
-    page: "readiness.md",
+    page: "guides/readiness.md",
     place: "container",
     labelPrefix: "skep.ready",
     flagPrefix: "ready",

@@ -18,7 +18,7 @@ const ROUTES: Syntax<string[]> = {
 export const ROUTE = group(
   {
     title: "Routes",
-    page: "routes.md",
+    page: "concepts/routes.md",
     place: "service",
     labelPrefix: "skep.route",
     flagPrefix: "route",

@@ -55,7 +55,7 @@ const RESOLVER = named("an IP address with an optional port, such as 192.0.2.1:5
 export const ROUTER = group(
   {
     title: "Routers",
-    page: "routes.md",
+    page: "concepts/routes.md",
     place: "cluster",
     labelPrefix: "skep.router",
     flagPrefix: "",

@@ -34,7 +34,7 @@ export const TIME_ZONE = {
 export const SCHEDULE = group(
   {
     title: "Schedule",
-    page: "schedules.md",
+    page: "guides/schedules.md",
     place: "service",
     labelPrefix: "skep.schedule",
     flagPrefix: "schedule",
@@ -86,7 +86,7 @@ const UNCHECKED_CRON = checked(CRON.expected, () => undefined);
 export const CRONJOB = group(
   {
     title: "Schedule of swarm-cronjob",
-    page: "schedules.md",
+    page: "guides/schedules.md",
     place: "service",
     labelPrefix: "swarm.cronjob",
     unknown: "ignored",
