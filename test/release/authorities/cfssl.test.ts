@@ -19,7 +19,10 @@ import { closedAddress } from "../../setup/closed-address.js";
 import { describeIf } from "../../setup/requirements.js";
 
 const CFSSL = { name: "cfssl", packages: ["golang-cfssl"], paths: ["usr/bin/cfssl"] };
-const MANUAL = readFileSync(new URL("../../../docs/concepts/security.md", import.meta.url), "utf8");
+const MANUAL = readFileSync(
+  new URL("../../../docs/guides/root-certificate.md", import.meta.url),
+  "utf8",
+);
 const CONFIG = /```json\n(\{\n {2}"signing"[^`]+)```/.exec(MANUAL)?.[1] ?? "";
 const KEY = { algo: "ecdsa", size: 256 };
 
