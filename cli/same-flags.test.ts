@@ -7,7 +7,6 @@ import { describe, expect, test } from "vitest";
 import { SETTINGS as OWN_SETTINGS } from "../shared/model/settings/settings.js";
 import type { Command } from "./command.js";
 import { COMMAND_TREE, findSubcommand } from "./command-tree.js";
-import { SERVICE_COMMANDS } from "./commands/service.js";
 
 interface DockerFlag {
   readonly name: string;
@@ -112,6 +111,7 @@ const ADDED_FLAGS = [
   "swarm update --rebalance",
   "swarm update --rebalance-cool-down",
   "swarm update --rebalance-parallelism",
+  ...["create", "update"].flatMap((verb) => [`service ${verb} --plan`, `service ${verb} --format`]),
   "service rollback --to",
   ...["node rm", "service rollback", "service scale", "service update"].map(
     (command) => `${command} --ignore-min-available`,
@@ -170,19 +170,6 @@ async function findCommand(path: string): Promise<Command | undefined> {
   const found = entry === undefined ? undefined : findSubcommand(await entry.load(), verb ?? "");
   return found?.kind === "command" ? found : undefined;
 }
-
-test.each(["create", "update"])(
-  "service plan %s has the flags of the real command",
-  async (verb) => {
-    const plans = findSubcommand(SERVICE_COMMANDS, "plan");
-    const plan = plans?.kind === "group" ? findSubcommand(await plans.load(), verb) : undefined;
-    const real = findSubcommand(SERVICE_COMMANDS, verb);
-    if (plan?.kind !== "command" || real?.kind !== "command") throw new Error(`no ${verb}`);
-    const { format: _, ...flags } = plan.flags;
-    expect(flags).toEqual(real.flags);
-    expect([plan.synopsis, plan.flagPosition]).toEqual([real.synopsis, real.flagPosition]);
-  },
-);
 
 /** Parses the fixture: the path of a command, followed by its flags as `  --name -n type`. */
 function dockerFlags(): Map<string, DockerFlag[]> {

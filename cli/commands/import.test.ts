@@ -54,9 +54,9 @@ async function createShop(): Promise<void> {
 }
 
 describe("the import", () => {
-  test("shows a plan and changes nothing with --dry-run", async () => {
+  test.each(["--plan", "--dry-run"])("shows a plan and changes nothing with %s", async (flag) => {
     await createShop();
-    const run = await runImport(["--dry-run"]);
+    const run = await runImport([flag]);
     expect(rowsOf(run)).toEqual([
       "OBJECT | NAME | ACTION | DETAILS",
       "node | manager1 | exists",

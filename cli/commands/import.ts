@@ -12,7 +12,6 @@ const ORDERS = ["start-first", "stop-first"] as const;
 const TIMEOUT_MS = 600_000;
 
 const FLAGS = {
-  "dry-run": toggle("Only show what would be created"),
   from: text("Docker's socket on a manager of the Docker Swarm (unix:///var/run/docker.sock)", {
     completion: { kind: "files" },
   }),
@@ -23,6 +22,10 @@ const FLAGS = {
     parseOrder,
     { completion: words(...ORDERS) },
   ),
+  plan: {
+    ...toggle("Show what would be created, and change nothing", { aliases: ["dry-run"] }),
+    formerName: "dry-run",
+  },
   quiet: toggle("Suppress progress output", { short: "q" }),
   secret: repeatable("list", "Value of a secret (name=file)", parseSecretFile, {
     completion: { kind: "files" },
@@ -50,7 +53,7 @@ export const importCommand = defineCommand({
     const { importSwarm } = await import("../migration/import/import-swarm.js");
     await importSwarm(context, {
       from,
-      mode: flags["dry-run"] === true ? "show" : flags.yes === true ? "apply" : "ask",
+      mode: flags.plan === true ? "show" : flags.yes === true ? "apply" : "ask",
       hostPorts: flags["keep-host-ports"] === true ? "kept" : "converted",
       secretFiles: new Map(flags.secret ?? []),
       services: flags.service ?? [],

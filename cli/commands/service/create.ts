@@ -23,6 +23,7 @@ import { waitForService } from "../../output/progress/wait-for-service.js";
 import { readEnvFile } from "../../stack/read-env-file.js";
 import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
 import { withOptionFlags } from "./option-flags.js";
+import { PLAN_FLAGS, printPlan, wantsPlan } from "./plan-flags.js";
 import { specFromFlags } from "./spec-from-flags.js";
 
 export const createCommand = defineCommand({
@@ -30,10 +31,15 @@ export const createCommand = defineCommand({
   summary: "Create a new service",
   synopsis: "[OPTIONS] IMAGE [COMMAND] [ARG...]",
   arguments: AT_LEAST_ONE_ARGUMENT,
-  flags: CREATE_FLAGS,
+  flags: { ...CREATE_FLAGS, ...PLAN_FLAGS },
   flagPosition: "before-arguments",
   async run(context, { flags, args }) {
+    const isPlan = wantsPlan(flags);
     const call = await createRequest(context, flags, args);
+    if (isPlan) {
+      const plan = await context.client.requestText("POST /skep/v1/services/plan", call);
+      return printPlan(context, plan, flags.format);
+    }
     const created = await context.client.request("POST /services/create", call);
     for (const warning of created.Warnings ?? []) printLine(context.stderr, warning);
     printLine(context.stdout, created.ID);
@@ -56,7 +62,7 @@ export const createCommand = defineCommand({
 });
 
 /** The request that creates the service described by flags and arguments. */
-export async function createRequest(
+async function createRequest(
   context: CommandContext,
   flags: CreateFlags,
   args: readonly string[],

@@ -8,7 +8,7 @@ import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { withServiceSettings } from "../../flags/settings.js";
 import { waitForAddressJobs } from "../../operations/address-jobs.js";
-import { applyUpdate, inspectService, type ServiceUpdate } from "../../operations/apply-update.js";
+import { applyUpdate, inspectService, type ServiceUpdate, updateRequest } from "../../operations/apply-update.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
 import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";
@@ -24,6 +24,7 @@ import { waitForRoutes } from "../../operations/routes.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
 import { editedSpec } from "./edit-spec.js";
 import { withOptionFlags } from "./option-flags.js";
+import { PLAN_FLAGS, printPlan, wantsPlan } from "./plan-flags.js";
 import { UPDATE_COMMAND_FLAGS, type UpdateFlags } from "./update-flags.js";
 
 /** The only flags that `--rollback` can be combined with. */
@@ -35,17 +36,24 @@ export const updateCommand = defineCommand({
   synopsis: "[OPTIONS] SERVICE",
   arguments: ONE_ARGUMENT,
   completion: namesOf("service"),
-  flags: UPDATE_COMMAND_FLAGS,
+  flags: { ...UPDATE_COMMAND_FLAGS, ...PLAN_FLAGS },
   async run(context, { flags, args }) {
     const [reference = ""] = args;
-    const update = await buildUpdate(context, flags, reference);
+    const isPlan = wantsPlan(flags);
+    const { format, plan: _, ...changes } = flags;
+    const update = await buildUpdate(context, changes, reference);
+    if (isPlan) {
+      const call = updateRequest(update);
+      const plan = await context.client.requestText("POST /skep/v1/services/:id/plan", call);
+      return printPlan(context, plan, format);
+    }
     await applyUpdate(context, update);
     printLine(context.stdout, reference);
     if (flags.detach === true) return;
     await waitForService(context, {
       serviceId: update.before.ID,
       reference,
-      requestedChange: endsInRollback(update, flags) ? "rollback" : "forward",
+      requestedChange: endsInRollback(update, changes) ? "rollback" : "forward",
       before: update.before,
       progress: flags.quiet === true ? "quiet" : "shown",
     });
@@ -73,7 +81,7 @@ function editsSpec(flags: UpdateFlags): boolean {
 }
 
 /** Applies the flags to the current spec of the service. */
-export async function buildUpdate(
+async function buildUpdate(
   context: CommandContext,
   flags: UpdateFlags,
   reference: string,
