@@ -182,6 +182,12 @@ describe("an invalid service spec", () => {
       `${INVALID}ContainerSpec: duplicate mount point: /data`,
     ],
     [
+      "a cluster volume",
+      withContainer({ Mounts: [{ Type: "cluster", Source: "data", Target: "/data" }] }),
+      400,
+      `${INVALID}cluster volumes (CSI) are not supported`,
+    ],
+    [
       "a bind without a source",
       withContainer({ Mounts: [{ Type: "bind", Target: "/data" }] }),
       400,

@@ -91,6 +91,11 @@ function checkMounts(mounts: readonly Mount[]): void {
     const target = mount.Target ?? "";
     if (target === "")
       throw new InvalidArgumentError("ContainerSpec: mount target must be provided");
+    if (mount.Type === "cluster") {
+      throw new InvalidArgumentError(
+        "cluster volumes (CSI) are not supported: use a mount of the type volume, or a share",
+      );
+    }
     if (mount.Type === "bind" && (mount.Source ?? "") === "") {
       throw new InvalidArgumentError(`ContainerSpec: bind mount ${target} needs a source`);
     }
