@@ -17,6 +17,7 @@ describe("an address", () => {
   test.each([
     ["tcp://10.0.0.1", {}, { kind: "tcp", host: "10.0.0.1", port: 2375 }],
     ["tcp://10.0.0.1", TLS, { kind: "tls", host: "10.0.0.1", port: 2376 }],
+    ["tcp://10.0.0.1", { SKEP_CERT_PATH: "ci" }, { kind: "tls", host: "10.0.0.1", port: 2376 }],
     ["tcp://[::1]:9", TLS, { kind: "tls", host: "::1", port: 9 }],
     ["ssh://host1", {}, { kind: "ssh", host: "host1" }],
     [

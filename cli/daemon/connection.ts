@@ -73,9 +73,9 @@ export class Connector {
   }
 }
 
-/** Reads the same files as `docker`: `ca.pem`, `cert.pem` and `key.pem` in `DOCKER_CERT_PATH`. */
+/** Reads the same files as `docker`: `ca.pem`, `cert.pem` and `key.pem`. */
 function readCertificates({ env, readFile }: ConnectionOptions): Certificates {
-  const folder = env["DOCKER_CERT_PATH"] || `${env["HOME"] ?? ""}/.docker`;
+  const folder = env["SKEP_CERT_PATH"] || env["DOCKER_CERT_PATH"] || `${env["HOME"] ?? ""}/.docker`;
   const read = (name: string): string =>
     Buffer.from(readFile(`${folder}/${name}.pem`)).toString("latin1");
   return { ca: read("ca"), cert: read("cert"), key: read("key") };

@@ -67,7 +67,8 @@ export function chooseAddress(flag: string | undefined, env: Environment): strin
 }
 
 /**
- * @param env decides on TLS: as for `docker`, if `DOCKER_TLS_VERIFY` has any value
+ * @param env decides on TLS: as for `docker`, if `DOCKER_TLS_VERIFY` has any value, or with `SKEP_CERT_PATH`,
+ * which does not affect the `docker` that builds images
  * @throws UsageError
  */
 export function parseAddress(address: string, env: Environment = {}): Endpoint {
@@ -80,7 +81,7 @@ export function parseAddress(address: string, env: Environment = {}): Endpoint {
   // Unlike tcp, http needs a host.
   const webAddress = address.replace(/^tcp:/, "http:");
   if (/^(tcp|http):\/\//.test(address) && URL.canParse(webAddress)) {
-    const usesTls = address.startsWith("tcp:") && (env["DOCKER_TLS_VERIFY"] ?? "") !== "";
+    const usesTls = address.startsWith("tcp:") && Boolean(env["SKEP_CERT_PATH"] || env["DOCKER_TLS_VERIFY"]);
     // URL drops an explicit port 80, the default of http: read the port from the text.
     const url = new URL(webAddress);
     const host = url.hostname.replace(/^\[(.*)\]$/, "$1");

@@ -18,7 +18,7 @@ import { type FlagSet, single, text } from "../../flags/flag.js";
 
 const FLAGS = {
   expiry: positiveDuration("Time for which the certificate is valid (default a year)"),
-  output: text("Folder for ca.pem, cert.pem and key.pem (default NAME)", { short: "o" }),
+  output: text("Directory for ca.pem, cert.pem and key.pem (default NAME)", { short: "o" }),
   role: single("role", "What the client may do: viewer, operator or admin", parseRole, {
     completion: words(...CLIENT_ROLES),
   }),
@@ -37,6 +37,8 @@ export const createCommand = defineCommand({
     const folder = resolve(output);
     await issueInto(folder, client, { Name: name, Role: role, ...(expiry && { Expiry: expiry }) });
     printLine(stdout, `Created ca.pem, cert.pem and key.pem in ${folder}. To use them:\n`);
+    printLine(stdout, `    export SKEP_HOST=tcp://MANAGER:2376 SKEP_CERT_PATH=${folder}`);
+    printLine(stdout, `\nOr, for both skep and docker, which then builds on that manager too:\n`);
     printLine(stdout, `    export DOCKER_HOST=tcp://MANAGER:2376 DOCKER_TLS_VERIFY=1`);
     printLine(stdout, `    export DOCKER_CERT_PATH=${folder}`);
   },
