@@ -68,14 +68,20 @@ export class DaemonResponseError extends ClusterError {
   readonly daemonMessage: string;
 
   constructor(httpStatus: number, message: string, codeHeader?: unknown) {
-    // The daemon's advice is for Docker's command line, which may reach Docker's own Swarm.
-    const advice = message.replaceAll('"docker swarm ', '"skep swarm ');
+    const advice = forSkep(message);
     super(`Error response from daemon: ${advice}`);
     this.httpStatus = httpStatus;
     this.code = codeOf(httpStatus);
     this.daemonCode = daemonCodeOf(codeHeader, message);
     this.daemonMessage = advice;
   }
+}
+
+/** The daemon words its errors for Docker's clients, which may reach Docker's own Swarm. */
+export function forSkep(message: string): string {
+  return message
+    .replaceAll(/rpc error: code = \w+ desc = /g, "")
+    .replaceAll('"docker swarm ', '"skep swarm ');
 }
 
 export function daemonCodeOf(header: unknown, message: string): ErrorCode | undefined {

@@ -12,6 +12,8 @@ beforeAll(async () => {
     ...dockerSwarm(0),
     "DELETE /services/web": () => undefined,
     "DELETE /services/nope": () => new ErrorResponse(404, "service nope not found"),
+    "DELETE /services/busy": () =>
+      new ErrorResponse(400, "rpc error: code = FailedPrecondition desc = service busy is in use"),
     "DELETE /services/away": () =>
       new ErrorResponse(503, 'Use "docker swarm init" or "docker swarm join" and try again.'),
     "POST /swarm/leave": () => undefined,
@@ -37,8 +39,9 @@ describe("help", () => {
     const { status, stdout } = await skep(line);
     expect(status).toBe(0);
     expect(stdout).toMatch(/^Usage: {2}skep \[OPTIONS\] COMMAND\n/);
-    expect(stdout).toMatch(/Management Commands:\n[^]*\n {2}config +Manage configs/);
-    expect(stdout).toMatch(/\nCommands:\n[^]*\n {2}completion +Print/);
+    const firstScreen = stdout.split("\n").slice(0, 24).join("\n");
+    expect(firstScreen).toMatch(/\n {2}skep cluster up [^]*\nCommands:\n {2}deploy +Build[^]*rollback/);
+    expect(stdout).toMatch(/Management Commands:\n[^]*\n Hosts\n {2}cluster +Set up/);
     expect(stdout).toMatch(/-H, --host string/);
   });
 
@@ -53,10 +56,11 @@ describe("help", () => {
           "",
           "Manage services",
           "",
-          "Commands:",
-          expect.stringMatching(/^ {2}abort +\S/),
+          "Examples:",
+          expect.stringMatching(/^ {2}# \S/),
         ],
       ]);
+      expect(stdout).toMatch(/\nCommands:\n {2}abort +\S/);
     },
   );
 
@@ -65,6 +69,7 @@ describe("help", () => {
     async (line) => {
       expect((await skep(line)).stdout).toBe(
         "Usage:  skep service rm SERVICE [SERVICE...]\n\nRemove one or more services\n\n" +
+          "Examples:\n  # Remove two services; their volumes stay\n  skep service rm web report\n\n" +
           "Aliases:\n  skep service rm, skep service remove\n",
       );
     },
@@ -87,6 +92,17 @@ describe("a usage error prints one line with a hint to stderr", () => {
   test.each([
     ["bogus", 1, "unknown command: skep bogus (see 'skep --help')"],
     ["service bogus", 1, "unknown command: skep service bogus (see 'skep service --help')"],
+    ["up", 1, "unknown command: skep up (did you mean 'skep deploy'?)"],
+    ["down", 1, "unknown command: skep down (did you mean 'skep stack rm STACK'?)"],
+    ["status", 1, "unknown command: skep status (did you mean 'skep ps'?)"],
+    ["nodes", 1, "unknown command: skep nodes (did you mean 'skep node'?)"],
+    ["constructor", 1, "unknown command: skep constructor (see 'skep --help')"],
+    ["service scael", 1, "unknown command: skep service scael (did you mean 'skep service scale'?)"],
+    ["cluster status", 1, "unknown command: skep cluster status (did you mean 'skep cluster check'?)"],
+    ["deploy --dry-run", 125, "unknown flag: --dry-run; did you mean --plan? (see"],
+    ["service create --replica 2 x", 125, "unknown flag: --replica; did you mean --replicas? (see"],
+    ["service update --format json web", 1, "--format needs --plan"],
+    ["service rm busy", 1, "Error response from daemon: service busy is in use"],
     ["--bogus", 125, "unknown flag: --bogus (see 'skep --help')"],
     ["service ls --bogus", 125, "unknown flag: --bogus (see 'skep service ls --help')"],
     [

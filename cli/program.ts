@@ -14,7 +14,8 @@ import { exitStatusOf, UsageError } from "./errors.js";
 import { type FlagSet, text } from "./flags/flag.js";
 import { toggle } from "./flags/numbers.js";
 import { parseLine } from "./flags/parse-line.js";
-import { commandHelp, nounHelp, programHelp } from "./help.js";
+import { commandHelp, nounHelp, programHelp } from "./help/pages.js";
+import { unknownCommand } from "./help/suggestions.js";
 import { printableOutput } from "./printable-output.js";
 
 const PROGRAM = "skep";
@@ -88,7 +89,7 @@ async function dispatch(words: readonly string[], surroundings: ProgramContext):
   }
   const [name, ...rest] = line.args[0] === "help" ? [...line.args.slice(1), "--help"] : line.args;
   if (name === undefined || name === "--help" || line.help) {
-    surroundings.stdout.write(programHelpText(surroundings));
+    surroundings.stdout.write(programHelp(COMMAND_TREE, GLOBAL_FLAGS, surroundings.stdout.columns));
     return;
   }
   if (name === COMPLETE_COMMAND) {
@@ -96,9 +97,7 @@ async function dispatch(words: readonly string[], surroundings: ProgramContext):
     return;
   }
   const entry = COMMAND_TREE.find((candidate) => candidate.name === name);
-  if (entry === undefined) {
-    throw new UsageError(`unknown command: ${PROGRAM} ${name} (see '${PROGRAM} --help')`);
-  }
+  if (entry === undefined) throw unknownCommand(PROGRAM, name, COMMAND_TREE);
   const execute = async (command: Command, commandWords: readonly string[], path: string) =>
     runCommand(command, { words: commandWords, path, choice: line.flags }, surroundings);
   if (entry.kind === "command") {
@@ -122,9 +121,7 @@ async function dispatchGroup(
   }
   const named = findSubcommand(verbs, name);
   const verb = named ?? findSubcommand(verbs, noun.impliedVerb ?? "");
-  if (verb === undefined) {
-    throw new UsageError(`unknown command: ${path} ${name} (see '${path} --help')`);
-  }
+  if (verb === undefined) throw unknownCommand(path, name, verbs);
   const verbPath = `${path} ${verb.name}`;
   const verbWords = named === undefined ? words : rest;
   if (verb.kind === "command") await execute(verb, verbWords, verbPath);
@@ -232,10 +229,4 @@ function clientFor(
       waitForSocket: (path) => waitForSocket(path, { clock, signal: interrupted, onDelay }),
     }),
   });
-}
-
-function programHelpText(surroundings: ProgramContext): string {
-  const nouns = COMMAND_TREE.filter(({ kind }) => kind === "group");
-  const commands = COMMAND_TREE.filter(({ kind }) => kind === "command");
-  return programHelp({ nouns, commands }, GLOBAL_FLAGS, surroundings.stdout.columns);
 }

@@ -4,11 +4,9 @@
  */
 import { expect, test } from "vitest";
 
-import type { Command, Subcommand } from "../cli/command.js";
-import { COMMAND_TREE } from "../cli/command-tree.js";
 import { SPEC_FLAGS, withSettings } from "../cli/commands/swarm/spec-flags.js";
 import type { Flag } from "../cli/flags/flag.js";
-import { commandHelp } from "../cli/help.js";
+import { commandHelp } from "../cli/help/pages.js";
 import type { Shape } from "../cli/stack/core/shape.js";
 import { composeFile } from "../cli/stack/schema/compose-file.js";
 import { checkSettings } from "../manager/api/swarm/core/check-settings.js";
@@ -20,6 +18,7 @@ import {
   taughtLabel,
 } from "../shared/model/settings/setting.js";
 import { GROUPS } from "../shared/model/settings/settings.js";
+import { allCommands } from "./setup/command-lines.js";
 import { emptyScrape } from "./setup/empty-scrape.js";
 
 test.each([
@@ -44,15 +43,7 @@ function table(header: readonly string[], rows: readonly (readonly string[])[]):
 const code = (text: string): string => (text === "" ? "" : `\`${text}\``);
 
 async function commandsPage(): Promise<string[]> {
-  const commands: [path: string, command: Command][] = [];
-  const add = async (parent: string, entry: Subcommand): Promise<void> => {
-    const path = `${parent} ${entry.name}`;
-    if (entry.kind === "command") commands.push([path, entry]);
-    else for (const verb of await entry.load()) await add(path, verb);
-  };
-  for (const entry of COMMAND_TREE)
-    await add("skep", entry.kind === "command" ? await entry.load() : entry);
-  commands.sort(([a], [b]) => (a < b ? -1 : 1));
+  const commands = await allCommands();
   const link = (path: string) => `[${code(path)}](#${path.replaceAll(" ", "-")})`;
   return [
     "# Commands",
@@ -87,7 +78,7 @@ function skepdPage(): string[] {
   });
   return [
     "# Flags of `skepd`",
-    "The long name of a flag is also its key in the [configuration file](../guides/install.md#configuration-file).",
+    "The long name of a flag is also its key in the [configuration file](../reference/configuration-file.md).",
     table(["flag", "default", "meaning"], rows),
   ];
 }

@@ -4,6 +4,7 @@
  * `--` ends the flags. (JavaScript libraries do not accept values for switches, and treat
  * `--no-trunc` as the negation of `--trunc`.)
  */
+import { nearest } from "../../shared/model/similar-word.js";
 import { BadValueError, FlagError } from "../errors.js";
 import type { Flag, FlagSet, FlagValues } from "./flag.js";
 
@@ -74,7 +75,7 @@ class LineReader {
       Object.entries(this.#grammar.flags).find(
         ([own, { aliases = [] }]) => own === given || aliases.includes(given),
       ) ?? [];
-    if (flag === undefined) throw this.#error(`unknown flag: --${given}`);
+    if (flag === undefined) throw this.#unknown(given);
     this.#set(name, flag, input ?? this.#valueAfter(flag, `--${given}`));
   }
 
@@ -123,6 +124,12 @@ class LineReader {
         `invalid argument "${input}" for "${flagLabel(name, flag)}" flag: ${cause.message}`,
       );
     }
+  }
+
+  #unknown(given: string): FlagError {
+    const meant = nearest(given === "dry-run" ? "plan" : given, Object.keys(this.#grammar.flags));
+    const hint = meant === undefined ? "" : `; did you mean --${meant}?`;
+    return this.#error(`unknown flag: --${given}${hint}`);
   }
 
   #error(message: string): FlagError {

@@ -4,7 +4,7 @@ import { logFrames } from "../../../shared/docker-api/stream-frame.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { type CommandContext, isStillRead } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
-import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
+import { DaemonResponseError, forSkep, PartialFailureError, UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
@@ -86,7 +86,7 @@ export async function printLogs(
   });
   for await (const { stream, text: line } of logFrames(content)) {
     if (stream === "error")
-      throw new PartialFailureError([`error from daemon in stream: ${line.toString().trim()}`]);
+      throw new PartialFailureError([`error from daemon in stream: ${forSkep(line.toString().trim())}`]);
     const output = stream === "stdout" ? stdout : stderr;
     output.write(raw ? line : await formatter.format(line));
     if (!(await isStillRead(output))) return;

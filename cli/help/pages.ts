@@ -1,9 +1,13 @@
 /** `--help`: usage, flags and subcommands, wrapped to the width of the terminal. */
-import type { Command } from "./command.js";
-import type { Flag, FlagSet } from "./flags/flag.js";
+import type { Command } from "../command.js";
+import type { Flag, FlagSet } from "../flags/flag.js";
+import { type Example, examplesOf } from "./examples.js";
+import { EVERY_DAY, GET_STARTED, SUBJECTS } from "./first-page.js";
 
 /** The width without a terminal, and the maximum in one: longer lines are hard to read. */
 const WIDTH_MAX = 80;
+/** A group shows the first examples of its commands. */
+const GROUP_EXAMPLES = 3;
 
 export function commandHelp(commandPath: string, command: Command, width: number): string {
   const parentPath = commandPath.slice(0, commandPath.lastIndexOf(" "));
@@ -11,6 +15,7 @@ export function commandHelp(commandPath: string, command: Command, width: number
   return sections([
     `Usage:  ${commandPath}${command.synopsis === "" ? "" : ` ${command.synopsis}`}`,
     command.summary,
+    exampleList("Examples", examplesOf(commandPath)),
     names.length > 1 ? `Aliases:\n  ${names.join(", ")}` : "",
     Object.keys(command.flags).length > 0 ? `Options:\n${flagList(command.flags, width)}` : "",
   ]);
@@ -25,34 +30,50 @@ export function nounHelp(commandPath: string, summary: string, commands: readonl
   return sections([
     `Usage:  ${commandPath} COMMAND`,
     summary,
-    `Commands:\n${entryList(commands)}`,
+    exampleList("Examples", examplesOf(commandPath).slice(0, GROUP_EXAMPLES)),
+    `Commands:\n${entryList(commands.toSorted((a, b) => (a.name < b.name ? -1 : 1)))}`,
     `Run '${commandPath} COMMAND --help' for more information on a command.`,
   ]);
 }
 
+/** Programs find the commands under Docker's two headings, so the subjects are no headings. */
 export function programHelp(
-  entries: { readonly nouns: readonly Entry[]; readonly commands: readonly Entry[] },
+  entries: readonly Entry[],
   globalFlags: FlagSet,
   width: number,
 ): string {
+  const listOf = (names: readonly string[]): string =>
+    entryList(
+      names.flatMap((name) => entries.filter((entry) => entry.name === name)),
+      widestName(entries),
+    );
+  const subjects = Object.entries(SUBJECTS).map(([title, names]) => ` ${title}\n${listOf(names)}`);
   return sections([
     "Usage:  skep [OPTIONS] COMMAND",
-    "Run services on a swarm of hosts",
-    `Management Commands:\n${entryList(entries.nouns)}`,
-    `Commands:\n${entryList(entries.commands)}`,
+    "Run Compose projects and services on a cluster of hosts",
+    exampleList("Get Started", GET_STARTED),
+    `Commands:\n${listOf(EVERY_DAY)}`,
+    `Management Commands:\n${subjects.join("\n\n")}`,
     `Global Options:\n${flagList(globalFlags, width)}`,
-    "Run 'skep COMMAND --help' for more information on a command.",
+    "Run 'skep COMMAND --help' for the options of a command, and for examples.",
   ]);
+}
+
+function exampleList(heading: string, examples: readonly Example[]): string {
+  const shown = examples.map(([comment, line]) => `  # ${comment}\n  ${line}`);
+  return shown.length === 0 ? "" : `${heading}:\n${shown.join("\n\n")}`;
 }
 
 function sections(parts: readonly string[]): string {
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
 }
 
-function entryList(entries: readonly Entry[]): string {
-  const sorted = entries.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const nameWidth = Math.max(...sorted.map(({ name }) => name.length));
-  return sorted.map(({ name, summary }) => `  ${name.padEnd(nameWidth)}  ${summary}`).join("\n");
+function entryList(entries: readonly Entry[], nameWidth = widestName(entries)): string {
+  return entries.map(({ name, summary }) => `  ${name.padEnd(nameWidth)}  ${summary}`).join("\n");
+}
+
+function widestName(entries: readonly Entry[]): number {
+  return Math.max(...entries.map(({ name }) => name.length));
 }
 
 function flagList(flags: FlagSet, width: number): string {

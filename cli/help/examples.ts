@@ -1,0 +1,21 @@
+/** The examples of `--help`. A page shows those that run its command. */
+import { DATA_EXAMPLES } from "./examples/data.js";
+import { HOST_EXAMPLES } from "./examples/hosts.js";
+import { PROJECT_EXAMPLES } from "./examples/projects.js";
+import { SERVICE_EXAMPLES } from "./examples/services.js";
+
+/** What it does, and a line for a shell. */
+export type Example = readonly [comment: string, line: string];
+
+export const EXAMPLES: readonly Example[] = [
+  ...PROJECT_EXAMPLES,
+  ...SERVICE_EXAMPLES,
+  ...HOST_EXAMPLES,
+  ...DATA_EXAMPLES,
+];
+
+/** @param path of a command or of a group, such as `skep service` */
+export function examplesOf(path: string): readonly Example[] {
+  const runsIt = new RegExp(`${path}(?![\\w-])`);
+  return EXAMPLES.filter(([, line]) => runsIt.test(line));
+}

@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+
+import { allCommands, checkCall, skepCallsIn } from "../../test/setup/command-lines.js";
+import { COMMAND_TREE } from "../command-tree.js";
+import { EXAMPLES, examplesOf } from "./examples.js";
+import { EVERY_DAY, GET_STARTED, SUBJECTS } from "./first-page.js";
+import { FOREIGN_COMMANDS } from "./suggestions.js";
+
+test("the first page lists each command once", () => {
+  const listed = [...EVERY_DAY, ...Object.values(SUBJECTS).flat()];
+  expect(listed.toSorted()).toEqual(COMMAND_TREE.map(({ name }) => name).toSorted());
+});
+
+test("every command has an example", async () => {
+  const paths = (await allCommands()).map(([path]) => path);
+  expect(paths.filter((path) => examplesOf(path).length === 0)).toEqual([]);
+});
+
+test.each([...GET_STARTED, ...EXAMPLES])("the example parses: %s", async (_comment, line) => {
+  const calls = skepCallsIn(line);
+  expect(calls).toHaveLength(1);
+  await checkCall(calls[0]!);
+});
+
+test.each([...FOREIGN_COMMANDS])("%s suggests a command that exists", async (word, meant) => {
+  await expect(checkCall([word])).rejects.toThrow("no command");
+  await checkCall(meant.split(" "));
+});
+
+test.each([
+  ["skep service list --bogus", "unknown flag"],
+  ["cat file | skep secret create", "does not take 0 arguments"],
+  ["skep ps && skep service bogus # skep ps", "no command bogus"],
+])("the check of examples refuses %s", async (line, reason) => {
+  await expect(Promise.all(skepCallsIn(line).map(checkCall))).rejects.toThrow(reason);
+});
