@@ -11,22 +11,27 @@ import { expect } from "vitest";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 import type { Host, TestCluster } from "../e2e/cluster/test-cluster.js";
 import { eventuallyPasses } from "../e2e/eventually.js";
+import { commandLine } from "../setup/command-line.js";
 
 const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 const ARCHIVES = ["mariadb.tar", "wordpress.tar", "nginx.tar"];
 export const BLOG_FILE = join(FOLDER, "compose.yaml");
 
-export async function importBlogImages(cluster: TestCluster, host: Host): Promise<void> {
+export function importBlogImages(cluster: TestCluster, host: Host): Promise<void> {
+  return loadBlogImages(cluster.lab.host(host).dockerSocket);
+}
+
+export async function loadBlogImages(dockerSocket: string): Promise<void> {
   const folder = await provideCached("blog-images", async (scratch) => {
-    const { dockerSocket } = cluster.lab.host(host);
     await promisify(execFile)(join(FOLDER, "make-images.sh"), [scratch, dockerSocket]);
     const kept = join(scratch, "archives");
     mkdirSync(kept);
     for (const name of ARCHIVES) renameSync(join(scratch, name), join(kept, name));
     return kept;
   });
+  const docker = commandLine(["docker", "--host", `unix://${dockerSocket}`], process.env);
   for (const name of ARCHIVES)
-    await cluster.engineOn(host).output(["load", "--quiet", "--input", join(folder, name)]);
+    await docker.output(["load", "--quiet", "--input", join(folder, name)]);
 }
 
 export class Author implements AsyncDisposable {

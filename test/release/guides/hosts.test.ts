@@ -1,0 +1,103 @@
+// The commands of the guides about hosts, one page after the other on one cluster. A MACVLAN
+// interface with WireGuard's name and MTU stands in for the VPN.
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+
+import { useOwnLab } from "../../e2e/cluster/labs.js";
+import { HOSTS } from "../../e2e/cluster/test-cluster.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { RebootingHosts } from "../../e2e/rebooting-hosts.js";
+import { Page } from "../../guides/page.js";
+import { Reader, READER_OBSTACLE } from "../../guides/reader.js";
+import { describeIf, describeWithLab } from "../../setup/requirements.js";
+import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
+
+const joinVpn = (host: string) => `ip link add wg0 link eth0 mtu 1420 up type macvlan
+  ip address add 198.51.100.${host.slice(-1)}/24 dev wg0`;
+const CUT_OFF = `nft 'table inet off { chain in { type filter hook prerouting priority -400; iifname { eth0, wg0 } drop; }; }'`;
+
+describeIf("the guides about hosts", READER_OBSTACLE, () => {
+  let reader: Reader;
+  const run = (script: string) => reader.run(script);
+
+  beforeAll(async () => {
+    reader = await Reader.start(4);
+    for (const name of reader.names) await reader.hosts.on(name, joinVpn(name));
+  }, SET_UP_TIMEOUT_MS);
+
+  afterAll(() => reader[Symbol.asyncDispose]());
+
+  describe("on four hosts", { timeout: SET_UP_TIMEOUT_MS }, () => {
+    test("hosts are joined over a VPN, with its MTU", async () => {
+      const page = new Page("guides/vpn.md");
+      expect(await run(page.next())).toMatch(/host1 198.51.100.1\nhost2 198.51.100.2\n/);
+      await run("skep swarm update --silence-limit 20s");
+      const printed = await run(page.next());
+      expect(printed).toMatch(/^1370$/m);
+      expect(printed.match(/1 packets received/g)).toHaveLength(3);
+      page.expectFinished();
+    });
+
+    test("logs reach the journal and a syslog server, and metrics their port", async () => {
+      const page = new Page("guides/logs-and-metrics.md");
+      const onHost = (script: string) => reader.hosts.on("host1", script);
+      expect(await run(page.next())).toMatch(/clock\.\d.*@host\d +\| \w{3} /);
+      const [toJournal = "", reading = ""] = page.next().split("\n");
+      await onHost("systemctl start systemd-journald");
+      await reader.hosts.on("host2", "systemctl start systemd-journald");
+      await reader.hosts.on("host3", "systemctl start systemd-journald");
+      await run(toJournal);
+      expect(await onHost(reading)).toMatch(/clock\[\d+\]: \w{3} /);
+      await run(page.next());
+      const receive = `require("dgram").createSocket("udp4", (line) => { console.log(String(line)); process.exit() }).bind(514)`;
+      expect(await onHost(`timeout 30 ${process.execPath} -e '${receive}'`)).toContain("clock");
+      await onHost(page.next());
+      const scraping = page.next();
+      page.expectFinished();
+      await eventuallyPasses(async () => {
+        const atAddress = scraping.replace("host1", "192.0.2.1");
+        expect(await onHost(atAddress)).toMatch(/^skep_[^]*ok$/m);
+      });
+    });
+
+    test("a host is drained, and then replaced together with its volume", async () => {
+      const page = new Page("guides/reboot.md", { "add --": "add --advertise-addr wg0 --" });
+      page.next(); // the laboratory below can reboot
+      const hosts = () => run("skep service ps -f desired-state=running --format {{.Node}} clock");
+      await run(page.next());
+      expect(await hosts()).not.toContain("host2");
+      await run(page.next());
+      await run(`skep service create -q --name db --stop-signal KILL --constraint node.hostname==host2 \
+          --mount source=data,target=/data busybox sh -c 'hostname >>/data/starts; sleep 1d'
+        skep service update -q --constraint-rm node.hostname==host2 db`);
+      const first = await run("skep exec db cat /data/starts");
+      await run(page.next());
+      page.expectFinished();
+      expect(await run("skep node ls --format '{{.Hostname}}'")).toBe("host1\nhost3\nhost4");
+      expect(await run("skep exec db head -n 1 /data/starts")).toBe(first);
+    });
+
+    test("a lost host is found and removed", async () => {
+      const page = new Page("guides/lost-host.md");
+      await reader.hosts.on("host3", CUT_OFF);
+      const looking = page.next();
+      await eventuallyPasses(async () => expect(await run(looking)).toMatch(/host3 +Down/));
+      await run(page.next());
+      expect(await run(page.next())).toContain("skep swarm join --token");
+      page.expectFinished();
+      expect(await run("skep node ls --format '{{.Hostname}}'")).toBe("host1\nhost4");
+    });
+  });
+});
+
+describeWithLab("the guide to patching hosts", () => {
+  const cluster = useOwnLab({ hosts: 3, managers: 3 });
+
+  test("upgrades and reboots each host", { timeout: SET_UP_TIMEOUT_MS }, async () => {
+    const hosts = await RebootingHosts.start(cluster.lab, HOSTS);
+    const [, command = ""] = /^skep cluster reboot --run '(.*)'$/m.exec(
+      new Page("guides/reboot.md").next(),
+    )!;
+    await hosts.skep.output(["cluster", "reboot", "--run", command]);
+    expect(hosts.reboots.toSorted()).toEqual(HOSTS);
+  });
+});

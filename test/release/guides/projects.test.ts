@@ -1,0 +1,110 @@
+// The commands of the guides about deployments, one page after the other on one cluster.
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { Page } from "../../guides/page.js";
+import { Reader, READER_OBSTACLE } from "../../guides/reader.js";
+import { CADDY, importRouterImage } from "../../routes/router-image.js";
+import { condaObstacle } from "../../setup/conda.mjs";
+import { describeIf } from "../../setup/requirements.js";
+import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
+
+/** The cluster's own authority serves these names, so nothing asks a public one. */
+const LOCAL_NAMES = { ".example.com": ".test" };
+const SERVER = `FROM busybox\nSTOPSIGNAL SIGKILL\nCMD ["httpd", "-f", "-p", "80", "-h", "/www"]`;
+const serving = (text: string) => `${SERVER}\nRUN mkdir /www && echo ${text} >/www/index.html\n`;
+
+describeIf("the guides about deployments", READER_OBSTACLE ?? condaObstacle(CADDY), () => {
+  let reader: Reader;
+  const run = (script: string) => reader.run(script);
+  const pageAt = (name: string) => run(`curl -fsSk --connect-to ::host2: https://${name}`);
+
+  beforeAll(async () => {
+    reader = await Reader.start(3);
+    for (const name of reader.names) {
+      await importRouterImage(reader.socketOf(name));
+      for (const tag of ["1.27", "1.28", "alpine"]) {
+        const build = ["build", "--quiet", "--network=none", `--tag=nginx:${tag}`, "-"];
+        expect(await reader.engineOf(name).run(build, serving(tag))).toMatchObject({ code: 0 });
+      }
+    }
+    await run(`skep cluster up admin@host1 admin@host2 admin@host3
+      skep swarm update --silence-limit 20s`);
+  }, SET_UP_TIMEOUT_MS);
+
+  afterAll(() => reader[Symbol.asyncDispose]());
+
+  describe("on three hosts", { timeout: SET_UP_TIMEOUT_MS }, () => {
+    test("a service is created, scaled, updated and rolled back", async () => {
+      const page = new Page("tutorial/services.md");
+      const version = () => run("curl -fsS http://host2:8080");
+      await run(page.next());
+      expect(await run(page.next())).toMatch(/web +replicated +3\/3[^]*200 OK/);
+      await run(page.next());
+      expect(await run(page.next())).toContain("5 tasks stopped, 5 created");
+      expect(await version()).toBe("1.27");
+      await run(page.next());
+      expect(await version()).toBe("1.28");
+      expect(await run(page.next())).toMatch(/web +replicated +5\/5 +nginx:1.27/);
+      await run(page.next());
+      page.expectFinished();
+      expect(await run("skep service ls --quiet")).toBe("");
+    });
+
+    test("staging, production and a branch run side by side, and the branch leaves nothing", async () => {
+      const page = new Page("guides/environments.md", LOCAL_NAMES);
+      reader.write("compose.yaml", page.blocks("yaml")[0]!);
+      reader.write("Dockerfile", serving("first"));
+      reader.write(".dockerignore", "*");
+      await run(`git init -q -b Feature/New_Cart; ${page.next()}`);
+      expect(await run(page.next())).toMatch(/web\.1 [^]*succeeded/);
+      await run(page.next());
+      for (const name of ["shop", "staging", "shop-feature-new-cart.preview"])
+        expect(await pageAt(`${name}.test`)).toBe("first");
+      await run(page.next());
+      page.expectFinished();
+      const left = await run("for kind in stack volume image network; do skep $kind ls; done");
+      expect(left).toContain("shop-staging_cache");
+      expect(left).not.toContain("new-cart");
+    });
+
+    test("a pipeline builds and deploys with an operator's certificate, until that is revoked", async () => {
+      const page = new Page("guides/ci.md");
+      const setUp = "echo 'api: tcp://0.0.0.0:2376' >>/etc/skep/skepd.yaml; systemctl restart skepd";
+      await reader.hosts.on("host1", setUp);
+      await eventuallyPasses(async () => expect(await run("skep node ls")).not.toMatch(/Unreach/));
+      await run(page.next());
+      const pipeline = `export HOME=/run/runner DOMAIN=shop.test\n${page.next()}`;
+      reader.write("Dockerfile", serving("second"));
+      await run(pipeline);
+      expect(await pageAt("shop.test")).toBe("second");
+      expect(await run(page.next())).toMatch(/ ci .*succeeded[^]* ci .* service +shop_web/);
+      page.expectFinished();
+      await expect(run(pipeline)).rejects.toThrow(/revoked/);
+    });
+
+    test("a bad release is undone", async () => {
+      const page = new Page("guides/rollback.md");
+      await run("cp production.env .env");
+      reader.write("Dockerfile", `${serving("third")}CMD ["sh", "-c", "echo broken; exit 3"]`);
+      await expect(run("skep deploy")).rejects.toThrow("broken");
+      expect(await run(page.next())).toMatch(/\n3 .* failed /);
+      await run(page.next());
+      expect(await pageAt("shop.test")).toBe("second");
+      await run(page.next());
+      expect(await pageAt("shop.test")).toBe("first");
+      page.expectFinished();
+      await run("skep stack rm --detach=false shop shop-staging");
+    });
+
+    test("a trusted load balancer gets the page instead of a redirect", async () => {
+      const page = new Page("guides/load-balancer.md", { "192.168.77.4": "192.0.2.254" });
+      const [route, trust, request] = [page.next(), page.next(), page.next()];
+      page.expectFinished();
+      await run(route);
+      expect(await run(request)).toContain(" 308 ");
+      await run(trust);
+      expect(await run(request)).toContain(" 200 ");
+    });
+  });
+});
