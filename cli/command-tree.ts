@@ -77,7 +77,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   {
     kind: "command",
     name: "deploy",
-    summary: "Build and deploy the Compose project of this folder",
+    summary: "Build and deploy the Compose project of this directory",
     load: async () => (await import("./commands/deploy.js")).deployCommand,
   },
   {
@@ -131,7 +131,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   {
     kind: "command",
     name: "logs",
-    summary: "Fetch the logs of the project in this folder",
+    summary: "Fetch the logs of the project in this directory",
     load: async () => (await import("./commands/logs.js")).logsCommand,
   },
   {
@@ -155,7 +155,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   {
     kind: "command",
     name: "ps",
-    summary: "List the tasks of the project in this folder",
+    summary: "List the tasks of the project in this directory",
     load: async () => (await import("./commands/ps.js")).psCommand,
   },
   {
@@ -167,7 +167,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   {
     kind: "command",
     name: "restart",
-    summary: "Restart the services of the project in this folder",
+    summary: "Restart the services of the project in this directory",
     load: async () => (await import("./commands/restart.js")).restartCommand,
   },
   {

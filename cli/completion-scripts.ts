@@ -60,7 +60,7 @@ _skep() {
     _describe -t skep skep described
   fi
 }
-# In a folder of $fpath, this file is the body of the function at its first call.
+# In a directory of $fpath, this file is the body of the function at its first call.
 if [[ \${funcstack[1]-} == _skep ]]; then
   _skep "$@"
 else

@@ -31,7 +31,7 @@ export async function outputFile(context: CommandContext, path: string): Promise
   if (isStandard && stdout.isTerminal)
     throw new UsageError("a backup is not written to a terminal: redirect it, or name a file");
   const found = isStandard ? undefined : await stat(path).catch(unlessMissing(path));
-  if (found?.isDirectory() === true) throw new UsageError(`${path} is a folder`);
+  if (found?.isDirectory() === true) throw new UsageError(`${path} is a directory`);
   // `/dev/stdout` leads to a regular file if the shell has opened one.
   const isRegular = !isStandard && (found?.isFile() ?? true) && !/^\/dev\/(std|fd\/)/.test(path);
   const messages = isRegular ? stdout : stderr;

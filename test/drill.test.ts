@@ -66,7 +66,7 @@ test("it says for each node what happens, and changes nothing", async () => {
     If manager1 is lost: survives
 
     Remedies:
-      big: add a host that fits, or relax its placement or reservations (docs/concepts/services.md)
+      big: add a host that fits, or relax its placement or reservations (docs/concepts/placement.md)
       db: replicate the data: \`skep add postgres\` for PostgreSQL (docs/guides/postgres.md), or a bucket or a share for files (docs/guides/uploads.md); or let it return from a backup with recover_after (docs/guides/backups.md)
       api: if its program allows it, give it at least 2 replicas on different hosts
 

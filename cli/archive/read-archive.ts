@@ -21,7 +21,7 @@ export async function* readArchive(
   for await (const part of parts) {
     if (part instanceof Uint8Array) continue;
     const kind = kindOf(part.type);
-    if (kind === undefined) warn(`skipped ${part.path}: it is no file, folder or link`);
+    if (kind === undefined) warn(`skipped ${part.path}: it is no file, directory or link`);
     else yield { entry: { ...part, kind }, content: takeContent(parts, part.size) };
   }
 }

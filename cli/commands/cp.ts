@@ -217,6 +217,6 @@ async function statRemote(
 function explainFile(error: unknown): never {
   const { code, message, path } = error as NodeJS.ErrnoException;
   if (code === undefined || path === undefined) throw error;
-  const text = code === "ENOENT" ? `${path}: no such file or folder` : message;
+  const text = code === "ENOENT" ? `${path}: no such file or directory` : message;
   throw new BadValueError(text, { cause: error });
 }

@@ -8,7 +8,7 @@ import { PROJECT_FLAGS } from "../stack/project-flags.js";
 
 export const deployCommand = defineCommand({
   name: "deploy",
-  summary: "Build and deploy the Compose project of this folder",
+  summary: "Build and deploy the Compose project of this directory",
   synopsis: "[OPTIONS] [STACK]",
   arguments: AT_MOST_ONE_ARGUMENT,
   completion: namesOf("stack"),

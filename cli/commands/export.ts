@@ -7,7 +7,7 @@ import { toggle } from "../flags/numbers.js";
 const FLAGS = {
   digests: toggle("Write images with the digests that run now"),
   force: toggle("Replace files that exist and differ"),
-  output: text('Folder for the files (default "skep-export")', {
+  output: text('Directory for the files (default "skep-export")', {
     short: "o",
     completion: { kind: "files" },
   }),

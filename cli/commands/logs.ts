@@ -13,7 +13,7 @@ const { details, follow, since, tail, timestamps } = LOG_FLAGS;
 
 export const logsCommand = defineCommand({
   name: "logs",
-  summary: "Fetch the logs of the project in this folder",
+  summary: "Fetch the logs of the project in this directory",
   synopsis: "[OPTIONS] [SERVICE...]",
   arguments: ANY_ARGUMENTS,
   completion: PROJECT_SERVICES,

@@ -17,7 +17,7 @@ import { resolveSelf } from "./node/self.js";
 
 export const psCommand = defineCommand({
   name: "ps",
-  summary: "List the tasks of the project in this folder",
+  summary: "List the tasks of the project in this directory",
   synopsis: "[OPTIONS] [SERVICE...]",
   arguments: ANY_ARGUMENTS,
   completion: PROJECT_SERVICES,

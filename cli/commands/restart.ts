@@ -21,7 +21,7 @@ const TIMEOUT_MS = 10 * MINUTE_MS;
 
 export const restartCommand = defineCommand({
   name: "restart",
-  summary: "Restart the services of the project in this folder",
+  summary: "Restart the services of the project in this directory",
   synopsis: "[OPTIONS] [SERVICE...]",
   arguments: ANY_ARGUMENTS,
   completion: PROJECT_SERVICES,

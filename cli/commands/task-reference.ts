@@ -54,7 +54,7 @@ async function impliedService(
     stack = findCurrentStack(context, {});
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    printLine(stderr, `The project of this folder is ignored: ${error.message}`);
+    printLine(stderr, `The project of this directory is ignored: ${error.message}`);
   }
   if (stack === undefined) return undefined;
   const own = scopedName(stack, name);

@@ -225,7 +225,7 @@ function reportPath(file: string): string {
   const path = resolve(file);
   try {
     const existing = statSync(path, { throwIfNoEntry: false });
-    if (existing?.isDirectory() === true) throw new Error(`${path} is a folder`);
+    if (existing?.isDirectory() === true) throw new Error(`${path} is a directory`);
     accessSync(existing === undefined ? dirname(path) : path, constants.W_OK);
     return path;
   } catch (cause) {

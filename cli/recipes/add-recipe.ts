@@ -67,7 +67,7 @@ function missingFiles(source: string, target: string): Map<string, Buffer> {
     if (!existsSync(path)) files.set(path, content);
     else if (!readFileSync(path).equals(content))
       throw new UsageError(
-        `${shownPath(path)} exists and differs from the recipe: move it away, or run the command in an empty folder and compare`,
+        `${shownPath(path)} exists and differs from the recipe: move it away, or run the command in an empty directory and compare`,
       );
   }
   return files;

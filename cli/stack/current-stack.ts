@@ -22,7 +22,7 @@ export function currentStack(context: Folder, flags: ProjectFlags): string {
     );
   }
   throw new UsageError(
-    "this folder has no compose.yaml: name the stack with -p, or its Compose file with -c",
+    "this directory has no compose.yaml: name the stack with -p, or its Compose file with -c",
   );
 }
 

@@ -20,7 +20,7 @@ export const FILE_FLAGS = {
   }),
   profile: list("Also include the services of this profile (default $COMPOSE_PROFILES)"),
   "project-directory": text(
-    "Folder at which relative paths start (default: that of the first file)",
+    "Directory at which relative paths start (default: that of the first file)",
     {
       completion: { kind: "files" },
     },

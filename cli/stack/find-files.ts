@@ -78,7 +78,7 @@ function checkFoldersAbove(
   const named = variablesIn(above).get("COMPOSE_FILE");
   if (named && resolve(above, named) !== found)
     throw new UsageError(
-      `COMPOSE_FILE of ${join(above, ".env")} applies only in its folder: run the command there, or name the files with -c`,
+      `COMPOSE_FILE of ${join(above, ".env")} applies only in its directory: run the command there, or name the files with -c`,
     );
   checkFoldersAbove(above, found, variablesIn);
 }

@@ -7,7 +7,7 @@ export const PROJECT_FLAGS = {
   "compose-file": FILE_FLAGS["compose-file"],
   "env-file": FILE_FLAGS["env-file"],
   "project-directory": FILE_FLAGS["project-directory"],
-  "project-name": text("Name of the stack (default: that of the project in this folder)", {
+  "project-name": text("Name of the stack (default: that of the project in this directory)", {
     short: "p",
     completion: namesOf("stack"),
   }),

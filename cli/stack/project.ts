@@ -72,7 +72,7 @@ export function loadProject(source: FileSource, profiles: readonly string[]): Pr
   const found = findFiles({ ...source, env }, files);
   const { paths, folder } = found;
   if (paths.length === 0)
-    throw new UsageError("this folder has no compose.yaml: specify a Compose file with -c");
+    throw new UsageError("this directory has no compose.yaml: specify a Compose file with -c");
   if (dialect === "compose" && stackName !== undefined)
     for (const at of files.usesOf(PROJECT_NAME))
       problems.warn(

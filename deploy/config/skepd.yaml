@@ -1,7 +1,7 @@
 # Configuration of skepd: /etc/skep/skepd.yaml. The keys are the flags of `skepd --help`; a flag on the
 # command line takes precedence. Changes count from the next start of skepd.
 
-# Folder for persistent state.
+# Directory for persistent state.
 #data-dir: /var/lib/skep
 
 # Unix socket of the API.
@@ -57,7 +57,7 @@
 # [skep.example.com].
 #api-name: []
 
-# Where this host finds its cluster, and joins it by itself: a file or folder, https://… or exec:PROGRAM.
+# Where this host finds its cluster, and joins it by itself: a file or directory, https://… or exec:PROGRAM.
 # See docs/guides/vms.md.
 #join-from: /mnt/skep
 

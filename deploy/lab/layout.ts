@@ -77,7 +77,7 @@ export function checkLabSize(
   if (longest > SOCKET_PATH_BYTES_MAX) {
     const spare = SOCKET_PATH_BYTES_MAX - (longest - Buffer.byteLength(dir));
     throw new LabError(
-      `${dir} has ${Buffer.byteLength(dir)} bytes, and socket paths below it would have ${longest} of at most ${SOCKET_PATH_BYTES_MAX}: choose a folder of at most ${spare} bytes`,
+      `${dir} has ${Buffer.byteLength(dir)} bytes, and socket paths below it would have ${longest} of at most ${SOCKET_PATH_BYTES_MAX}: choose a directory of at most ${spare} bytes`,
     );
   }
   if (dir === "/run" || dir.startsWith("/run/")) {

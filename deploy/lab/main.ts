@@ -44,7 +44,7 @@ const program = new Command("npm run lab --")
   .description("Runs several hosts on one machine, each with a Docker engine and a skepd.")
   .configureHelp({ showGlobalOptions: true })
   .addOption(
-    new Option("--dir <folder>", "the laboratory's folder")
+    new Option("--dir <directory>", "the laboratory's directory")
       .env("SKEP_LAB_DIR")
       .makeOptionMandatory(),
   );

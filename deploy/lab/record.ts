@@ -57,7 +57,7 @@ export function writeFirstRecord(
 ): LabRecord {
   const found = existsSync(dir);
   if (found && readdirSync(dir).length > 0) {
-    throw new LabError(`${dir} is not empty: choose an empty folder`);
+    throw new LabError(`${dir} is not empty: choose an empty directory`);
   }
   mkdirSync(dir, { recursive: true });
   const record: LabRecord = {

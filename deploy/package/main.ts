@@ -28,7 +28,7 @@ interface Flags {
 const program = new Command("package")
   .description("Write the npm package and the Debian package of this commit.")
   .addOption(new Option("--only <kind>", "only this package").choices(KINDS))
-  .option("--dir <folder>", "folder of the packages", join(ROOT, "dist", "packages"))
+  .option("--dir <directory>", "directory of the packages", join(ROOT, "dist", "packages"))
   .option("--uncompressed", "build the Debian package faster, three times as large")
   .addOption(
     new Option("--arch <name>", "of the hosts").choices(ARCHITECTURES).default(OWN_ARCHITECTURE),

@@ -220,7 +220,7 @@ export class Restic {
       if (error instanceof CommandFailedError && error.exitCode === STATUS.wrongPassword)
         throw new FailedPreconditionError(`wrong password or no key found for ${repository}`);
       statusOf(error, STATUS.noRepository);
-      const hint = repository.startsWith("/") ? "; every node must mount the same folder" : "";
+      const hint = repository.startsWith("/") ? "; every node must mount the same directory" : "";
       throw new FailedPreconditionError(`this node finds no repository at ${repository}${hint}`);
     });
     this.#helper.isOpen = true;

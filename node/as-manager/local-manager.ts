@@ -126,8 +126,8 @@ function requireState({ isOnlyManager, store }: Manager, folder: string): void {
   if (!isOnlyManager || store.committed.cluster() !== undefined) return;
   throw new FailedPreconditionError(
     `the state of the cluster is missing from ${folder}, and this host knows of no other manager. ` +
-      "If there is one, delete the folder: the others send the state again. Otherwise restore it from a copy, " +
-      "or move the data folder away, start skepd, and use swarm restore with a backup.",
+      "If there is one, delete the directory: the others send the state again. Otherwise restore it from a copy, " +
+      "or move the data directory away, start skepd, and use swarm restore with a backup.",
   );
 }
 

@@ -74,7 +74,7 @@ export function flagParser(): Command {
     )
     .version(`skepd ${SKEP_VERSION}`)
     .option("--config <path>", "configuration file; flags take precedence", DEFAULT_CONFIG_PATH)
-    .option("--data-dir <folder>", "folder for persistent state", "/var/lib/skep")
+    .option("--data-dir <directory>", "directory for persistent state", "/var/lib/skep")
     .option("--socket <path>", "unix socket of the API", "/run/skep/skep.sock")
     .option(
       "--listen-addr <ip:port>",
@@ -171,7 +171,7 @@ function withJoinFlags(program: Command): Command {
   return program
     .option(
       "--join-from <source>",
-      "join the cluster found there: a file or folder, https://… or exec:PROGRAM",
+      "join the cluster found there: a file or directory, https://… or exec:PROGRAM",
       readJoinSource,
     )
     .addOption(

@@ -77,6 +77,6 @@ function inUse(dataDir: string, holder: string): FailedPreconditionError {
   const [pid = ""] = holder.split(" ");
   const who = pid === "" ? "another skepd" : `another skepd (process ${pid})`;
   return new FailedPreconditionError(
-    `${who} uses ${dataDir}: stop it, or use another folder with --data-dir`,
+    `${who} uses ${dataDir}: stop it, or use another directory with --data-dir`,
   );
 }

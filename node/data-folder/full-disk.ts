@@ -7,7 +7,7 @@ export function explainFullDisk(error: unknown, dataDir: string): unknown {
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     if (!isDiskFull(cause)) continue;
     return new UnavailableError(
-      `the disk of ${dataDir} is full: free some space, but delete nothing in that folder`,
+      `the disk of ${dataDir} is full: free some space, but delete nothing in that directory`,
       { cause: error },
     );
   }

@@ -17,7 +17,7 @@ const ROOT_FILE = "root.pem";
 
 const REMEDY =
   "Restore the file from a copy. Without one, this host can only join again as a new node: " +
-  "move the data folder away, start skepd, and use swarm join, or swarm restore with a backup if it was the only manager.";
+  "move the data directory away, start skepd, and use swarm join, or swarm restore with a backup if it was the only manager.";
 
 const KEY_PATTERN =
   /-----BEGIN (?:ENCRYPTED )?PRIVATE KEY-----[^-]+-----END (?:ENCRYPTED )?PRIVATE KEY-----\n?/g;

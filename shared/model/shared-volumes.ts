@@ -26,7 +26,7 @@ export function isSharedMount(mount: Mount): boolean {
 export function sharedLabelProblem(mount: Mount): string | undefined {
   const { Labels } = mount.VolumeOptions ?? {};
   if (readSetting(SHARED.rows.shared, Labels) === true && !canBeShared(mount))
-    return "x-shared (skep.shared) needs a volume of another driver, or one whose option device names a share or a folder";
+    return "x-shared (skep.shared) needs a volume of another driver, or one whose option device names a share or a directory";
   return undefined;
 }
 

@@ -84,7 +84,7 @@ export class Keepalived {
       await mkdir(folder, { mode: 0o700 });
       await replaceFile(this.#fileOf(taskId), config, "soon");
     } catch (cause) {
-      throw new TaskRefusedError(`cannot create its folder: ${(cause as Error).message}`, {
+      throw new TaskRefusedError(`cannot create its directory: ${(cause as Error).message}`, {
         cause,
       });
     }

@@ -110,7 +110,7 @@ export class Router {
       await rm(folder, { recursive: true, force: true });
       for (const path of [folder, join(folder, MOUNTED)]) await mkdir(path, { mode: 0o700 });
     } catch (cause) {
-      throw new TaskRefusedError(`cannot create its folder: ${(cause as Error).message}`, {
+      throw new TaskRefusedError(`cannot create its directory: ${(cause as Error).message}`, {
         cause,
       });
     }
@@ -169,7 +169,7 @@ export class Router {
     this.#stopping.delete(taskId);
     await this.health.caddiesChanged();
     await rm(this.#folderOf(taskId), { recursive: true, force: true }).catch((error: unknown) => {
-      this.#options.logger.warn({ taskId, error }, "cannot delete the folder of a router");
+      this.#options.logger.warn({ taskId, error }, "cannot delete the directory of a router");
     });
     this.#serveAfter(0);
   }

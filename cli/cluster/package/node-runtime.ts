@@ -45,7 +45,7 @@ const OWN_LICENSES = [
   "/usr/share/doc/nodejs/copyright",
 ];
 
-export const NODE_SOURCE_HELP = `Source of Node.js for the hosts: a mirror's URL, an archive, a folder with archives, or "own" for the one that runs this command (default $NODEJS_ORG_MIRROR, or ${DEFAULT_MIRROR})`;
+export const NODE_SOURCE_HELP = `Source of Node.js for the hosts: a mirror's URL, an archive, a directory with archives, or "own" for the one that runs this command (default $NODEJS_ORG_MIRROR, or ${DEFAULT_MIRROR})`;
 export const NODE_CHECKSUM_HELP = `SHA-256 of the archive, if it is not that of Node.js ${NODE_RELEASE}`;
 
 export interface RuntimeChoice {

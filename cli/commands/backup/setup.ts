@@ -23,7 +23,7 @@ const FLAGS = {
 export const setUpCommand = defineCommand({
   name: "setup",
   summary: "Set up the restic repository for backups, or change its settings",
-  synopsis: "[OPTIONS] [s3:URL/BUCKET | sftp:USER@HOST:/PATH | /FOLDER]",
+  synopsis: "[OPTIONS] [s3:URL/BUCKET | sftp:USER@HOST:/PATH | /DIRECTORY]",
   arguments: AT_MOST_ONE_ARGUMENT,
   flags: FLAGS,
   async run(context, { args: [repository], flags: { remove, ...flags } }) {

@@ -105,7 +105,7 @@ async function createKeyFile(path: string, random: Random): Promise<EncryptionKe
 function unusable(path: string, error: unknown): unknown {
   const code = codeOf(error);
   if (code === undefined) return error;
-  const reason = code === "ENOENT" ? "no such file or folder" : (error as Error).message;
+  const reason = code === "ENOENT" ? "no such file or directory" : (error as Error).message;
   return new UsageError(`${path}: ${reason}`, { cause: error });
 }
 

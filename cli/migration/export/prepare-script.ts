@@ -11,7 +11,7 @@ import { CONFIG_FOLDER } from "./stack-file.js";
 const SECRET_FOLDER = "secrets";
 
 const HEADER = `#!/bin/sh
-# Creates what the stack files of this folder need. Run it in this folder, on a manager of a Docker
+# Creates what the stack files of this directory need. Run it in this directory, on a manager of a Docker
 # Swarm, before \`docker stack deploy\`. It leaves alone what exists.
 set -eu
 `;

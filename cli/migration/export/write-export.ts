@@ -41,7 +41,7 @@ async function checkFiles(folder: string, files: Export["files"]): Promise<void>
     const full = join(folder, path);
     const present = existsSync(full) ? await readFile(full) : undefined;
     if (present !== undefined && !present.equals(Buffer.from(content))) {
-      throw new UsageError(`${full} exists and differs: choose another folder, or add --force`);
+      throw new UsageError(`${full} exists and differs: choose another directory, or add --force`);
     }
   }
 }

@@ -31,7 +31,7 @@ export async function sourcesDigest(steps: readonly BuildStep[]): Promise<string
     const { args, buildKitFlags, context, files, labels, platform, target } = request;
     if (files === undefined || buildKitFlags.some(({ key }) => key === "additional_contexts"))
       throw new ComposeFileError(
-        `x-reuse cannot tell whether the sources of ${build.service} have changed, because they are not all in one local folder`,
+        `x-reuse cannot tell whether the sources of ${build.service} have changed, because they are not all in one local directory`,
       );
     hash.update(JSON.stringify({ args, labels, platform, target }));
     for await (const chunk of packContext(context, files, { isPortable: true })) hash.update(chunk);

@@ -57,10 +57,10 @@ export function readLocalFiles(source: string, isHidden: (path: string) => boole
     const real = reading(full, () => realpathSync(full));
     if (!`${real}${sep}`.startsWith(`${root}${sep}`))
       throw new BadValueError(
-        `${shownPath(full)} is a link that leads out of the folder: mount it by itself`,
+        `${shownPath(full)} is a link that leads out of the directory: mount it by itself`,
       );
     if (parents.includes(real))
-      throw new BadValueError(`${shownPath(full)} is a link to a folder that contains it`);
+      throw new BadValueError(`${shownPath(full)} is a link to a directory that contains it`);
     const stats = reading(full, () => statSync(full));
     const names = stats.isDirectory() ? reading(full, () => readdirSync(full)) : undefined;
     if (names === undefined) found.files.push({ path, ...describeFile(full, stats) });
@@ -100,7 +100,7 @@ function checkTotals(source: string, { files, folders }: LocalFiles): void {
   if (count <= FOLDER_ENTRIES_MAX && bytes <= FOLDER_BYTES_MAX) return;
   const limit =
     bytes > FOLDER_BYTES_MAX ? `${FOLDER_BYTES_MAX} bytes` : `${FOLDER_ENTRIES_MAX} files`;
-  throw new BadValueError(`the folder ${shownPath(source)} has more than ${limit}: ${TOO_LARGE}`);
+  throw new BadValueError(`the directory ${shownPath(source)} has more than ${limit}: ${TOO_LARGE}`);
 }
 
 function reading<T>(path: string, read: () => T): T {

@@ -97,10 +97,10 @@ function checkShippable(
     ...("build" in service
       ? ["for sources that the image has, move the mount to the override file"]
       : []),
-    "for a folder that the hosts have, write its absolute path",
+    "for a directory that the hosts have, write its absolute path",
   ];
   const problem =
-    kind === "folder" ? "is a writable folder, which other hosts do not have" : "does not exist";
+    kind === "folder" ? "is a writable directory, which other hosts do not have" : "does not exist";
   throw new BadValueError([`${shown} ${problem}:`, ...remedies].join("\n  "));
 }
 

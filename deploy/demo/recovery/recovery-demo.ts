@@ -63,7 +63,7 @@ export async function demonstrate(
     await testbed.remove();
     // The runs that are complete are reported even after an interruption.
     if (runs.length > 0) {
-      const machine = `${cpus().length} × ${cpus()[0]?.model ?? "unknown processor"}`;
+      const machine = `${cpus().length} × ${cpus()[0]?.model ?? "unknown CPU"}`;
       const figures = figureTable(FIGURES, runs);
       printFigures(figures);
       writeFileSync(

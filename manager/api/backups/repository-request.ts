@@ -81,7 +81,7 @@ function problemOf({
   if (repository.length > ADDRESS_LENGTH_MAX)
     return `the address of the repository has more than ${ADDRESS_LENGTH_MAX} characters`;
   if (!BACKENDS.test(repository) || /\p{Cc}/u.test(repository))
-    return "the repository must be s3:URL/BUCKET, sftp:USER@HOST:/PATH or the absolute path of a folder";
+    return "the repository must be s3:URL/BUCKET, sftp:USER@HOST:/PATH or the absolute path of a directory";
   if (/\/\/[^/@]*:[^/]*@/.test(repository))
     return "the address of the repository is shown to all users, and must not contain a password: give it as a variable";
   if (password.trim() === "") return "the repository needs a password (--password-file)";

@@ -167,7 +167,7 @@ export class KeyStore {
   async #syncFolder(): Promise<void> {
     const { disk, dir } = this.#options;
     await disk.syncFolder(dir).catch((cause: unknown) => {
-      throw new StorageFailedError(`sync the folder ${dir}`, cause);
+      throw new StorageFailedError(`sync the directory ${dir}`, cause);
     });
   }
 }

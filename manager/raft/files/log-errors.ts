@@ -24,8 +24,8 @@ export class DamagedLogError extends ClusterError {
     super(
       `${damage.file} is damaged at byte ${damage.offset}: expected ${damage.expected}. ` +
         "The data written there is lost or altered, so this manager does not start. " +
-        "Restore the folder from a backup, or, if other managers hold the state, " +
-        "move the folder away and join this host again.",
+        "Restore the directory from a backup, or, if other managers hold the state, " +
+        "move the directory away and join this host again.",
       options,
     );
     this.damage = damage;

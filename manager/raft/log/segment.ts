@@ -194,6 +194,6 @@ export async function syncFolder(disk: Disk, folder: string): Promise<void> {
   try {
     await disk.syncFolder(folder);
   } catch (cause) {
-    throw new StorageFailedError(`sync the folder ${folder}`, cause);
+    throw new StorageFailedError(`sync the directory ${folder}`, cause);
   }
 }

@@ -13,6 +13,6 @@ export function openJoinSource(text: string): JoinSource {
   if (scheme === "https" && URL.canParse(text)) return new WebSource(new URL(text));
   // Over http, anyone on the way could send the host to a cluster of their own.
   throw new InvalidArgumentError(
-    `invalid source "${text}": expected a file or folder, https://… or exec:PROGRAM`,
+    `invalid source "${text}": expected a file or directory, https://… or exec:PROGRAM`,
   );
 }

@@ -17,7 +17,7 @@ export function processProber(folder: TaskFolder, clock: Clock): Prober {
     if (probe.kind !== "command")
       return await probePort(probe, { address: HOST_ADDRESS, clock, timeoutMs }, signal);
     const task = await folder.readTask();
-    if (task === undefined) return { reason: "command", detail: "its folder is gone" };
+    if (task === undefined) return { reason: "command", detail: "its directory is gone" };
     const { dir = WORK_DIR, env } = task.plan;
     const child = spawn("/bin/sh", ["-c", IN_DIRECTORY, dir, ...probe.command], {
       cwd: folder.path,

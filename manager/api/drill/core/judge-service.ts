@@ -149,7 +149,7 @@ function obstacleOf(scene: Scene, facts: ServiceFacts, task: LostTask): Observat
       return staysDown(
         "placement",
         `${Name} finds no node`,
-        "add a host that fits, or relax its placement or reservations (docs/concepts/services.md)",
+        "add a host that fits, or relax its placement or reservations (docs/concepts/placement.md)",
       );
     case "stops":
       return scene.hasQuorum
@@ -185,7 +185,7 @@ function waitsForVolumes({ after, atMs, copies, hasQuorum }: Scene, task: LostTa
   return staysDown(
     "volume",
     `${reason}; its recovery would fail: ${recovery.reason}`,
-    "meet the conditions of a recovery (docs/guides/backups.md#when-a-host-is-lost)",
+    "meet the conditions of a recovery (docs/concepts/backups.md#when-a-host-is-lost)",
   );
 }
 

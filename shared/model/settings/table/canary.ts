@@ -16,7 +16,7 @@ const HEADER: Syntax<{ readonly name: string; readonly value: string }> = {
 export const CANARY = group(
   {
     title: "Canaries",
-    page: "concepts/services.md",
+    page: "guides/canaries.md",
     place: "service",
     labelPrefix: "skep.canary",
     flagPrefix: "canary",

@@ -12,7 +12,7 @@ const TRUE_OR_FALSE: Syntax<boolean> = {
 export const VOLUMES = group(
   {
     title: "Volumes",
-    page: "concepts/services.md",
+    page: "concepts/volumes.md",
     place: "service",
     labelPrefix: "skep.volumes",
     unknown: "ignored",
@@ -37,7 +37,7 @@ export const VOLUMES = group(
 export const SHARED = group(
   {
     title: "Shared volumes",
-    page: "guides/backups.md",
+    page: "concepts/backups.md",
     place: "volume",
     labelPrefix: "skep.shared",
     main: "shared",
