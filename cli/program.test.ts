@@ -40,7 +40,9 @@ describe("help", () => {
     expect(status).toBe(0);
     expect(stdout).toMatch(/^Usage: {2}skep \[OPTIONS\] COMMAND\n/);
     const firstScreen = stdout.split("\n").slice(0, 24).join("\n");
-    expect(firstScreen).toMatch(/\n {2}skep cluster up [^]*\nCommands:\n {2}deploy +Build[^]*rollback/);
+    expect(firstScreen).toMatch(
+      /\n {2}skep cluster up [^]*\nCommands:\n {2}deploy +Build[^]*rollback/,
+    );
     expect(stdout).toMatch(/Management Commands:\n[^]*\n Hosts\n {2}cluster +Set up/);
     expect(stdout).toMatch(/-H, --host string/);
   });
@@ -97,8 +99,16 @@ describe("a usage error prints one line with a hint to stderr", () => {
     ["status", 1, "unknown command: skep status (did you mean 'skep ps'?)"],
     ["nodes", 1, "unknown command: skep nodes (did you mean 'skep node'?)"],
     ["constructor", 1, "unknown command: skep constructor (see 'skep --help')"],
-    ["service scael", 1, "unknown command: skep service scael (did you mean 'skep service scale'?)"],
-    ["cluster status", 1, "unknown command: skep cluster status (did you mean 'skep cluster check'?)"],
+    [
+      "service scael",
+      1,
+      "unknown command: skep service scael (did you mean 'skep service scale'?)",
+    ],
+    [
+      "cluster status",
+      1,
+      "unknown command: skep cluster status (did you mean 'skep cluster check'?)",
+    ],
     ["deploy --dry-run", 125, "unknown flag: --dry-run; did you mean --plan? (see"],
     ["service create --replica 2 x", 125, "unknown flag: --replica; did you mean --replicas? (see"],
     ["service update --format json web", 1, "--format needs --plan"],

@@ -93,7 +93,8 @@ function problemsOf(host: Host, { cluster }: FoundCluster): string[] {
   const isKnown = cluster.nodes.some((node) => isHostOf(host, node));
   const problems = [
     !isKnown && "is not in this cluster: leave it out, or forget it with skep cluster remove",
-    facts.isManagedByAws && "belongs to a stack on EC2: update the stack instead (docs/guides/aws.md)",
+    facts.isManagedByAws &&
+      "belongs to a stack on EC2: update the stack instead (docs/guides/aws.md)",
     compareNaturally(release, SKEP_VERSION) > 0 &&
       `has the release ${release}, which is later than this skep's: upgrade this skep first`,
   ];

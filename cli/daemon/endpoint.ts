@@ -81,7 +81,8 @@ export function parseAddress(address: string, env: Environment = {}): Endpoint {
   // Unlike tcp, http needs a host.
   const webAddress = address.replace(/^tcp:/, "http:");
   if (/^(tcp|http):\/\//.test(address) && URL.canParse(webAddress)) {
-    const usesTls = address.startsWith("tcp:") && Boolean(env["SKEP_CERT_PATH"] || env["DOCKER_TLS_VERIFY"]);
+    const usesTls =
+      address.startsWith("tcp:") && Boolean(env["SKEP_CERT_PATH"] || env["DOCKER_TLS_VERIFY"]);
     // URL drops an explicit port 80, the default of http: read the port from the text.
     const url = new URL(webAddress);
     const host = url.hostname.replace(/^\[(.*)\]$/, "$1");

@@ -6,7 +6,10 @@ import { shellWords } from "../../cli/flags/shell-words.js";
 
 /** Every command, by its path such as `skep service ls`. */
 export async function allCommands(): Promise<[path: string, command: Command][]> {
-  const below = async (path: string, verbs: readonly Subcommand[]): Promise<[string, Command][]> => {
+  const below = async (
+    path: string,
+    verbs: readonly Subcommand[],
+  ): Promise<[string, Command][]> => {
     const lists = verbs.map(async (verb): Promise<[string, Command][]> => {
       const own = `${path} ${verb.name}`;
       return verb.kind === "command" ? [[own, verb]] : below(own, await verb.load());
@@ -29,7 +32,7 @@ export function skepCallsIn(script: string): string[][] {
 export async function checkCall(words: readonly string[]): Promise<void> {
   let rest = ["--context", "--host", "-H"].includes(words[0]!) ? words.slice(2) : words;
   let verbs = await topLevel();
-  for (let implied = ""; ; ) {
+  for (let implied = ""; ;) {
     const named = findSubcommand(verbs, rest[0] ?? "");
     const verb = named ?? findSubcommand(verbs, implied);
     if (verb === undefined) throw new Error(`no command ${rest[0]}`);

@@ -86,7 +86,9 @@ export async function printLogs(
   });
   for await (const { stream, text: line } of logFrames(content)) {
     if (stream === "error")
-      throw new PartialFailureError([`error from daemon in stream: ${forSkep(line.toString().trim())}`]);
+      throw new PartialFailureError([
+        `error from daemon in stream: ${forSkep(line.toString().trim())}`,
+      ]);
     const output = stream === "stdout" ? stdout : stderr;
     output.write(raw ? line : await formatter.format(line));
     if (!(await isStillRead(output))) return;

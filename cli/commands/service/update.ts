@@ -8,7 +8,12 @@ import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { withServiceSettings } from "../../flags/settings.js";
 import { waitForAddressJobs } from "../../operations/address-jobs.js";
-import { applyUpdate, inspectService, type ServiceUpdate, updateRequest } from "../../operations/apply-update.js";
+import {
+  applyUpdate,
+  inspectService,
+  type ServiceUpdate,
+  updateRequest,
+} from "../../operations/apply-update.js";
 import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
 import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";

@@ -1,15 +1,24 @@
 /** Examples for volumes and their backups. */
 export const DATA_EXAMPLES = [
-  ["Keep backups in a bucket", "skep backup setup --password-file password --env-file s3.env s3:https://s3.example.com/shop-backups"],
+  [
+    "Keep backups in a bucket",
+    "skep backup setup --password-file password --env-file s3.env s3:https://s3.example.com/shop-backups",
+  ],
   ["Back up everything now", "skep backup run"],
   ["Return a volume to its newest backup", "skep backup restore shop_data"],
-  ["Return it to the last backup before a time", "skep backup restore --at 2026-01-31T10:00:00 shop_data"],
+  [
+    "Return it to the last backup before a time",
+    "skep backup restore --at 2026-01-31T10:00:00 shop_data",
+  ],
   ["See which volumes have backups", "skep backup ls"],
   ["List the backups of one volume", "skep backup ls shop_data"],
   ["Test that the newest backup can be restored", "skep backup verify shop_data"],
   ["End a backup that takes too long", "skep backup cancel shop_data"],
   ["See on which hosts the data is", "skep volume ls"],
-  ["Move a volume to another host; its service stops for a moment", "skep volume move --to host3 --stop shop_data"],
+  [
+    "Move a volume to another host; its service stops for a moment",
+    "skep volume move --to host3 --stop shop_data",
+  ],
   ["Save a volume to a file", "skep volume backup shop_data data.tar"],
   ["Create a volume from that file", "skep volume restore --node host3 shop_data data.tar"],
   ["End a move", "skep volume cancel shop_data"],

@@ -1,12 +1,24 @@
 /** Examples for single services, and for their networks, secrets and configs. */
 export const SERVICE_EXAMPLES = [
-  ["Run three replicas, on port 8080 of every host", "skep service create --name web --replicas 3 --publish 8080:80 nginx"],
+  [
+    "Run three replicas, on port 8080 of every host",
+    "skep service create --name web --replicas 3 --publish 8080:80 nginx",
+  ],
   ["Change the number of replicas", "skep service scale web=5"],
   ["Roll out another image", "skep service update --image nginx:1.27 web"],
-  ["Serve an image at an HTTPS address", "skep service create --name shop --route shop.example.com:3000 shop:1"],
+  [
+    "Serve an image at an HTTPS address",
+    "skep service create --name shop --route shop.example.com:3000 shop:1",
+  ],
   ["Run a job every night", "skep service create --name report --schedule '30 2 * * *' report:1"],
-  ["Show what an update would do, and change nothing", "skep service update --plan --env-add LEVEL=debug web"],
-  ["Hold later updates at one new task, until they are promoted", "skep service update --canary 1 web"],
+  [
+    "Show what an update would do, and change nothing",
+    "skep service update --plan --env-add LEVEL=debug web",
+  ],
+  [
+    "Hold later updates at one new task, until they are promoted",
+    "skep service update --canary 1 web",
+  ],
   ["Let the other tasks follow the canaries", "skep service promote web"],
   ["Give up the new version", "skep service abort web"],
   ["Find out why a task waits or fails", "skep service explain web"],
@@ -14,8 +26,8 @@ export const SERVICE_EXAMPLES = [
   ["Show the settings in a readable form", "skep service inspect --pretty web"],
   ["Follow the output of all tasks", "skep service logs --follow --tail 20 web"],
   ["List the services", "skep service ls"],
-  ["The same as \"create\" with --plan", "skep service plan create --replicas 3 nginx"],
-  ["The same as \"update\" with --plan", "skep service plan update --replicas 6 web"],
+  ['The same as "create" with --plan', "skep service plan create --replicas 3 nginx"],
+  ['The same as "update" with --plan', "skep service plan update --replicas 6 web"],
   ["List the tasks, with whole error messages", "skep service ps --no-trunc web"],
   ["Spread the tasks again after a host has returned", "skep service rebalance web"],
   ["Remove two services; their volumes stay", "skep service rm web report"],
@@ -34,7 +46,10 @@ export const SERVICE_EXAMPLES = [
   ["Store a random password", "openssl rand -hex 32 | skep secret create db-password -"],
   ["Replace it in all services that use it", "skep secret rotate db-password new-password.txt"],
   ["List the secrets", "skep secret ls"],
-  ["Show a secret's labels and dates, but never its data", "skep secret inspect --pretty db-password"],
+  [
+    "Show a secret's labels and dates, but never its data",
+    "skep secret inspect --pretty db-password",
+  ],
   ["Remove an earlier version", "skep secret rm db-password.v1"],
   ["Store a file", "skep config create nginx.conf ./nginx.conf"],
   ["Replace it in all services that use it", "skep config rotate nginx.conf ./nginx.conf"],

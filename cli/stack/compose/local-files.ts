@@ -100,7 +100,9 @@ function checkTotals(source: string, { files, folders }: LocalFiles): void {
   if (count <= FOLDER_ENTRIES_MAX && bytes <= FOLDER_BYTES_MAX) return;
   const limit =
     bytes > FOLDER_BYTES_MAX ? `${FOLDER_BYTES_MAX} bytes` : `${FOLDER_ENTRIES_MAX} files`;
-  throw new BadValueError(`the directory ${shownPath(source)} has more than ${limit}: ${TOO_LARGE}`);
+  throw new BadValueError(
+    `the directory ${shownPath(source)} has more than ${limit}: ${TOO_LARGE}`,
+  );
 }
 
 function reading<T>(path: string, read: () => T): T {

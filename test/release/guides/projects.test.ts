@@ -70,7 +70,8 @@ describeIf("the guides about deployments", READER_OBSTACLE ?? condaObstacle(CADD
 
     test("a pipeline builds and deploys with an operator's certificate, until that is revoked", async () => {
       const page = new Page("guides/ci.md");
-      const setUp = "echo 'api: tcp://0.0.0.0:2376' >>/etc/skep/skepd.yaml; systemctl restart skepd";
+      const setUp =
+        "echo 'api: tcp://0.0.0.0:2376' >>/etc/skep/skepd.yaml; systemctl restart skepd";
       await reader.hosts.on("host1", setUp);
       await eventuallyPasses(async () => expect(await run("skep node ls")).not.toMatch(/Unreach/));
       await run(page.next());
