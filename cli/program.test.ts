@@ -92,8 +92,8 @@ test.each(["--version", "-v"])("skep %s", async (line) => {
 
 describe("a usage error prints one line with a hint to stderr", () => {
   test.each([
-    ["bogus", 1, "unknown command: skep bogus (see 'skep --help')"],
-    ["service bogus", 1, "unknown command: skep service bogus (see 'skep service --help')"],
+    ["nonsense", 1, "unknown command: skep nonsense (see 'skep --help')"],
+    ["service nonsense", 1, "unknown command: skep service nonsense (see 'skep service --help')"],
     ["up", 1, "unknown command: skep up (did you mean 'skep deploy'?)"],
     ["down", 1, "unknown command: skep down (did you mean 'skep stack rm STACK'?)"],
     ["status", 1, "unknown command: skep status (did you mean 'skep ps'?)"],

@@ -185,7 +185,7 @@ describe("an invalid service spec", () => {
       "a cluster volume",
       withContainer({ Mounts: [{ Type: "cluster", Source: "data", Target: "/data" }] }),
       400,
-      `${INVALID}cluster volumes (CSI) are not supported`,
+      `${INVALID}cluster volumes (CSI) are not supported: use a mount of the type volume, or a share`,
     ],
     [
       "a bind without a source",
