@@ -1,4 +1,4 @@
-/** Runs a command line: finds the command, runs it, and prints errors as one line. */
+/** Runs a command line: finds the command, runs it, and prints its error. */
 import { ClusterError } from "../shared/errors/cluster-error.js";
 import type { Clock } from "../shared/ports/clock.js";
 import { SKEP_VERSION } from "../shared/skep-version.js";
@@ -14,6 +14,7 @@ import { exitStatusOf, UsageError } from "./errors.js";
 import { type FlagSet, text } from "./flags/flag.js";
 import { toggle } from "./flags/numbers.js";
 import { parseLine } from "./flags/parse-line.js";
+import { withNextStep } from "./help/next-steps.js";
 import { commandHelp, nounHelp, programHelp } from "./help/pages.js";
 import { unknownCommand } from "./help/suggestions.js";
 import { printableOutput } from "./printable-output.js";
@@ -69,7 +70,7 @@ export async function runProgram(
     }
     // Any other error is a bug: let it surface with its stack trace.
     if (!(error instanceof ClusterError)) throw error;
-    if (error.message !== "") surroundings.stderr.write(`${error.message}\n`);
+    if (error.message !== "") surroundings.stderr.write(`${withNextStep(error.message)}\n`);
     return exitStatusOf(error);
   }
 }
