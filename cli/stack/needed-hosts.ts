@@ -66,7 +66,9 @@ function outlook(losses: readonly JudgedLoss[], services: readonly (string | und
   return [
     "can do without any one host",
     worst.Verdict === "returns" ? `: it ${verdictText(worst)}` : "",
-    managers.length > 0 ? `, but the managers' quorum needs ${someOf(managers)}` : "",
+    managers.length > 0
+      ? `. Without ${managers.join(" or ")}, though, the managers lose their quorum, and replace no tasks`
+      : "",
   ].join("");
 }
 

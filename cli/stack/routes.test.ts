@@ -135,7 +135,7 @@ test("`skep deploy` says if only the managers need a host", async () => {
   const names = { memberId: "1", nodeId: swarm.api.managerId, hostname: "manager1", address: "" };
   swarm.api.members.push({ ...names, role: "leader", reachability: "reachable" });
   expect(await skepDeploy(web("deploy: { mode: global }"), "--quiet")).toContain(
-    "Stack shop can do without any one host, but the managers' quorum needs manager1\n",
+    "Stack shop can do without any one host. Without manager1, though, the managers lose their quorum, and replace no tasks\n",
   );
 });
 
