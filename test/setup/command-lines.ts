@@ -21,8 +21,12 @@ export async function allCommands(): Promise<[path: string, command: Command][]>
 
 /** The words after each `skep` in a script, up to the end of that command. */
 export function skepCallsIn(script: string): string[][] {
-  const call = /(?<![\w/.=:-])skep ((?:'[^']*'|"[^"]*"|\$\([^)]*\)|[^'"|&;<>)#\n])*)/g;
-  const lines = script.replaceAll("\\\n", " ").replaceAll(/(^|\s)#.*$/gm, "");
+  const call =
+    /(?<=(?:^|[|&;(]|\b(?:do|exec skepd|ssh \S+|sudo|then|\w+=\S*) ) *)skep ((?:'[^']*'|"[^"]*"|\$\([^)]*\)|[^'"|&;<>)#\n])*)/gm;
+  const lines = script
+    .replaceAll("\\\n", " ")
+    .replaceAll(/(^|\s)#.*$/gm, "")
+    .replaceAll(/xargs (?:-\S+ )*(skep .*)/g, "$1 X");
   return [...lines.matchAll(call)].map(([, words]) =>
     shellWords(words!.replaceAll(/\$\([^)]*\)/g, "X")),
   );
