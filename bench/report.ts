@@ -8,7 +8,7 @@ export type Progress = (line: string) => void;
 export type Storage = "plain" | "encrypted";
 
 export interface Figure {
-  /** The name in `docs/reference/benchmarks.md`. `--against` matches the figures of two commits by it. */
+  /** `--against` matches the figures of two commits by it. */
   readonly name: string;
   readonly value: number;
   readonly unit: "ms" | "s" | "us" | "x" | "/s" | "MB" | "B" | "%" | "count";
