@@ -67,7 +67,8 @@ export class Reader implements AsyncDisposable {
   }
 
   engineOf(name: string): CommandLine {
-    return commandLine(["docker", "--host", `unix://${this.socketOf(name)}`], process.env);
+    const env = { ...process.env, DOCKER_BUILDKIT: "0" };
+    return commandLine(["docker", "--host", `unix://${this.socketOf(name)}`], env);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

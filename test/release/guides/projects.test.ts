@@ -12,7 +12,7 @@ import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 /** The cluster's own authority serves these names, so nothing asks a public one. */
 const LOCAL_NAMES = { ".example.com": ".test" };
 const SERVER = `FROM busybox\nSTOPSIGNAL SIGKILL\nCMD ["httpd", "-f", "-p", "80", "-h", "/www"]`;
-const serving = (text: string) => `${SERVER}\nRUN mkdir /www && echo ${text} >/www/index.html\n`;
+const serving = (text: string) => `${SERVER}\nRUN echo ${text} >/www/index.html\n`;
 
 describeIf("the guides about deployments", READER_OBSTACLE ?? condaObstacle(CADDY), () => {
   let reader: Reader;
