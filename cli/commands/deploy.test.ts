@@ -259,12 +259,12 @@ describe("files beside the Compose file", () => {
   test.each<[string, string, ((folder: ProjectFolder) => void)?]>([
     [
       "./conf:/c",
-      "conf is a writable folder, which other hosts do not have:\n  for data, write conf:/c",
+      "conf is a writable directory, which other hosts do not have:\n  for data, write conf:/c",
     ],
     ["./nginx.conf:/d", "nginx.conf does not exist:"],
     ["./none:/c:ro", "none does not exist\n"],
     ["./conf:/c:ro", "conf/link is a link that leads out of the folder", link("../compose.yaml")],
-    ["./conf:/c:ro", "conf/link is a link to a folder that contains it", link(".")],
+    ["./conf:/c:ro", "conf/link is a link to a directory that contains it", link(".")],
     ["./conf:/c:ro", "cannot read conf/link", link("none")],
     ["./conf:/c:ro", "conf/0 has 1024000 bytes", fill(1, 1_024_000)],
     ["./conf:/c:ro", "has more than 4194304 bytes", fill(5, 1_000_000)],

@@ -125,7 +125,9 @@ test("cp to the standard output fails if the engine ends the archive early", asy
 
 test("cp names a local file that is missing", async () => {
   const path = join(folder, "nope");
-  expect((await skep(["cp", path, "web:/tmp"])).stderr).toBe(`${path}: no such file or folder\n`);
+  expect((await skep(["cp", path, "web:/tmp"])).stderr).toBe(
+    `${path}: no such file or directory\n`,
+  );
 });
 
 test("cp needs one path in a task and one here", async () => {

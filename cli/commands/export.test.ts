@@ -118,7 +118,7 @@ test("writes a stack with its configs, and a script for what belongs to no stack
   `);
   expect(exported("prepare.sh")).toMatchInlineSnapshot(`
     "#!/bin/sh
-    # Creates what the stack files of this folder need. Run it in this folder, on a manager of a Docker
+    # Creates what the stack files of this directory need. Run it in this directory, on a manager of a Docker
     # Swarm, before \`docker stack deploy\`. It leaves alone what exists.
     set -eu
 
@@ -162,7 +162,7 @@ test("a second export replaces only its own files", async () => {
   writeFileSync(join(folder, "no-stack.yaml"), "mine");
   expect(await runExport()).toMatchObject({
     status: 1,
-    stderr: `${folder}/no-stack.yaml exists and differs: choose another folder, or add --force\n`,
+    stderr: `${folder}/no-stack.yaml exists and differs: choose another directory, or add --force\n`,
   });
   expect(exported("no-stack.yaml")).toBe("mine");
   expect((await runExport("--force")).status).toBe(0);

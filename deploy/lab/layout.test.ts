@@ -42,10 +42,10 @@ test.each([
     `/${"x".repeat(89)}`,
     9,
     1,
-    `/${"x".repeat(89)} has 90 bytes, and socket paths below it would have 108 of at most 107: choose a folder of at most 89 bytes`,
+    `/${"x".repeat(89)} has 90 bytes, and socket paths below it would have 108 of at most 107: choose a directory of at most 89 bytes`,
   ],
   // Host names have one more digit.
-  [`/${"x".repeat(88)}`, 10, 1, "choose a folder of at most 88 bytes"],
+  [`/${"x".repeat(88)}`, 10, 1, "choose a directory of at most 88 bytes"],
   // The limit is in bytes, not characters.
   [`/${"ü".repeat(45)}`, 1, 1, "has 91 bytes"],
 ])("%s, %i hosts, %i managers: %s", (dir, hosts, managers, message) => {

@@ -29,7 +29,7 @@ async function damage(path: string, kind: "empty" | "half" | "missing"): Promise
 
 const NEW_SETTINGS = /member\.json is (damaged|missing)\. .* write a new one .* echo '/;
 const JOIN_AGAIN =
-  /identity is damaged: .*\.pem (contains|is) .* Restore the file .* move the data folder away/;
+  /identity is damaged: .*\.pem (contains|is) .* Restore the file .* move the data directory away/;
 
 test.each([
   ["member.json", NEW_SETTINGS],

@@ -225,7 +225,7 @@ services:
 test("without -c, the Compose file of the folder is deployed", async () => {
   await using swarm = await SimulatedSwarm.start();
   const line = "stack deploy -d --resolve-image never shop";
-  expect((await swarm.skep(line)).stderr).toContain("this folder has no compose.yaml");
+  expect((await swarm.skep(line)).stderr).toContain("this directory has no compose.yaml");
   const compose = "services: { web: { image: web } }";
   const files = { "docker-compose.yml": compose, [resolve("docker-compose.yml")]: compose };
   expect((await swarm.skep(line, { files })).stdout).toContain("Creating service shop_web\n");

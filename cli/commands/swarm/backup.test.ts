@@ -112,7 +112,7 @@ test("a swarm with secrets is saved encrypted, and restored with the key next to
   const missing = await skep("restore", file);
   expect(missing.status).toBe(1);
   expect(missing.stderr).toMatch(
-    /is encrypted with key [0-9a-f]{16}, but .*encrypted\.key: no such file or folder: name its key file with --key-file\n$/,
+    /is encrypted with key [0-9a-f]{16}, but .*encrypted\.key: no such file or directory: name its key file with --key-file\n$/,
   );
   expect(restored).toHaveLength(1);
   await skep("restore", "--key-file", key, file);
@@ -152,7 +152,7 @@ test("a key file that cannot be created or read is an error for the user", async
   hasSecrets = "true";
   const file = join(folder, "no-key");
   const { status, stderr } = await skep("backup", "--key-file", join(folder, "none", "k"), file);
-  expect([status, stderr]).toEqual([1, `${folder}/none/k: no such file or folder\n`]);
+  expect([status, stderr]).toEqual([1, `${folder}/none/k: no such file or directory\n`]);
   await writeFile(join(folder, "bad.key"), "{}");
   const bad = await skep("backup", "--key-file", join(folder, "bad.key"), file);
   expect(bad.stderr).toBe(`${folder}/bad.key is not an intact key file: restore it from a copy\n`);

@@ -203,7 +203,7 @@ test("the sources of a reused image are what a checkout has, and the build's set
     await digestOf({}, 0o644, ["linux/amd64", "linux/arm64"]),
   ]).not.toContain(first);
   for (const build of ["context: https://example.test/db.git", "additional_contexts: { a: b }"])
-    await expect(digestOf(project(build))).rejects.toThrow("not all in one local folder");
+    await expect(digestOf(project(build))).rejects.toThrow("not all in one local directory");
 });
 
 test.each([

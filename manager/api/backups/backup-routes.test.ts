@@ -92,7 +92,7 @@ test.each([
 });
 
 test.each([
-  [{ Repository: "backups" }, "absolute path of a folder"],
+  [{ Repository: "backups" }, "absolute path of a directory"],
   [{ Repository: "rest:https://me:hunter2@host/" }, "must not contain a password"],
   [{ Repository: "sftp:me@host:/backups" }, "SFTP needs a private key"],
   [{ Password: "" }, "needs a password"],

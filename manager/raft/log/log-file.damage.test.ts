@@ -166,8 +166,8 @@ describe("damage", () => {
     const error = new DamagedLogError({ file: "/log/x", offset: 96, expected: "entry 3" });
     expect(error.message).toBe(
       "/log/x is damaged at byte 96: expected entry 3. The data written there is lost or " +
-        "altered, so this manager does not start. Restore the folder from a backup, or, if other " +
-        "managers hold the state, move the folder away and join this host again.",
+        "altered, so this manager does not start. Restore the directory from a backup, or, if other " +
+        "managers hold the state, move the directory away and join this host again.",
     );
   });
 });

@@ -39,7 +39,7 @@ test("a second skepd cannot use the data folder or socket of the first", async (
   const folder = await runSkepd(["--data-dir", manager.dataDir, "--socket", elsewhere, ...flags]);
   expect(folder.code).toBe(1);
   expect(folder.stderr.split("\n")).toContain(
-    `skepd: another skepd (process ${manager.pid}) uses ${manager.dataDir}: stop it, or use another folder with --data-dir`,
+    `skepd: another skepd (process ${manager.pid}) uses ${manager.dataDir}: stop it, or use another directory with --data-dir`,
   );
   const data = `${manager.dataDir}.second`;
   const socket = await runSkepd(["--data-dir", data, "--socket", manager.socketPath, ...flags]);

@@ -156,7 +156,7 @@ describeWithLab("a laboratory", () => {
     expect(await shell(["status"])).toBe(`lab: there is no laboratory in ${dir}\n`);
     mkdirSync(dir);
     writeFileSync(join(dir, "mine"), "");
-    expect(await shell(["up"])).toBe(`lab: ${dir} is not empty: choose an empty folder\n`);
+    expect(await shell(["up"])).toBe(`lab: ${dir} is not empty: choose an empty directory\n`);
     rmSync(dir, { recursive: true });
     await shell(["up", "--hosts", "1"]);
     const refusals: [string[], RegExp][] = [

@@ -15,7 +15,7 @@ const PREFACE = `# Mutation tests
 The release tier generates this page with \`npm run mutate -- --write\`. It applies each of these deliberate bugs
 (mutants) to a copy of the sources, one at a time, and runs what must detect it: a test file, a transcript, or the
 seeds of a simulation. \`npm run sim -- --from SEED --seeds 1\` replays a seed, with \`--cluster\` one of the cluster
-simulation. The mutants are defined in this folder, and a unit test checks that they still apply to the sources.
+simulation. The mutants are defined in this directory, and a unit test checks that they still apply to the sources.
 
 The tier is \`gate\` if \`.ci/run\` detects the mutant, and \`release\` if that takes the further seeds of
 \`npm run test:release\`. The run fails if a mutant is not detected, or if the gate detects less than ${GATE_PERCENT_MIN} % of them.
