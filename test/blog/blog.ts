@@ -22,7 +22,7 @@ export function importBlogImages(cluster: TestCluster, host: Host): Promise<void
 }
 
 export async function loadBlogImages(dockerSocket: string): Promise<void> {
-  const folder = await provideCached("blog-images", async (scratch) => {
+  const folder = await provideCached("blog-images-2", async (scratch) => {
     await promisify(execFile)(join(FOLDER, "make-images.sh"), [scratch, dockerSocket]);
     const kept = join(scratch, "archives");
     mkdirSync(kept);

@@ -35,7 +35,7 @@ id sshd || useradd --system --home-dir /run/sshd sshd
 useradd --create-home admin
 echo "admin:$3" | chpasswd
 install -D -o admin /mnt/key.pub ~admin/.ssh/authorized_keys
-printf 'Defaults logfile=/run/sudo.log\\nadmin ALL=(ALL) ALL\\n' >/etc/sudoers
+printf 'Defaults logfile=/run/sudo.log\\nroot,admin ALL=(ALL) ALL\\n' >/etc/sudoers
 mkdir -p /run/sshd /etc/ssh
 ssh-keygen -q -t ed25519 -N '' -f /run/sshd/key
 printf 'HostKey /run/sshd/key\\nPasswordAuthentication no\\n' >/etc/ssh/sshd_config
