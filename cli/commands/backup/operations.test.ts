@@ -44,6 +44,23 @@ test("run covers the volumes of all replicas, and goes on after a failure", asyn
   expect(stderr).toContain("volume other has no backup policy");
 });
 
+test("run without names says which volumes it leaves out", async () => {
+  expect((await world.skep("backup run -d")).stderr).not.toContain("not backed up");
+  await world.addService("files", ["uploads"]);
+  await world.addCopy("uploads", "upload1", "host1");
+  expect((await world.skep("backup run -d")).stderr).toContain("not backed up: uploads. ");
+});
+
+test.each(["run", "restore", "verify"])("%s suggests the full name of a volume", async (verb) => {
+  await world.addService("cache", ["shop_cache"], {
+    Labels: { "skep.backup.shop_cache.keep": "1" },
+  });
+  await world.addCopy("shop_cache", "cache1", "host1");
+  const { stderr } = await world.skep(`backup ${verb} -d cache`);
+  expect(stderr).toContain("did you mean shop_cache?");
+  expect((await world.skep(`backup ${verb} -d data`)).stderr).not.toContain("did you mean");
+});
+
 test("restore names the group and its failed check before it asks", async () => {
   const question =
     "This restores data, log. What was written since the backup stays only in kept copies. Continue? [y/N] (shown)";
@@ -75,7 +92,8 @@ test.each([403, 404])(
     const socketPath = `${world.api.socketPath}.old`;
     const History = [{ ID: "a", Result: "completed", Message: "stored" }];
     await using server = createServer(({ method, url = "" }, response) => {
-      const body = method === "POST" ? { ID: "a" } : { Volumes: [{ Name: "data", History }] };
+      const body =
+        method === "POST" ? { ID: "a" } : { Volumes: [{ Name: "data", HasPolicy: true, History }] };
       response
         .writeHead(url.includes("/backups") ? 200 : status, { connection: "close" })
         .end(JSON.stringify(body));

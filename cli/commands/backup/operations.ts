@@ -18,6 +18,7 @@ import { isoTime } from "../../flags/unix-time.js";
 import { isUnknownRoute } from "../../optional-answer.js";
 import { DETACH_FLAG, listBackups, printWarnings, report } from "./follow.js";
 import { forEachGroup, type Group, inGroups } from "./groups.js";
+import { warnOfLeftOut, warnOfShortNames } from "./warnings.js";
 
 const CHOICE = {
   at: text("Use the newest backup up to this time, or up to this duration ago"),
@@ -47,6 +48,8 @@ export const runCommand = defineCommand({
       const keys = all.filter((key) => key === name || key.startsWith(`${name}@`));
       return keys.length > 0 ? keys : name;
     });
+    if (args.length === 0) await warnOfLeftOut(context, all);
+    else warnOfShortNames(context, args, Volumes);
     await forEachGroup(
       context,
       inGroups(args.length > 0 ? named : all, Volumes),
@@ -75,7 +78,9 @@ export const restoreCommand = defineCommand({
   },
   async run(context, { args, flags }) {
     const choice = { ...queryOf(context, flags), "discard-current": flags["discard-current"] };
-    const groups = inGroups(args, (await listBackups(context.client)).Volumes);
+    const { Volumes } = await listBackups(context.client);
+    warnOfShortNames(context, args, Volumes);
+    const groups = inGroups(args, Volumes);
     if (flags.id !== undefined && groups.length > 1)
       throw new UsageError("--id names one backup, and these volumes are not used together");
     const asks = flags.yes !== true && context.input.isTerminal;
@@ -100,7 +105,7 @@ export const verifyCommand = defineCommand({
   completion: namesOf("backup"),
   flags: CHOICE,
   async run(context, { args: [volume = ""], flags }) {
-    await listBackups(context.client);
+    warnOfShortNames(context, [volume], (await listBackups(context.client)).Volumes);
     const begun = await context.client.request("POST /skep/v1/backups/:id/verify", {
       id: volume,
       query: queryOf(context, flags),

@@ -4,7 +4,14 @@ export const DATA_EXAMPLES = [
     "Keep backups in a bucket",
     "skep backup setup --password-file password --env-file s3.env s3:https://s3.example.com/shop-backups",
   ],
-  ["Back up everything now", "skep backup run"],
+  [
+    "Keep them on an SFTP server, after `ssh-keyscan nas > nas.keys`",
+    "skep backup setup --password-file password --ssh-key id_ed25519 --known-hosts nas.keys sftp:backup@nas:/srv/shop",
+  ],
+  [
+    'Back up all volumes with a policy, such as x-backup: { schedule: "@daily" }',
+    "skep backup run",
+  ],
   ["Return a volume to its newest backup", "skep backup restore shop_data"],
   [
     "Return it to the last backup before a time",

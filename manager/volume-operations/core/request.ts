@@ -166,7 +166,7 @@ function checkRequest(view: StoreView, request: OperationRequest): void {
     checkDistributed(view, key, request);
     if (operation === "backup" && policyOf(view, key) === undefined)
       fail(
-        `volume ${key} has no backup policy: give it x-backup in the Compose file, or give its service the label skep.backup.${volumeOf(view, key).name}.schedule`,
+        `volume ${key} has no backup policy: give it x-backup: { schedule: "@daily" } in the Compose file, or give its service the label skep.backup.${volumeOf(view, key).name}.schedule`,
       );
   }
 }
