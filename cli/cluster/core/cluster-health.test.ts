@@ -47,6 +47,17 @@ test("current and kept copies are lost with their host", () => {
   ]);
 });
 
+test.each([
+  [{ Role: "current", LastBackupAt: "2026-01-01T00:00:00Z" }, "skep backup restore data"],
+  [{ Role: "current" }, "bring that host back"],
+  [{ Role: "kept", LastBackupAt: "2026-01-01T00:00:00Z" }, "bring that host back"],
+] as const)("nothing can be moved or saved from a host that is down: %j", (facts, advice) => {
+  const copy = { Name: "data", NodeID: "a", Hostname: "a", Slot: "", Tasks: [], ...facts };
+  expect(volumeLosses(["a"], [{ ...copy, Unreachable: "down" }])).toEqual([
+    expect.stringContaining(advice),
+  ]);
+});
+
 test("a service is unhealthy while it lacks tasks, but a job is not", () => {
   const short = {
     Spec: { Name: "web" },

@@ -62,11 +62,23 @@ export function nodeProblem({
 export function volumeLosses(nodeIds: readonly string[], all: readonly ClusterVolume[]): string[] {
   return all
     .filter(({ NodeID, Role }) => nodeIds.includes(NodeID) && Role !== "scratch")
-    .map(({ CopyID = "", Hostname: host, Name, Key: key = Name, Role }) =>
-      Role === "kept"
-        ? `a kept copy of the volume ${key} exists only on ${host}: save it with skep volume backup --copy ${CopyID} ${key} FILE if you need it, and give it up with --discard-volumes`
-        : `the volume ${Name} exists only on ${host}: move it with skep volume move --stop --node ${host} --to NODE ${Name}, or give it up with --discard-volumes`,
-    );
+    .map((copy) => {
+      const { Hostname: host, Name, Key: key = Name, Role } = copy;
+      const what = Role === "kept" ? `a kept copy of the volume ${key}` : `the volume ${Name}`;
+      return `${what} exists only on ${host}: ${rescueOf(copy)} give it up with --discard-volumes`;
+    });
+}
+
+function rescueOf(copy: ClusterVolume): string {
+  const { CopyID = "", Hostname: host, Name, Key: key = Name } = copy;
+  const isKept = copy.Role === "kept";
+  if (copy.Unreachable !== "down")
+    return isKept
+      ? `save it with skep volume backup --copy ${CopyID} ${key} FILE if you need it, and`
+      : `move it with skep volume move --stop --node ${host} --to NODE ${Name}, or`;
+  return isKept || copy.LastBackupAt === undefined
+    ? "bring that host back if you need it, or"
+    : `restore its backup on another host with skep backup restore ${key}, and then`;
 }
 
 /** The first service that runs fewer tasks than it should. Jobs end by themselves, and do not count. */

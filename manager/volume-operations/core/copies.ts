@@ -56,8 +56,11 @@ export function requireHome(view: StoreView, volume: Volume): Node {
   if (home !== undefined) return home;
   const { copies, key } = volume;
   const current = currentCopy(volume);
-  if (current && isDown(nodeOfCopy(view, current)))
-    fail(`node ${current.hostname} is down, and has the volume ${key}`);
+  if (current && isDown(nodeOfCopy(view, current))) {
+    const hasBackup = volume.backups.snapshots.length > 0;
+    const otherwise = hasBackup ? `, or use a backup with \`skep backup restore ${key}\`` : "";
+    fail(`node ${current.hostname} is down, and has the volume ${key}: bring it back${otherwise}`);
+  }
   if (copies.some(({ role }) => role === "kept"))
     fail(
       `no node has a current copy of the volume ${key}: choose one with \`skep volume revert ${key}\``,

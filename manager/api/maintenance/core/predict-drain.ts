@@ -93,7 +93,7 @@ function fateOf(after: StoreView, service: Service, task: Task): Omit<DrainedTas
 function obstacleOf(after: StoreView, task: Task): string {
   const [name, [minimum]] = [taskName(after, task), minimumObstacles(after, [task])];
   if (minimum !== undefined)
-    return `${name} cannot stop: ${minimum}\nRepair or add a task on another node, or give --ignore-min-available.`;
+    return `${name} cannot stop: ${minimum}\nWait for tasks that are starting, repair or add one on another node, or give --ignore-min-available.`;
   const reason = successorOf(after, task)?.status.error ?? "it may not become ready";
   return `${name} stops only once its replacement runs: ${reason}\nMake room for it, or give --deadline.`;
 }
