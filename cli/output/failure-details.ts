@@ -18,7 +18,11 @@ export async function failureDetails(client: Client, serviceId: string): Promise
     "failed",
     client.request("GET /skep/v1/services/:id/explain", { id: serviceId }),
   );
-  const lines = explained === undefined ? [] : await failureLines(client, explained);
+  if (explained === undefined) return [];
+  const lines = await failureLines(client, explained);
+  // A failed update has stopped the tasks that worked.
+  if (explained.Revision > 1 && explained.Running === 0)
+    lines.push(`No task of ${explained.Name} is running now.`);
   return lines.map((line) => `  ${line}`);
 }
 

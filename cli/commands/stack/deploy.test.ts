@@ -110,6 +110,7 @@ describe("a second deployment", () => {
     expect(status).toBe(1);
     expect(stderr).toContain("db: service update paused: ");
     expect(stderr).toContain("No such image: missing");
+    expect(stderr).toContain("  No task of shop_db is running now.\n");
     expect(stderr).toContain("web: not deployed, because it needs db (healthy)\n");
     expect(await swarm.service("shop_web")).toMatchObject({ Version });
   });
