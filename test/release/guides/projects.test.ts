@@ -56,12 +56,13 @@ describeIf("the guides about deployments", READER_OBSTACLE ?? condaObstacle(CADD
       reader.write("compose.yaml", page.blocks("yaml")[0]!);
       reader.write("Dockerfile", serving("first"));
       reader.write(".dockerignore", "*");
-      await run(`git init -q -b Feature/New_Cart; ${page.next()}`);
+      await run(page.next());
       expect(await run(page.next())).toMatch(/web\.1 [^]*succeeded/);
-      await run(page.next());
-      for (const name of ["shop", "staging", "shop-feature-new-cart.preview"])
+      const runForBranch = (script: string) => run(`BRANCH=Feature/New_Cart\n${script}`);
+      await runForBranch(page.next());
+      for (const name of ["shop", "staging", "preview-feature-new-cart.preview"])
         expect(await pageAt(`${name}.test`)).toBe("first");
-      await run(page.next());
+      await runForBranch(page.next());
       page.expectFinished();
       const left = await run("for kind in stack volume image network; do skep $kind ls; done");
       expect(left).toContain("shop-staging_cache");
@@ -90,7 +91,8 @@ describeIf("the guides about deployments", READER_OBSTACLE ?? condaObstacle(CADD
       reader.write("Dockerfile", `${serving("third")}CMD ["sh", "-c", "echo broken; exit 3"]`);
       await expect(run("skep deploy")).rejects.toThrow("broken");
       expect(await run(page.next())).toMatch(/\n3 .* failed /);
-      await run(page.next());
+      expect(await run(page.next())).toContain("a rollback to release 2");
+      expect(await run("skep service ls")).toMatch(/shop_web +replicated +2\/2/);
       expect(await pageAt("shop.test")).toBe("second");
       await run(page.next());
       expect(await pageAt("shop.test")).toBe("first");
