@@ -74,7 +74,7 @@ export function flagParser(): Command {
     )
     .version(`skepd ${SKEP_VERSION}`)
     .option("--config <path>", "configuration file; flags take precedence", DEFAULT_CONFIG_PATH)
-    .option("--data-dir <directory>", "directory for persistent state", "/var/lib/skep")
+    .option("--data-dir <folder>", "directory for persistent state", "/var/lib/skep")
     .option("--socket <path>", "unix socket of the API", "/run/skep/skep.sock")
     .option(
       "--listen-addr <ip:port>",
