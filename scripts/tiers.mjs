@@ -14,12 +14,53 @@ export const MAIN_PATHS = [
   "test/e2e/one-host/docker-lifecycle.test.ts", // a service from its creation to its removal
 ];
 
+/** The gate has no time for these. The release tier runs them as the gate would. */
+export const EXTENDED = [
+  "node/lifecycle/join-during-election.slow.test.ts",
+  "test/e2e/kernel/host-firewall.test.ts",
+  "test/e2e/lab-calm/connections.test.ts",
+  "test/e2e/lab-calm/docker-habits.test.ts",
+  "test/e2e/lab-calm/network-objects.test.ts",
+  "test/e2e/lab-calm/registry.test.ts",
+  "test/e2e/lab-calm/shop.test.ts",
+  "test/e2e/lab-faults/attached.test.ts",
+  "test/e2e/lab-faults/dashboard.test.ts",
+  "test/e2e/lab-faults/engine-restart.test.ts",
+  "test/e2e/lab-faults/managers.test.ts",
+  "test/e2e/lab-faults/names.test.ts",
+  "test/e2e/one-host/engine-change.test.ts",
+  "test/e2e/one-host/host-restart.test.ts",
+  "test/e2e/one-host/remote-access.test.ts",
+  "test/e2e/one-host/repair.test.ts",
+  "test/e2e/one-host/rolling-update.test.ts",
+  "test/e2e/one-host/secrets.test.ts",
+  "test/e2e/process-clusters/addresses.test.ts",
+  "test/e2e/process-clusters/autolock.test.ts",
+  "test/e2e/process-clusters/automatic-join.test.ts",
+  "test/e2e/process-clusters/explain.test.ts",
+  "test/e2e/process-clusters/force-new-cluster.test.ts",
+  "test/e2e/process-clusters/images.test.ts",
+  "test/e2e/process-clusters/joining.test.ts",
+  "test/e2e/process-clusters/managers-crash.test.ts",
+  "test/e2e/process-clusters/removed-node.test.ts",
+  "test/e2e/process-clusters/root-rotation.test.ts",
+  "test/e2e/process-clusters/unlock-key-kills.test.ts",
+  "test/routes/acme.slow.test.ts",
+  "test/routes/affinity.slow.test.ts",
+  "test/routes/behind-proxy.slow.test.ts",
+  "test/sim/cluster/deliberate-bugs.seeds.test.ts",
+  "test/sim/releases/releases.seeds.test.ts",
+];
+
+const SLOW = /\.(seeds|slow)\.test\.ts$/;
+
 /** Subjects of the release tier that assert no latency: two of their runs share the machine. */
 export const PARALLEL_SUBJECTS = [
   "alerts",
   "aws",
   "disks",
   "engines",
+  "extended",
   "lts",
   "mutants",
   "seeds",
@@ -56,12 +97,25 @@ export function mainRuns() {
 
 /** @returns {TestRun[]} what the gate adds to `npm test`, to run at the same time */
 export function gateRuns() {
-  const others = testsBelow("test/e2e").filter((path) => !MAIN_PATHS.includes(path));
+  return projectRuns((path) => !MAIN_PATHS.includes(path) && !EXTENDED.includes(path));
+}
+
+/**
+ * One run for each project of the end-to-end and the slow tests.
+ * @param {(path: string) => boolean} isChosen
+ * @returns {TestRun[]}
+ */
+function projectRuns(isChosen) {
+  const slow = SOURCE_FOLDERS.flatMap(testsBelow).filter((path) => SLOW.test(path));
+  /** @type {(project: string, paths: string[], env?: NodeJS.ProcessEnv) => TestRun} */
+  const run = (project, paths, env) =>
+    vitest(project, [`--project=${project}`, ...paths.filter(isChosen)], env);
+  const withoutLab = testsBelow("test/e2e").filter((path) => !path.includes("/lab-"));
   return [
-    vitest("lab-calm", ["--project=lab-calm"], MIXED),
-    vitest("lab-faults", ["--project=lab-faults"], MIXED),
-    vitest("e2e", ["--project=e2e", ...others]),
-    vitest("slow", ["--project=slow"]),
+    run("lab-calm", testsBelow("test/e2e/lab-calm"), MIXED),
+    run("lab-faults", testsBelow("test/e2e/lab-faults"), MIXED),
+    run("e2e", withoutLab),
+    run("slow", slow),
   ];
 }
 
@@ -74,6 +128,10 @@ export function releaseRuns() {
   const limits = gate.filter((path) => !seeds.includes(path) && dependsOnTier(path));
   const matrix = ["--config=vitest.matrix.config.ts"];
   return [
+    ...projectRuns((path) => EXTENDED.includes(path)).map((run) => ({
+      subject: "extended",
+      ...run,
+    })),
     ...testsBelow("test/release").map((path) => ofFile(path.split("/")[2] ?? "", path)),
     ...limits.map((path) => ofFile("limits", path)),
     ...LTS_MAJORS.flatMap(ltsRuns),

@@ -5,10 +5,25 @@ import { expect, test } from "vitest";
 
 import { HOST_SETS } from "../test/matrix/host-sets.js";
 import { ROOT } from "./bootstrap.mjs";
-import { HOST_SET_NAMES, MAIN_PATHS, PARALLEL_SUBJECTS, releaseRuns } from "./tiers.mjs";
+import {
+  EXTENDED,
+  gateRuns,
+  HOST_SET_NAMES,
+  MAIN_PATHS,
+  PARALLEL_SUBJECTS,
+  releaseRuns,
+} from "./tiers.mjs";
 
 test.each(MAIN_PATHS)("the end-to-end test %s exists", (path) => {
   expect(existsSync(join(ROOT, path))).toBe(true);
+});
+
+test("the release tier runs each test that the gate has no time for", () => {
+  const wordsOf = (runs: { command: readonly string[] }[]) =>
+    runs.flatMap(({ command }) => command);
+  const extended = wordsOf(releaseRuns().filter(({ subject }) => subject === "extended"));
+  expect(extended.filter((word) => word.endsWith(".test.ts")).toSorted()).toEqual(EXTENDED);
+  expect(wordsOf(gateRuns()).filter((word) => EXTENDED.includes(word))).toEqual([]);
 });
 
 test("each end-to-end test is in the folder of a project", () => {
