@@ -179,15 +179,12 @@ describe("a usage error prints one line with a hint to stderr", () => {
     ["service ls --format {{.Nope}}", 1, 'template parsing error: no field "Nope" (there are: ID,'],
     ["service inspect -f {{.Spec.Nope}} web", 1, 'template parsing error: no field "Nope"'],
     ["service ls --filter x", 125, 'invalid argument "x" for "-f, --filter" flag: bad format'],
-    ["service inspect nope", 1, "no such service: nope"],
-    ["service rm nope", 1, "Error response from daemon: service nope not found"],
     // With the docker command line, the user may reach Docker's own Swarm.
     [
       "service rm away",
       1,
       'Error response from daemon: Use "skep swarm init" or "skep swarm join" and try again.',
     ],
-    ["service ps nope", 1, "no such service: nope"],
     ["swarm join-token boss", 1, "unknown role boss (must be worker or manager)"],
     ["swarm update", 1, "nothing to change (see 'skep swarm update --help')"],
     ["node update --label-rm x self", 1, "Error response from daemon"],
@@ -225,11 +222,13 @@ describe("the daemon's address", () => {
 });
 
 describe("a failure for one argument does not stop the others", () => {
+  const advice = "Run 'skep service ls' to see which exist.\n";
+
   test("services to remove", async () => {
     expect(await skep("service rm nope web nope")).toEqual({
       status: 1,
       stdout: "web\n",
-      stderr: "Error response from daemon: service nope not found\n".repeat(2),
+      stderr: "Error response from daemon: service nope not found\n".repeat(2) + advice,
     });
   });
 
@@ -238,7 +237,7 @@ describe("a failure for one argument does not stop the others", () => {
     expect([status, stdout, stderr]).toEqual([
       1,
       "webid00000000000000000000\n",
-      "no such service: nope\n",
+      `no such service: nope\n${advice}`,
     ]);
   });
 
@@ -247,7 +246,7 @@ describe("a failure for one argument does not stop the others", () => {
     expect([status, stdout.split("\n").length - 1, stderr]).toEqual([
       1,
       2,
-      "no such service: nope\n",
+      `no such service: nope\n${advice}`,
     ]);
   });
 });

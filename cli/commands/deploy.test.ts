@@ -263,7 +263,11 @@ describe("files beside the Compose file", () => {
     ],
     ["./nginx.conf:/d", "nginx.conf does not exist:"],
     ["./none:/c:ro", "none does not exist\n"],
-    ["./conf:/c:ro", "conf/link is a link that leads out of the folder", link("../compose.yaml")],
+    [
+      "./conf:/c:ro",
+      "conf/link is a link that leads out of the directory",
+      link("../compose.yaml"),
+    ],
     ["./conf:/c:ro", "conf/link is a link to a directory that contains it", link(".")],
     ["./conf:/c:ro", "cannot read conf/link", link("none")],
     ["./conf:/c:ro", "conf/0 has 1024000 bytes", fill(1, 1_024_000)],

@@ -86,7 +86,7 @@ class LineReader {
       const rest = letters.slice(1);
       const [name, flag] = this.#byLetter(letter);
       if (flag === undefined) {
-        if (letter !== "h") throw this.#error(`unknown shorthand flag: '${letter}' in ${word}`);
+        if (letter !== "h") throw this.#unknownLetter(letter, word);
         this.help = true;
         return;
       }
@@ -130,6 +130,12 @@ class LineReader {
     const meant = nearest(given === "dry-run" ? "plan" : given, Object.keys(this.#grammar.flags));
     const hint = meant === undefined ? "" : `; did you mean --${meant}?`;
     return this.#error(`unknown flag: --${given}${hint}`);
+  }
+
+  #unknownLetter(letter: string, word: string): FlagError {
+    const isComposes = letter === "f" && "compose-file" in this.#grammar.flags;
+    const hint = isComposes ? "; did you mean -c for the Compose file?" : "";
+    return this.#error(`unknown shorthand flag: '${letter}' in ${word}${hint}`);
   }
 
   #error(message: string): FlagError {

@@ -44,6 +44,11 @@ test.each([
   await checkCall(advised.split(" "));
 });
 
+test("Compose's flag for the file suggests Skep's", async () => {
+  expect((await skep("deploy -f compose.yaml")).stderr).toContain("did you mean -c");
+  expect((await skep("service scale -f web=1")).stderr).not.toContain("did you mean");
+});
+
 test("without a daemon on this machine, the advice is to set up a cluster", () => {
   const adviceAt = (address: string) =>
     withNextStep(new DaemonUnreachableError(address, { cause: undefined }).message);
@@ -54,6 +59,7 @@ test("without a daemon on this machine, the advice is to set up a cluster", () =
 test.each([
   "service wbe is not ready",
   "web: exec: httpd not found",
+  "web: 0 out of 1 tasks\n  | config /etc/app.yml not found",
   "volume data not found: restore it with skep backup restore",
 ])("another error stays as it is: %s", (message) => {
   expect(withNextStep(message)).toBe(message);

@@ -43,8 +43,10 @@ const NEXT_STEPS: readonly (readonly [pattern: RegExp, advice: string])[] = [
 ];
 
 export function withNextStep(message: string): string {
+  // Indented lines are details, such as the output of a task.
+  const errors = message.replaceAll(/^ .*$/gm, "");
   for (const [pattern, advice] of NEXT_STEPS) {
-    const found = pattern.exec(message);
+    const found = pattern.exec(errors);
     if (found !== null) return `${message}\n${found[0].replace(pattern, advice)}`;
   }
   return message;

@@ -5,7 +5,6 @@ import { UsageError } from "../errors.js";
 /** Commands of Compose, Docker and other tools, and the closest ones of Skep. */
 export const FOREIGN_COMMANDS: ReadonlyMap<string, string> = new Map([
   ["apply", "deploy"],
-  ["build", "deploy"],
   ["compose", "deploy"],
   ["down", "stack rm STACK"],
   ["images", "image ls"],
@@ -16,9 +15,8 @@ export const FOREIGN_COMMANDS: ReadonlyMap<string, string> = new Map([
   ["logout", "registry logout SERVER"],
   ["ls", "stack ls"],
   ["plan", "deploy --plan"],
-  ["pull", "deploy"],
   ["push", "image push IMAGE"],
-  ["rm", "stack rm STACK"],
+  ["rm", "service rm SERVICE"],
   ["scale", "service scale SERVICE=REPLICAS"],
   ["setup", "cluster up HOST..."],
   ["start", "deploy"],

@@ -41,7 +41,10 @@ export async function checkCall(words: readonly string[]): Promise<void> {
     const verb = named ?? findSubcommand(verbs, implied);
     if (verb === undefined) throw new Error(`no command ${rest[0]}`);
     if (named !== undefined) rest = rest.slice(1);
-    if (verb.kind === "command") return checkWords(verb, rest);
+    if (verb.kind === "command") {
+      checkWords(verb, rest);
+      return;
+    }
     [verbs, implied] = [await verb.load(), verb.impliedVerb ?? ""];
   }
 }

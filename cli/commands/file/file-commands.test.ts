@@ -42,7 +42,7 @@ describe.each(["secret", "config"])("skep %s", (kind) => {
     expect(await skep(`${kind} rm typed key nope`)).toEqual({
       status: 1,
       stdout: "typed\nkey\n",
-      stderr: `Error response from daemon: ${kind} nope not found\n`,
+      stderr: `Error response from daemon: ${kind} nope not found\nRun 'skep ${kind} ls' to see which exist.\n`,
     });
   });
 
@@ -51,7 +51,10 @@ describe.each(["secret", "config"])("skep %s", (kind) => {
     ["create a f", "error reading from f: data is empty"],
     ["create a none", "cannot read none: no such file"],
     ["rotate a", `'skep ${kind} rotate' requires 2 arguments (see 'skep ${kind} rotate --help')`],
-    ["rotate nope full", `Error response from daemon: ${kind} nope not found`],
+    [
+      "rotate nope full",
+      `Error response from daemon: ${kind} nope not found\nRun 'skep ${kind} ls' to see which exist.`,
+    ],
   ])("%s fails", async (args, message) => {
     const files = { f: "", full: "x" };
     expect(await skep(`${kind} ${args}`, { files })).toEqual({

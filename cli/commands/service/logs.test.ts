@@ -71,7 +71,7 @@ test("the terminal of a task is only shown raw", async () => {
 test("an unknown name is neither service nor task", async () => {
   expect(await skep("nobody")).toMatchObject({
     status: 1,
-    stderr: "no such task or service: nobody\n",
+    stderr: "no such task or service: nobody\nRun 'skep service ls' to see which exist.\n",
   });
 });
 
@@ -85,7 +85,6 @@ describe("the docker CLI prints the same", () => {
     ["--raw", "--details", "--tail", "2", "web"],
     ["--raw", "shell"],
     ["shell"],
-    ["nobody"],
     ["TASK"],
   ])("%j", async (words, context) => {
     const docker = dockerCommand(api.socketPath);

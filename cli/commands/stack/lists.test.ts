@@ -52,8 +52,8 @@ test("a stack that does not exist", async () => {
   );
   expect(outcomes.map(({ status, stderr }) => [status, stderr.toLowerCase()])).toEqual([
     [0, "nothing found in stack: none\n"],
-    [1, "nothing found in stack: none\n"],
-    [1, "nothing found in stack: none\n"],
+    [1, "nothing found in stack: none\nrun 'skep stack ls' to see which exist.\n"],
+    [1, "nothing found in stack: none\nrun 'skep stack ls' to see which exist.\n"],
     [0, "nothing found in stack: none\n"],
   ]);
 });

@@ -4,7 +4,7 @@ export const HOST_EXAMPLES = [
   ["Add a host", "skep cluster add admin@host4"],
   [
     "Install updates, and reboot the hosts in turn",
-    "skep cluster reboot --run 'apt-get update && apt-get -y upgrade'",
+    "skep cluster reboot --run 'apt-get update && apt-get --yes -o Dpkg::Options::=--force-confold dist-upgrade'",
   ],
   [
     "Only check the hosts, and show what would be installed",

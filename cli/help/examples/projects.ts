@@ -32,7 +32,7 @@ export const PROJECT_EXAMPLES = [
   ["Add a database with three members, at db:5432", "skep add postgres"],
   ["List the stacks", "skep stack ls"],
   ["Deploy a stack file, as with Docker Swarm", "skep stack deploy -c stack.yml shop"],
-  ["Remove a stack; its volumes stay", "skep stack rm shop"],
+  ["Remove a stack and its releases; its volumes stay", "skep stack rm shop"],
   [
     "Show the file that results from merging two",
     "skep stack config -c compose.yaml -c compose.staging.yaml",

@@ -16,7 +16,7 @@ const DAEMON_ERROR = /^Error response from daemon: /;
 
 const ON_THE_MANAGER: readonly InvalidCommand[] = [
   ["node rm nope", /node nope not found/],
-  ["node rm host-b", /FailedPrecondition desc = node \w{25} is not down and can't be removed/],
+  ["node rm host-b", /node \w{25} is not down and can't be removed/],
   [
     "node rm --force host-a",
     /node \w{25} is a cluster manager and is a member of the raft cluster/,

@@ -104,11 +104,11 @@ test("explains a task in restart delay and a pending task, and rejects invalid c
     ["service plan what", /^unknown command: skep service plan what/],
   ] as const) {
     const { code, stdout, stderr } = await skep.run(line.split(" "));
-    const error = stderr.trim();
+    const [error = "", ...advice] = stderr.trim().split("\n");
     expect(stdout, line).toBe("");
     expect(code, line).not.toBe(0);
     expect(error, line).toMatch(words);
-    expect(error.split("\n"), line).toHaveLength(1);
+    expect(advice.join("\n"), line).toMatch(/^(.*'skep .*)?$/);
   }
 });
 
