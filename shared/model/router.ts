@@ -30,7 +30,7 @@ export const HTTPS_PORT = 443;
 /** Every router answers `GET ${CHALLENGE_PATH}TOKEN` on both ports with `TOKEN.SUFFIX` (RFC 8555, 8.3). */
 export const CHALLENGE_PATH = "/.well-known/acme-challenge/";
 
-/** On port 80: 200 from a router that should get visitors, otherwise 503 with the reason. */
+/** On port 80: 200 from a router that should get visitors, otherwise 503. */
 export const HEALTH_PATH = `${CHALLENGE_PATH}health`;
 
 export const DEFAULT_ROUTER_IMAGE = "caddy:2.11.2-alpine";
