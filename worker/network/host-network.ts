@@ -208,7 +208,7 @@ export class HostNetwork implements NetworkPlane {
     if (desired !== undefined) {
       await this.#options.dnsServer.remove();
       await this.#ingress.remove();
-      await this.#overlay.remove();
+      await this.#overlay.remove(desired.networks);
     }
     await rm(this.#options.folder, { recursive: true, force: true });
   }

@@ -150,6 +150,17 @@ describeWithLab("in the kernel", () => {
     expect(runInside(name, ["ip", "-brief", "link"])).toContain("skep777");
   });
 
+  test("a bridge that the engine has created again after a boot is removed too", async () => {
+    using spaces = new Namespaces();
+    const { hosts } = await createHosts(spaces, [NET]);
+    const { kernel, name, nodeId } = hosts[0]!;
+    const reconciler = new OverlayReconciler(kernel);
+    await reconciler.remove();
+    runInside(name, ["ip", "link", "add", "skep4097", "type", "bridge"]);
+    await reconciler.remove(nodeNetworksFor(nodeId, [NET]).networks);
+    expect(runInside(name, ["ip", "-brief", "link"])).not.toContain("4097");
+  });
+
   test("drift of IPv6 settings is repaired", async () => {
     using spaces = new Namespaces();
     const { hosts } = await createHosts(spaces, [NET, OTHER]);

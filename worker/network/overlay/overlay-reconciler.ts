@@ -17,6 +17,7 @@ import {
   NO_OVERLAY,
   type OverlayBatches,
   overlayMtu,
+  withOwnBridges,
 } from "./core/overlay-state.js";
 
 interface KnownState {
@@ -57,11 +58,11 @@ export class OverlayReconciler {
     return await this.#change(state, node, underlayMtu);
   }
 
-  /** Deletes all of our devices. */
-  async remove(): Promise<void> {
+  /** Deletes all of our devices. @param last the networks that were desired last */
+  async remove(last: NodeNetworks["networks"] = []): Promise<void> {
     this.#known = undefined;
     const state = parseOverlay(await this.#kernel.listOverlay("ipv4"));
-    await this.#execute(diffOverlay(state, NO_OVERLAY));
+    await this.#execute(diffOverlay(withOwnBridges(state, last), NO_OVERLAY));
     await this.#encryption.remove();
     this.closeIdle();
   }

@@ -118,6 +118,20 @@ export function keepMtus(present: OverlayState, wanted: OverlayState, limit: num
   };
 }
 
+/** After a boot, the engine creates the bridges of its networks again, without the alias that marks them as ours. */
+export function withOwnBridges(
+  present: OverlayState,
+  networks: readonly OverlayNetwork[],
+): OverlayState {
+  const bridges = new Map(present.bridges);
+  for (const network of networks) {
+    const name = bridgeName(network);
+    const link = bridges.get(name);
+    if (link?.alias === "") bridges.set(name, { ...link, alias: ALIAS_PREFIX });
+  }
+  return { ...present, bridges };
+}
+
 /** Endpoints on nodes that are not peers are unreachable and left out. */
 function entriesOf({ peers, endpoints }: OverlayNetwork): {
   /** MAC address to remote host. */
