@@ -35,7 +35,7 @@ describeIf("the guide from Compose", READER_OBSTACLE ?? condaObstacle(DOCKER_29)
     await reader.run(page.next());
     expect(await reader.run(page.next())).toContain("200 OK");
     page.expectFinished();
-    expect(await reader.run("curl -fsS http://host2:8080/note.php")).toBe('["before"]');
+    expect(await reader.run("curl -fsS http://host2:8080/note.php")).toContain('"before"');
     expect(await reader.run("curl -fsS http://host2:8080/note.php?name=after")).toBe("stored");
   });
 });

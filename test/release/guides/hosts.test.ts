@@ -55,7 +55,7 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
       page.expectFinished();
       await eventuallyPasses(async () => {
         const atAddress = scraping.replace("host1", "192.0.2.1");
-        expect(await onHost(atAddress)).toMatch(/^skep_[^]*ok$/m);
+        expect(await onHost(atAddress)).toMatch(/^skep_ready 1$[^]*^ready$/m);
       });
     });
 
