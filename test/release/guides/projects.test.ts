@@ -92,7 +92,7 @@ describeIf("the guides about deployments", READER_OBSTACLE ?? condaObstacle(CADD
       await expect(run("skep deploy")).rejects.toThrow("broken");
       expect(await run(page.next())).toMatch(/\n3 .* failed /);
       expect(await run(page.next())).toContain("a rollback to release 2");
-      expect(await run("skep service ls")).toMatch(/shop_web +replicated +2\/2/);
+      expect(await run("skep service ls")).toMatch(/shop_web +replicated +1\/1/);
       expect(await pageAt("shop.test")).toBe("second");
       await run(page.next());
       expect(await pageAt("shop.test")).toBe("first");
