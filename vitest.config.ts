@@ -13,7 +13,7 @@ import { SummaryReporter } from "./test/setup/summary-reporter.js";
 const MINUTE_MS = 60_000;
 
 /**
- * What `npm test` leaves to the gate: further seeds, clusters of several hosts in one process, and
+ * What `npm test` leaves to the other tiers: further seeds, clusters of several hosts in one process, and
  * checks with programs that must be downloaded.
  */
 const SLOW_TESTS = [

@@ -40,11 +40,13 @@ export const EXTENDED = [
   "test/e2e/process-clusters/autolock.test.ts",
   "test/e2e/process-clusters/automatic-join.test.ts",
   "test/e2e/process-clusters/canaries.test.ts",
+  "test/e2e/process-clusters/cluster-up.test.ts",
   "test/e2e/process-clusters/explain.test.ts",
   "test/e2e/process-clusters/force-new-cluster.test.ts",
   "test/e2e/process-clusters/images.test.ts",
   "test/e2e/process-clusters/joining.test.ts",
   "test/e2e/process-clusters/managers-crash.test.ts",
+  "test/e2e/process-clusters/mixed-releases.test.ts",
   "test/e2e/process-clusters/removed-node.test.ts",
   "test/e2e/process-clusters/root-rotation.test.ts",
   "test/e2e/process-clusters/schedules.test.ts",
@@ -102,7 +104,7 @@ export function mainRuns() {
 
 /** @returns {TestRun[]} what the gate adds to `npm test`, to run at the same time */
 export function gateRuns() {
-  return projectRuns((path) => !MAIN_PATHS.includes(path) && !EXTENDED.includes(path));
+  return projectRuns((path) => isInGate(path) && !MAIN_PATHS.includes(path));
 }
 
 /**
@@ -128,9 +130,9 @@ function projectRuns(isChosen) {
 export function releaseRuns() {
   /** @type {(subject: string, path: string) => ReleaseRun} */
   const ofFile = (subject, path) => ({ subject, ...vitest(path, [path], RELEASE) });
-  const gate = SOURCE_FOLDERS.flatMap(testsBelow).filter((path) => !isReleaseOnly(path));
-  const seeds = gate.filter((path) => path.endsWith(".seeds.test.ts"));
-  const limits = gate.filter((path) => !seeds.includes(path) && dependsOnTier(path));
+  const others = SOURCE_FOLDERS.flatMap(testsBelow).filter((path) => !isReleaseOnly(path));
+  const seeds = others.filter((path) => path.endsWith(".seeds.test.ts"));
+  const limits = others.filter((path) => !seeds.includes(path) && dependsOnTier(path));
   const matrix = ["--config=vitest.matrix.config.ts"];
   return [
     ...projectRuns((path) => EXTENDED.includes(path)).map((run) => ({
@@ -172,6 +174,11 @@ function ltsRuns(major) {
 export function vitest(name, args, env = {}) {
   const program = join(ROOT, "node_modules", "vitest", "vitest.mjs");
   return { name, command: [process.execPath, program, "run", ...args], env };
+}
+
+/** @param {string} path of a test file */
+export function isInGate(path) {
+  return !isReleaseOnly(path) && !EXTENDED.includes(path);
 }
 
 /** @param {string} path */

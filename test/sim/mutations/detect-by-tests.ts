@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 
+import { isInGate } from "../../../scripts/tiers.mjs";
 import { patienceMs } from "../../setup/patience.js";
 import type { Detection } from "./mutant.js";
 
@@ -36,7 +37,7 @@ export async function detectByTests(root: string, path: string): Promise<Detecti
   const args = file === path ? [file] : [file, `--testNamePattern=^${basename(path)}$`];
   const failed = await firstFailure(root, args);
   if (failed === undefined) return undefined;
-  return { tier: path.startsWith("test/release/") ? "release" : "gate", detail: failed };
+  return { tier: isInGate(file) ? "gate" : "release", detail: failed };
 }
 
 function testFileOf(path: string): string {
