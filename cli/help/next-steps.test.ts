@@ -14,6 +14,7 @@ beforeAll(async () => {
   swarm = await SimulatedSwarm.start();
   for (const line of [
     "secret create key -",
+    "config create motd -",
     "network create --driver overlay net",
     `${CREATE} --name web --secret key image`,
   ])
@@ -28,10 +29,13 @@ test.each([
   ["node inspect host9", "node ls"],
   ["stack ps shop", "stack ls"],
   ["volume rm data", "volume ls"],
+  ["webhook rm chat", "webhook ls"],
+  ["image rm shop:1", "image ls"],
   ["client-cert revoke ci", "client-cert ls"],
   [`${CREATE} --config page image`, "config ls"],
   [`${CREATE} --name web image`, "service update web"],
   ["secret create key -", "secret rotate key FILE"],
+  ["config create motd -", "config rotate motd FILE"],
   ["network create --driver overlay net", "network ls"],
   ["secret rm key", "service update --secret-rm key SERVICE"],
   ["service rollback web", "service history web"],

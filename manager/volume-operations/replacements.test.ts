@@ -192,6 +192,15 @@ describe("a move", () => {
     await expect(world.begin("move", { nodeId: N2 })).rejects.toThrow(message);
   });
 
+  test.each([
+    [/bring it back$/, () => OperationWorld.start({ a: KEEP })],
+    [/bring it back, or use a backup with `skep backup restore a`$/, backedUp],
+  ])("from a node that is down, advises only what works: %s", async (advice, start) => {
+    const world = await start();
+    await world.setState(N1, "down");
+    await expect(world.begin("move", TO_N2)).rejects.toThrow(advice);
+  });
+
   test.each<[RegExp, (world: OperationWorld) => unknown]>([
     [
       /^completed: .* the original is kept: no hold/,

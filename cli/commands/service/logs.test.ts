@@ -8,6 +8,7 @@ import { dockerCommand } from "../../../test/setup/docker-command.js";
 import { runSkep, type SkepRun } from "../../../test/setup/run-skep.js";
 
 const RUNNING = { state: "running", atMs: 0, message: "started" } as const;
+const ADVICE = "Run 'skep service ls' to see which exist.\n";
 const TIME = "2026-01-01T00:00:00.00000000";
 
 let nodes: LogNodes;
@@ -71,7 +72,7 @@ test("the terminal of a task is only shown raw", async () => {
 test("an unknown name is neither service nor task", async () => {
   expect(await skep("nobody")).toMatchObject({
     status: 1,
-    stderr: "no such task or service: nobody\nRun 'skep service ls' to see which exist.\n",
+    stderr: `no such task or service: nobody\n${ADVICE}`,
   });
 });
 
@@ -92,5 +93,12 @@ describe("the docker CLI prints the same", () => {
     const args = words.map((word) => (word === "TASK" ? taskId : word));
     const { code, stdout, stderr } = await docker.run(["service", "logs", ...args]);
     expect(await skep(...args)).toEqual({ status: code, stdout, stderr });
+  });
+
+  test("an error, before Skep's advice", async (context) => {
+    const docker = dockerCommand(api.socketPath);
+    if (docker === undefined) return context.skip("there is no docker command line");
+    const { code, stdout, stderr } = await docker.run(["service", "logs", "nobody"]);
+    expect(await skep("nobody")).toEqual({ status: code, stdout, stderr: stderr + ADVICE });
   });
 });

@@ -212,6 +212,8 @@ describeWithLab("the network of a host", () => {
     // The DNS server is the only process that stays in the host's namespace.
     const processes = (): string => runInside(outside, ["ip", "netns", "pids", host1.name]);
     await eventuallyPasses(async () => expect(processes()).toMatch(/^\d+\n$/));
+    // As after a boot, when the engine has created the bridge again.
+    runInside(host1.name, ["ip", "link", "set", "skep4097", "alias", ""]);
     await new HostNetwork(options).removeAll();
     expect(runInside(host1.name, ["nft", "list", "tables"])).not.toContain("skep");
     expect(runInside(host1.name, ["nft", "list", "tables"])).toContain("mine");
