@@ -103,7 +103,8 @@ export function standInTemplate(
     if (mount.Type !== "volume") return { ...mount, ReadOnly: true };
     const copy = copies.find(({ source }) => source === mount.Source);
     if (copy === undefined) return { Type: "volume", Target: mount.Target ?? "" };
-    const { DriverConfig: _driver, ...VolumeOptions } = mount.VolumeOptions ?? {};
+    // The copy is a local volume, and a node refuses one whose labels declare a share.
+    const { DriverConfig: _driver, Labels: _labels, ...VolumeOptions } = mount.VolumeOptions ?? {};
     return { ...(copy.hasCommand ? writable : mount), Source: copy.name, VolumeOptions };
   });
   return {

@@ -70,7 +70,7 @@ test("a dump that nothing loads does not count as restored", async () => {
 });
 
 test("the copy of a service on shared storage reaches neither its shares nor its sockets", async () => {
-  const VolumeOptions = { DriverConfig: { Name: "nas" } };
+  const VolumeOptions = { DriverConfig: { Name: "nas" }, Labels: { "skep.shared": "true" } };
   const shares = ["a", "b"].map((name) => ({ ...volumeMount(name), VolumeOptions }));
   const sockets = { Type: "bind", Source: "/srv/db", Target: "/var/run/db" } as const;
   await world.serve("db", [...shares, sockets], { a: { dump: "dump", load: "load" } });
