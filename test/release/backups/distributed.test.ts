@@ -138,12 +138,12 @@ describeIf("backups of distributed data", condaObstacle(RESTIC), () => {
     });
 
     test("a group is dumped and loaded in its primary, and verified apart", LONG, async () => {
-      await deploy(GROUP);
+      // The deployment waits for a primary.
+      await Promise.all([
+        deploy(GROUP),
+        eventuallyPasses(() => inMember("host3", "touch primary")),
+      ]);
       for (const host of HOSTS) await inMember(host, `echo ${host} >rows`);
-      await inMember("host3", "touch primary");
-      await expect
-        .poll(async () => JSON.stringify(await cluster.get("/tasks")), SOON)
-        .toContain('"Role":"primary"');
       await client.skep("backup", "run", "g_rows");
       const rows = () => Promise.all(HOSTS.map((host) => inMember(host, "cat rows")));
       for (const host of HOSTS) await inMember(host, "echo later >rows");
