@@ -104,7 +104,7 @@ export function mainRuns() {
 
 /** @returns {TestRun[]} what the gate adds to `npm test`, to run at the same time */
 export function gateRuns() {
-  return projectRuns((path) => isInGate(path) && !MAIN_PATHS.includes(path));
+  return projectRuns((path) => !MAIN_PATHS.includes(path) && !EXTENDED.includes(path));
 }
 
 /**
@@ -174,11 +174,6 @@ function ltsRuns(major) {
 export function vitest(name, args, env = {}) {
   const program = join(ROOT, "node_modules", "vitest", "vitest.mjs");
   return { name, command: [process.execPath, program, "run", ...args], env };
-}
-
-/** @param {string} path of a test file */
-export function isInGate(path) {
-  return !isReleaseOnly(path) && !EXTENDED.includes(path);
 }
 
 /** @param {string} path */

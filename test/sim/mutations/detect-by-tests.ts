@@ -3,7 +3,6 @@ import { spawn } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 
-import { isInGate } from "../../../scripts/tiers.mjs";
 import { patienceMs } from "../../setup/patience.js";
 import type { Detection } from "./mutant.js";
 
@@ -37,7 +36,7 @@ export async function detectByTests(root: string, path: string): Promise<Detecti
   const args = file === path ? [file] : [file, `--testNamePattern=^${basename(path)}$`];
   const failed = await firstFailure(root, args);
   if (failed === undefined) return undefined;
-  return { tier: isInGate(file) ? "gate" : "release", detail: failed };
+  return { tier: path.startsWith("test/release/") ? "release" : "gate", detail: failed };
 }
 
 function testFileOf(path: string): string {
