@@ -38,6 +38,10 @@ const USUAL_WATCHDOG = `rm -r ${WATCHDOG_FOLDER}
 systemctl daemon-reload
 systemctl restart skepd`;
 
+/** skepd starts later than the command line waits for its socket. */
+const SLOW_PURGE = `echo 'if (process.argv.includes("--socket")) require("child_process").execSync("sleep 8")' >/mnt/slow.cjs
+NODE_OPTIONS='--require /mnt/slow.cjs' dpkg --purge skep`;
+
 /** A task's command that no other process has. */
 const SLEEPER = ["sleep", "98765"];
 
@@ -113,6 +117,15 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
     const left = system.changes().filter((path) => !before.includes(path) && !OTHERS.test(path));
     expect(left).toEqual([]);
     expect((await system.program("getent").run(["group", "skep"])).stdout).toBe("");
+  });
+
+  test("a purge waits for a daemon that starts slowly", async () => {
+    await ensureInstalled();
+    await output("skep", "swarm", "init", "--advertise-addr", "127.0.0.1");
+    await output("skep", "service", "create", "--name", "sleeper", "busybox", ...SLEEPER);
+    expect(await taskPid()).not.toBe("");
+    await shell(SLOW_PURGE);
+    expect(await taskPid()).toBe("");
   });
 
   test("its units are valid, and a daemon that hangs is restarted", async () => {
