@@ -24,6 +24,10 @@ export interface OutputFile {
   write(content: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
+interface InputFile extends Disposable {
+  readonly content: Readable;
+}
+
 /** @throws UsageError */
 export async function outputFile(context: CommandContext, path: string): Promise<OutputFile> {
   const { stderr, stdout } = context;
@@ -78,8 +82,13 @@ async function linkTarget(path: string): Promise<string> {
   return await linkTarget(resolve(await realpath(dirname(path)), target));
 }
 
-/** A file, a device or a pipe. @throws UsageError */
-export async function inputFile({ input }: CommandContext, path: string): Promise<Readable> {
+/** A file, a device or a pipe. Node 26 ends a process in which one is left open. @throws UsageError */
+export async function inputFile(context: CommandContext, path: string): Promise<InputFile> {
+  const content = await openInput(context, path);
+  return { content, [Symbol.dispose]: () => void content.destroy() };
+}
+
+async function openInput({ input }: CommandContext, path: string): Promise<Readable> {
   if (path === STANDARD_STREAM) {
     if (!input.isTerminal) return input.open();
     throw new UsageError("a backup is not read from a terminal: redirect it, or name a file");

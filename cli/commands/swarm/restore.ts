@@ -78,10 +78,9 @@ async function restoreFile(
 ): Promise<RestoredSwarm> {
   if (file === STANDARD_STREAM && [flags["key-file"], flags["passphrase-file"]].includes(file))
     throw new UsageError("the backup and its key cannot both come from the standard input");
-  const input = await inputFile(context, file);
-  // Node 26 ends a process in which a file is left open.
-  using _closing = { [Symbol.dispose]: (): void => void input.destroy() };
-  const upload = { type: BACKUP_TYPE, content: await openBackup(input, file, flags, context) };
+  using input = await inputFile(context, file);
+  const content = await openBackup(input.content, file, flags, context);
+  const upload = { type: BACKUP_TYPE, content };
   return await context.client.request("POST /skep/v1/swarm/restore", { upload, query });
 }
 

@@ -22,10 +22,11 @@ export const restoreCommand = defineCommand({
   flags: FLAGS,
   async run(context, { flags, args: [name = "", file = ""] }) {
     const { client, stderr, stdout } = context;
+    using input = await inputFile(context, file);
     const { Hostname, Warnings = [] } = await client.request("POST /skep/v1/volumes/:id/content", {
       id: name,
       query: { node: flags.node },
-      upload: { type: VOLUME_ARCHIVE_TYPE, content: await inputFile(context, file) },
+      upload: { type: VOLUME_ARCHIVE_TYPE, content: input.content },
     });
     printLine(stdout, `volume ${name} created on ${Hostname}`);
     for (const warning of Warnings) printLine(stderr, warning);

@@ -1,25 +1,31 @@
 /** Archives and their routes, with nodes of an earlier release whose volumes are in memory. */
 import { execFileSync } from "node:child_process";
 import {
+  closeSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
+  openSync,
+  readdirSync,
   readFileSync,
   readlinkSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
 
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { AlreadyExistsError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { ApiFixture, type VolumesOfNodes } from "../../../test/setup/api-fixture.js";
 import { runSkep, type SkepRun } from "../../../test/setup/run-skep.js";
+import { waitFor } from "../../../test/setup/wait-for.js";
 
 const ONE = "node-one" as NodeId;
 const TWO = "node-two" as NodeId;
@@ -139,4 +145,22 @@ test("volumes that do not exist, or not only once, are named", async () => {
   expect((await skep("restore", "x", join(folder, "volume/file"))).stderr).toContain(
     "node manager1 has no volumes",
   );
+});
+
+test("a restore that cannot send its file closes it", async () => {
+  const file = join(folder, "backup.tar");
+  writeFileSync(file, Buffer.alloc(2 ** 24));
+  const isOpen = () =>
+    readdirSync("/dev/fd").some(
+      (fd) => statSync(`/dev/fd/${fd}`, { throwIfNoEntry: false })?.ino === statSync(file).ino,
+    );
+  const own = openSync(file, "r");
+  expect(isOpen()).toBe(true);
+  closeSync(own);
+  using warn = vi.spyOn(process, "emitWarning");
+  expect((await skep("restore", "--node", "nowhere", "x", file)).status).toBe(1);
+  await waitFor(() => expect(isOpen()).toBe(false));
+  // The garbage collector closes it too, with a warning. In Node 26 that is an error.
+  await setImmediate();
+  expect(warn.mock.calls.join()).not.toContain("on garbage collection");
 });
