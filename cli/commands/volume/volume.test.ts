@@ -150,10 +150,12 @@ test("volumes that do not exist, or not only once, are named", async () => {
 test("a restore that cannot send its file closes it", async () => {
   const file = join(folder, "backup.tar");
   writeFileSync(file, Buffer.alloc(2 ** 24));
+  const { dev, ino } = statSync(file);
   const isOpen = () =>
-    readdirSync("/dev/fd").some(
-      (fd) => statSync(`/dev/fd/${fd}`, { throwIfNoEntry: false })?.ino === statSync(file).ino,
-    );
+    readdirSync("/dev/fd").some((fd) => {
+      const found = statSync(`/dev/fd/${fd}`, { throwIfNoEntry: false });
+      return found?.dev === dev && found.ino === ino;
+    });
   const own = openSync(file, "r");
   expect(isOpen()).toBe(true);
   closeSync(own);
@@ -162,5 +164,5 @@ test("a restore that cannot send its file closes it", async () => {
   await waitFor(() => expect(isOpen()).toBe(false));
   // The garbage collector closes it too, with a warning. In Node 26 that is an error.
   await setImmediate();
-  expect(warn.mock.calls.join()).not.toContain("on garbage collection");
+  expect(JSON.stringify(warn.mock.calls)).not.toContain("on garbage collection");
 });
