@@ -137,7 +137,7 @@ describeWithLab("the guide to PostgreSQL", () => {
       await database.whole();
     });
 
-    test("a backup is verified, and restored under a connection", async () => {
+    test("a backup is verified, and restored under a connection and after the loss of all volumes", async () => {
       for (const host of HOSTS) await importResticImage(cluster.engineOn(host));
       await shell(
         'mkdir repository; echo secret > password; skep backup setup "$PWD/repository" --password-file password',
@@ -151,6 +151,12 @@ describeWithLab("the guide to PostgreSQL", () => {
       await follow("Backups", 1);
       expect((await connection).stderr).toContain("terminating connection");
       expect(await ask("select item, to_regclass('later') from orders")).toBe("honey|");
+
+      await removeVolumes(HOSTS);
+      await shell("skep deploy");
+      expect(await ask("select to_regclass('orders')")).toBe("");
+      await follow("Backups", 1);
+      expect(await ask("table orders")).toBe("honey");
     });
 
     test("two empty members wait, until they are told to go on with the third", async () => {

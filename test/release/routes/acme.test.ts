@@ -171,6 +171,15 @@ describeIf("certificates from Pebble", hasApt() ? undefined : "there is no apt",
     expect(world.actions()).toEqual(["issued", "issued"]);
   });
 
+  test("a certificate is renewed by itself", async () => {
+    await using world = await KeeperWorld.create(systemClock);
+    await using pebble = await startPebble(world, { lifetimeSeconds: 8 });
+    await world.route(ROUTE);
+    await world.elect();
+    await issued(world, await issued(world));
+    expect(pebble.orders()).toEqual({ [HOST]: 2 });
+  });
+
   test("a failed validation is reported, and the next leader waits too", async () => {
     const clock = skippingClock();
     await using world = await KeeperWorld.create(clock);
