@@ -35,7 +35,11 @@ export function upgradeState(
   const newest = nodes
     .map(({ Description }) => Description.Release ?? {})
     .reduce((one, other) => (compareReleases(one, other) < 0 ? other : one), own);
-  const obstacles = [...managerObstacles(raft), ...diskObstacles(nodes)];
+  const obstacles = [
+    ...managerObstacles(raft),
+    ...disconnectedNodes(nodes),
+    ...diskObstacles(nodes),
+  ];
   const sorted = nodes.toSorted(
     (a, b) =>
       ROLE_ORDER.indexOf(roleOf(a)) - ROLE_ORDER.indexOf(roleOf(b)) ||
@@ -83,6 +87,16 @@ export function laggingManagers({ members }: RaftReport): string[] {
         (reachability !== "unreachable" && first - (match ?? first) > LAG_LIMIT),
     )
     .map((member) => `manager ${nameOf(member)} is still receiving the state: wait until it has`);
+}
+
+/** Such a node may still be restarting. One that does not return is down later, and is then no obstacle. */
+function disconnectedNodes(nodes: readonly Node[]): string[] {
+  return nodes
+    .filter(({ Status }) => Status.State === "disconnected")
+    .map((node) => {
+      const reason = node.Status.Message ? ` (${node.Status.Message})` : "";
+      return `${hostnameOf(node)} is disconnected${reason}: wait until it is ready`;
+    });
 }
 
 function diskObstacles(nodes: readonly Node[]): string[] {

@@ -10,7 +10,7 @@ type Host = Readonly<{
   name: string;
   manager?: Partial<RaftMemberReport>;
   release?: Node["Description"]["Release"];
-  state?: "ready" | "down";
+  state?: "ready" | "disconnected" | "down";
   full?: string;
 }>;
 
@@ -121,6 +121,16 @@ test.each<[string, readonly Host[], string]>([
     "a manager far behind",
     [LEADER, { name: "host2", manager: { match: 7_000 } }],
     "manager host2 is still receiving the state: wait until it has",
+  ],
+  [
+    "a restarted manager that votes again, but whose agent has no session yet",
+    [LEADER, { name: "host2", manager: {}, state: "disconnected" }],
+    "host2 is disconnected: wait until it is ready",
+  ],
+  [
+    "a worker that restarts",
+    [LEADER, { name: "host2", state: "disconnected" }],
+    "host2 is disconnected: wait until it is ready",
   ],
   [
     "a full disk",
