@@ -141,11 +141,12 @@ describeWithLab("the shop on bad days", () => {
     });
 
     test("the two command lines take turns", async () => {
-      const update = ["service", "update", "--no-resolve-image", `--image=${appImage("2")}`];
-      await whileOrdering(cluster, "2", async () => {
+      // `service update` runs no migration, so the database must know the version already.
+      const update = ["service", "update", "--no-resolve-image", `--image=${appImage("1")}`];
+      await whileOrdering(cluster, "1", async () => {
         await cluster.docker([...update, "shop_web"]);
       });
-      const same = await deployUnderLoad("2", "2", { config: "closed" });
+      const same = await deployUnderLoad("1", "1", { config: "closed" });
       expect(same).toMatchObject({ code: 0, replaced: [] });
     });
   });
