@@ -16,43 +16,43 @@ const event = fc.oneof(
   fc.constantFrom("v2", "v3", "crash", "missing").map((image) => `update web image=${image}`),
 );
 
-test("a hold keeps the stable tasks, and so does its abort", async () => {
-  const property = fc.asyncProperty(
-    fc.array(event, { maxLength: 12 }),
-    fc.constantFrom("stop-first", "start-first"),
-    fc.constantFrom("promote", "rollback"),
-    async (events, order, end) => {
-      const world = await World.start("canaries");
-      const run = async (...commands: string[]): Promise<void> => {
-        for (const command of commands) await runCommand(world, command);
-      };
-      const tasks = (image?: string): readonly Task[] =>
-        world.view.tasksOfService(world.service("web").id).filter((task) => {
-          const { template } = world.view.revision(task.serviceId, task.revision)!;
-          const hasImage = image === undefined || template.ContainerSpec?.Image === image;
-          return shouldRun(task.desired) && hasImage;
-        });
-      await run("nodes 3", `create web replicas=3 image=v1 canary=2 order=${order}`, "wait 1s");
-      const first = tasks();
-      await run("update web image=v2", ...events, "update web image=last", "wait 1m");
-      const { Labels, Mode } = world.service("web").frame;
-      const replicas = Mode!.Replicated!.Replicas!;
-      const canaries = Math.min(replicas, Number(Labels!["skep.canary"]));
-      const [stable, last] = [tasks("v1"), tasks("last")];
-      expect([stable, last, tasks()].map(({ length }) => length)).toEqual([
-        replicas,
-        canaries,
-        replicas + canaries,
-      ]);
-      if (!events.some((one) => /^scale web [012]/.test(one)))
-        expect(stable).toEqual(expect.arrayContaining([...first]));
+test.each([
+  ["stop-first", "promote"],
+  ["stop-first", "rollback"],
+  ["start-first", "promote"],
+  ["start-first", "rollback"],
+])("a hold keeps the stable tasks, and so does its abort: %s, %s", async (order, end) => {
+  const property = fc.asyncProperty(fc.array(event, { maxLength: 12 }), async (events) => {
+    const world = await World.start("canaries");
+    const run = async (...commands: string[]): Promise<void> => {
+      for (const command of commands) await runCommand(world, command);
+    };
+    const tasks = (image?: string): readonly Task[] =>
+      world.view.tasksOfService(world.service("web").id).filter((task) => {
+        const { template } = world.view.revision(task.serviceId, task.revision)!;
+        const hasImage = image === undefined || template.ContainerSpec?.Image === image;
+        return shouldRun(task.desired) && hasImage;
+      });
+    await run("nodes 3", `create web replicas=3 image=v1 canary=2 order=${order}`, "wait 1s");
+    const first = tasks();
+    await run("update web image=v2", ...events, "update web image=last", "wait 1m");
+    const { Labels, Mode } = world.service("web").frame;
+    const replicas = Mode!.Replicated!.Replicas!;
+    const canaries = Math.min(replicas, Number(Labels!["skep.canary"]));
+    const [stable, last] = [tasks("v1"), tasks("last")];
+    expect([stable, last, tasks()].map(({ length }) => length)).toEqual([
+      replicas,
+      canaries,
+      replicas + canaries,
+    ]);
+    if (!events.some((one) => /^scale web [012]/.test(one)))
+      expect(stable).toEqual(expect.arrayContaining([...first]));
 
-      await run(`${end} web`, "wait 1m");
-      expect(tasks()).toEqual(expect.arrayContaining([...(end === "promote" ? last : stable)]));
-      expect(tasks()).toEqual(tasks(end === "promote" ? "last" : "v1"));
-      expect(tasks()).toHaveLength(replicas);
-      await world.stop();
-    },
-  );
-  await fc.assert(property, { numRuns: byTier({ gate: 40, release: 2_000 }) });
+    await run(`${end} web`, "wait 1m");
+    expect(tasks()).toEqual(expect.arrayContaining([...(end === "promote" ? last : stable)]));
+    expect(tasks()).toEqual(tasks(end === "promote" ? "last" : "v1"));
+    expect(tasks()).toHaveLength(replicas);
+    await world.stop();
+  });
+  await fc.assert(property, { numRuns: byTier({ gate: 10, release: 500 }) });
 });
