@@ -7,6 +7,7 @@ import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { linkTo } from "../state/route.js";
 import { formatTime } from "./format.js";
+import { Message } from "./message.js";
 import { Problem, Status } from "./status.js";
 import { Table } from "./table.js";
 
@@ -22,7 +23,9 @@ export function Routes({ serviceId }: { readonly serviceId?: string }): VNode | 
       <h2>Routes</h2>
       <Problem text={error} />
       {value?.Warnings?.map((text) => (
-        <p class="notice busy">Warning: {text}</p>
+        <p class="notice busy">
+          Warning: <Message text={text} />
+        </p>
       ))}
       <Table
         label="routes"

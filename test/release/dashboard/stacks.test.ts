@@ -131,10 +131,12 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
       ...route,
       Problems: route.State === "ready" ? [] : ["no DNS"],
     }));
-    const json = { Routes, Warnings: ["the routers run an old Caddy"] };
+    const warning = `the routers run an old Caddy (${docsCommand("routes headers-with-underscores")})`;
+    const json = { Routes, Warnings: [warning] };
     await page.route("**/skep/v1/routes", (route) => route.fulfill({ json }));
     await page.goto(`${url}#/`);
     await see("Warning: the routers run an old Caddy");
+    expect(await page.getByRole("link", { name: "skep docs routes" }).count()).toBe(1);
     await see(
       "https://shop.test shop_web 2 - - - - acme ready https://*.other.test agent 2 - - - - acme failing no DNS",
     );
