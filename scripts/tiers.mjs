@@ -24,6 +24,7 @@ export const ALONE = [
 export const LONG_SUBJECTS = [
   "backups",
   "routes",
+  "upgrades",
   "set-up",
   "postgres",
   "mutants",
