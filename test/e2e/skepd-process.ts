@@ -20,6 +20,8 @@ import { onTestFailed, TestRunner } from "vitest";
 
 import { BUNDLE, SKEPD } from "../../deploy/lab/built-programs.js";
 import { loadIdentity } from "../../node/identity/identity.js";
+import type { EngineIdentity } from "../../worker/engine/engine.js";
+import { MemoryFiles } from "../../worker/engine/memory-files.js";
 import { type ApiAnswer, type ApiCall, callApi, requestApi } from "../setup/api-client.js";
 import { watchLog } from "../setup/bug-watch.js";
 import { type CommandLine, commandLine, type CommandResult } from "../setup/command-line.js";
@@ -229,6 +231,7 @@ export class SkepdProcess implements AsyncDisposable {
       await removeContainers(engineSocket, identity.node.clusterId);
     }
     await killTaskProcesses(this.dataDir);
+    if (identity !== undefined) await removeTaskFiles(identity.node, this.#settings.engine);
     this.#log = this.readLog();
     rmSync(this.#folder, { recursive: true, force: true });
   }
@@ -288,6 +291,15 @@ export class SkepdProcess implements AsyncDisposable {
 /** Runs a `skepd` that is expected to fail, until it exits. */
 export function runSkepd(args: readonly string[]): Promise<CommandResult> {
   return commandLine([process.execPath, SKEPD], process.env).run(args);
+}
+
+/** The secrets and configs of tasks outlast their daemon, as the tasks do. */
+async function removeTaskFiles(
+  node: Omit<EngineIdentity, "hostname">,
+  engine: SkepdSettings["engine"],
+): Promise<void> {
+  const files = new MemoryFiles(node, { engine });
+  for (const taskId of await files.tasks()) await files.remove(taskId);
 }
 
 function hasEnded(child: ChildProcess): boolean {

@@ -42,7 +42,7 @@ export class MemoryFiles {
   readonly #logger: Logger | undefined;
 
   constructor(
-    { clusterId, nodeId }: EngineIdentity,
+    { clusterId, nodeId }: Omit<EngineIdentity, "hostname">,
     { engine, root = ROOT, logger }: MemoryFilesOptions,
   ) {
     this.#root = root;
