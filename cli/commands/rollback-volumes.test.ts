@@ -96,6 +96,18 @@ describe("a rollback to the first release", () => {
       "myshop_new",
     ],
     [
+      "the old volume stays at another path",
+      [[OLD], [service("db", "old:/old, new:/data")]],
+      "myshop_old",
+      "myshop_new",
+    ],
+    [
+      "a new volume covers a part of the old one",
+      [[OLD], [service("db", "old:/data, new:/data/tables")]],
+      "myshop_old",
+      "myshop_new",
+    ],
+    [
       "a second volume became the first",
       [[service("db", "old:/data, new:/next")], [NEW]],
       "myshop_old",
@@ -140,6 +152,8 @@ describe("a rollback to the first release", () => {
 
   test.each<[change: string, releases: string[][]]>([
     ["volumes were added", [[OLD], [service("db", "old:/data, new:/logs"), UPLOADS]]],
+    ["only the path changed", [[OLD], [service("db", "old:/18")]]],
+    ["the task that should copy the data crashes", [[OLD], [crashing("old:/old, new:/data")]]],
     ["a volume was dropped", [[service("db", "old:/data, new:/logs")], [OLD]]],
     [
       "its volumes are disposable",

@@ -91,17 +91,30 @@ interface Evidence {
   readonly rollback: Rollback;
 }
 
+/** The earlier mounts that do not get all writes to their path now. The volume may still be mounted at another path. */
 function regainedMounts(view: StoreView, { frame, template }: EarlierSpec): Mount[] {
   const service = view.serviceByName(serviceName(frame));
-  const mounts = service === undefined ? [] : presentMounts(view, service);
+  const layouts = service === undefined ? [] : [presentMounts(view, service)];
   // Beside canaries, the other tasks have never left their volumes.
   if (service?.previous !== undefined && canaryRevision(service) !== undefined)
-    mounts.push(...presentMounts(view, { ...service, ...service.previous }));
-  const kept = mounts.map(locationOf);
+    layouts.push(presentMounts(view, { ...service, ...service.previous }));
+  const earlier = writtenMounts(frame, template);
   const disposable = disposableVolumes({ frame, template });
-  return writtenMounts(frame, template)
-    .filter((mount) => !kept.includes(locationOf(mount)))
+  return earlier
+    .filter((mount) => !layouts.some((present) => hasKeptPath(mount, earlier, present)))
     .filter(({ Source = "" }) => !disposable.includes(Source));
+}
+
+function hasKeptPath(mount: Mount, earlier: readonly Mount[], present: readonly Mount[]): boolean {
+  const path = pathOf(mount);
+  const added = present.map(pathOf).filter((one) => !earlier.map(pathOf).includes(one));
+  if (added.some((one) => one.startsWith(path))) return false;
+  return present.some((one) => pathOf(one) === path && locationOf(one) === locationOf(mount));
+}
+
+/** It ends with a slash. */
+function pathOf({ Target = "" }: Mount): string {
+  return Target.endsWith("/") ? Target : `${Target}/`;
 }
 
 /** A service whose tasks leave their volumes behind, such as a cache, expects any content in them. */
@@ -121,8 +134,9 @@ function successorsInService(
   const service = view.serviceByName(serviceName(frame));
   const kept = dataMounts(template).map(locationOf);
   const displaced = (service === undefined ? [] : presentMounts(view, service))
-    .filter(({ Target }) => Target === mount.Target)
-    .map(locationOf);
+    .filter((present) => pathOf(present) === pathOf(mount))
+    .map(locationOf)
+    .filter((location) => location !== locationOf(mount));
   const ownUses = uses.filter((use) => use.service === serviceName(frame));
   return usedLater(ownUses, locationOf(mount), rollback).filter(
     (location) => !kept.includes(location) || displaced.includes(location),
