@@ -1,12 +1,24 @@
 /** The volumes of a service whose tasks replicate their data. The others fill a member that starts empty. */
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { isAvailable } from "../../../shared/model/availability.js";
 import { backupSettingsOf } from "../../../shared/model/backup-policy.js";
-import { volumesAreReplicated } from "../../../shared/model/local-volumes.js";
+import {
+  volumesAreReplicated,
+  volumesStay,
+  writableVolumes,
+} from "../../../shared/model/local-volumes.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import { replicatedKey } from "./distributed.js";
-import { mountedName, sourcesOfName, taskMounts, userOfTask, type VolumeUser } from "./mounts.js";
+import {
+  borrowsVolumes,
+  mountedName,
+  sourcesOfName,
+  taskMounts,
+  userOfTask,
+  type VolumeUser,
+} from "./mounts.js";
 import { findVolume, namesakesOf } from "./read-volumes.js";
 import { isLostMember } from "./volume-state.js";
 
@@ -49,8 +61,7 @@ function copiesOfReadyMembers(view: StoreView, volume: Volume, user: VolumeUser)
   const source = sourcesOfName(view, volume.name, service).find(
     (candidate) => (mountedName(candidate, user, undefined) ?? volume.name) === volume.name,
   );
-  if (source === undefined) return copies;
-  if (!volumesAreReplicated(service.frame.Labels) && !replicatedKey(service, source)) return copies;
+  if (source === undefined || !isReplicated(service, source)) return copies;
   for (const task of view.tasksOfService(service.id)) {
     const node = task.nodeId && view.node(task.nodeId);
     const member = userOfTask(view, task);
@@ -60,6 +71,18 @@ function copiesOfReadyMembers(view: StoreView, volume: Volume, user: VolumeUser)
     if (copy?.role === "current" && taskMounts(view, task, name)) copies.push(copy);
   }
   return copies;
+}
+
+/** The replicated volumes with the same name for all slots. Two members on one node would write to the same files. */
+export function commonMemberSources(service: Service, template: TaskSpec): readonly string[] {
+  const sources = writableVolumes(template).filter(
+    (source) => isReplicated(service, source) && !source.includes(".Task.Slot"),
+  );
+  return volumesStay(service.frame.Labels) && !borrowsVolumes(service) ? sources : [];
+}
+
+function isReplicated(service: Service, source: string): boolean {
+  return volumesAreReplicated(service.frame.Labels) || replicatedKey(service, source) !== undefined;
 }
 
 /** Whether the service's tasks replicate any of its volumes. */

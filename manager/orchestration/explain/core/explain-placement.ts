@@ -39,13 +39,13 @@ export interface NodeRefusal {
 export function explainPlacement(
   view: StoreView,
   serviceId: ServiceId,
-  { demand, nodes }: PlacementFacts,
+  { demand, nodes, unboundDemand }: PlacementFacts,
   nodeId?: NodeId,
 ): PlacementExplanation {
   const candidates = nodeId === undefined ? nodes : nodes.filter(({ node }) => node.id === nodeId);
   const checked = candidates.map((load) => ({
     id: load.node.id,
-    failures: filterFailures(load, demand, serviceId),
+    failures: filterFailures(load, nodeId === undefined ? unboundDemand : demand, serviceId),
   }));
   const refused = checked.filter(({ failures }) => failures.length > 0);
   return {

@@ -14,6 +14,7 @@ import type { Revision } from "../../../../shared/model/revision.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { hasMembers } from "../../../volumes/core/members.js";
 import type { Demand } from "./demand.js";
 import { couldUnblock, freesCapacity, hasEnded, hasSameLoad } from "./event-effects.js";
 import { explainBoundRefusal } from "./explain-bound-refusal.js";
@@ -44,6 +45,7 @@ export interface Refusal {
 /** The inputs of a placement decision for one revision. */
 export interface PlacementFacts {
   readonly demand: Demand;
+  readonly unboundDemand: Demand;
   readonly strategy: PlacementStrategy;
   readonly nodes: readonly NodeLoad[];
   /** Nodes that are tried last because tasks of the revision failed there recently. */
@@ -91,8 +93,7 @@ export class ClusterState {
         this.#observeNetwork(event.before, event.after);
         break;
       case "service":
-        if (event.after !== undefined) this.#services.set(event.after.id, event.after);
-        else if (event.before !== undefined) this.#services.delete(event.before.id);
+        this.#observeService(event.before, event.after);
         break;
       case "task":
         this.#observeTask(event.before, event.after);
@@ -163,9 +164,10 @@ export class ClusterState {
   ): PlacementFacts | undefined {
     const state = this.#revisions.get(serviceId)?.find(({ number }) => number === revision);
     if (state === undefined) return undefined;
-    const { demand, failures } = state;
+    const { demand, failures, unboundDemand } = state;
     return {
       demand,
+      unboundDemand,
       strategy: this.#strategy,
       nodes: [...this.#index.all()],
       avoided: failures.avoided(wallMs, this.#avoidance),
@@ -197,7 +199,7 @@ export class ClusterState {
   }
 
   #placeAnywhere(revision: RevisionState, count: number, wallMs: number): readonly Placement[] {
-    const { demand, waiting } = revision;
+    const { unboundDemand: demand, waiting } = revision;
     const avoided = revision.failures.avoided(wallMs, this.#avoidance);
     const tasks = count < waiting.size ? take(waiting.keys(), count) : [...waiting.keys()];
     const strategy = this.#strategy;
@@ -222,7 +224,7 @@ export class ClusterState {
 
   /** Skips tasks that already have this reason, to avoid useless writes. */
   #refusals(revision: RevisionState): Refusal[] {
-    const { serviceId, demand, waiting, bound } = revision;
+    const { serviceId, unboundDemand: demand, waiting, bound } = revision;
     const ofBound = [...bound.values()].flatMap((task) => {
       const node = task.nodeId && this.#index.get(task.nodeId);
       if (!node) return [];
@@ -243,6 +245,13 @@ export class ClusterState {
     if (before === undefined || after === undefined || couldUnblock(before, after)) {
       this.retryBlocked();
     }
+  }
+
+  #observeService(before: Service | undefined, after: Service | undefined): void {
+    if (after !== undefined) this.#services.set(after.id, after);
+    else if (before !== undefined) this.#services.delete(before.id);
+    // Labels declare members, and change without a revision.
+    if (before && before.frame !== after?.frame && hasMembers(before)) this.retryBlocked();
   }
 
   #observeNetwork(before: Network | undefined, after: Network | undefined): void {

@@ -16,6 +16,7 @@ import {
   type Network,
   requiredNetworkPlugins,
 } from "../../../../shared/model/network.js";
+import type { Node } from "../../../../shared/model/node.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
 import { platformsOf } from "../../../../shared/model/platform.js";
 import { portKey } from "../../../../shared/model/port-key.js";
@@ -59,6 +60,8 @@ export interface Demand {
   readonly spreadOver: readonly string[];
   /** 0: no limit. */
   readonly maxPerNode: number;
+  /** The volumes that the task must create on the node, because it cannot share them with another member. */
+  readonly newVolumesOn?: (node: Node) => readonly string[];
   /** The helpers of backups go to the volume, also on a node that is drained, paused or full. */
   readonly purpose?: "backup";
   /** Equal for demands that accept the same node classes. */

@@ -27,6 +27,7 @@ export const FILTER_NAMES = [
   "generic resources",
   "host ports",
   "replicas per node",
+  "member volumes",
 ] as const;
 export type FilterName = (typeof FILTER_NAMES)[number];
 

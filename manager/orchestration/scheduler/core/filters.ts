@@ -15,6 +15,7 @@ import { missingSupport } from "../../../../shared/model/option-support.js";
 import { matchesPlatform } from "../../../../shared/model/platform.js";
 import { ADDRESS_JOB_FORMAT } from "../../../../shared/model/schedule.js";
 import { IMAGES_FORMAT } from "../../../../shared/model/stored-image.js";
+import { reportOf } from "../../../volumes/core/reports.js";
 import type { Demand, Feature } from "./demand.js";
 import {
   constraintFailure,
@@ -196,6 +197,24 @@ const maxReplicas: Filter = {
   },
 };
 
+const memberVolumes: Filter = {
+  name: "member volumes",
+  accepts: (node, demand, service) => takenVolume(node, demand, service) === undefined,
+  explain: (refused) => `volume of another member on ${nodes(refused)}`,
+  failure: (node, demand, service) => ({
+    filter: "member volumes",
+    reason: `has volume "${takenVolume(node, demand, service) ?? ""}" of another member`,
+    shortfall: COMPLETE,
+  }),
+};
+
+/** The task of another member counts before its node reports the volume. */
+function takenVolume(load: NodeLoad, demand: Demand, service: ServiceId): string | undefined {
+  return demand
+    .newVolumesOn?.(load.node)
+    .find((name) => load.tasksOf(service) > 0 || reportOf(load.node, name) !== undefined);
+}
+
 /** Same result for all nodes of a class. */
 const CLASS_FILTERS: readonly Filter[] = [
   ready,
@@ -214,6 +233,7 @@ const NODE_FILTERS: readonly Filter[] = [
   generics,
   hostPorts,
   maxReplicas,
+  memberVolumes,
 ];
 const FILTERS: readonly Filter[] = [...CLASS_FILTERS, ...NODE_FILTERS];
 

@@ -9,6 +9,8 @@ import type { Revision } from "../../../../shared/model/revision.js";
 import { isAddressJob } from "../../../../shared/model/schedule.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
+import { commonMemberSources } from "../../../volumes/core/members.js";
+import { mountedName } from "../../../volumes/core/mounts.js";
 import { asAddressJob, asBackupHelper, type Demand, demandOf } from "./demand.js";
 import { FailureLog } from "./failure-log.js";
 import type { RefusalCause } from "./filters.js";
@@ -52,6 +54,20 @@ export class RevisionState {
     const frame = this.#services.get(this.serviceId)?.frame;
     if (isAddressJob(frame)) return (this.#demand = asAddressJob(demand));
     return (this.#demand = isBackupHelper(frame) ? asBackupHelper(demand) : demand);
+  }
+
+  /** That of the tasks in `waiting`. A member among them has no volume yet, since one that has is bound to its node. */
+  get unboundDemand(): Demand {
+    const service = this.#services.get(this.serviceId);
+    if (service === undefined) return this.demand;
+    const sources = commonMemberSources(service, this.revision.template);
+    if (sources.length === 0) return this.demand;
+    const anyMember = { service, slot: 1 };
+    return {
+      ...this.demand,
+      newVolumesOn: (node) =>
+        sources.flatMap((source) => mountedName(source, anyMember, node) ?? []),
+    };
   }
 
   /** Tasks that may go to any eligible node. */
