@@ -2,7 +2,7 @@
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import { logFrames } from "../../shared/docker-api/stream-frame.js";
 import { failedCheck } from "../../shared/model/container-health.js";
-import { maskVariables } from "../../shared/model/mask-variables.js";
+import { maskVariables, variablesToMask } from "../../shared/model/mask-variables.js";
 import { printable, withoutColours } from "../../shared/printable-text.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
@@ -35,10 +35,13 @@ export async function failureLines(
   const failure = explained.Failure ?? (await failingCheck(client, explained));
   if (failure === undefined) return [];
   const task = await unless("failed", client.request("GET /tasks/:id", { id: failure.ID }));
-  const { Env = [], TTY = false } = task?.Spec.ContainerSpec ?? {};
+  const spec = task?.Spec.ContainerSpec;
+  const hasTerminal = spec?.TTY ?? false;
   // A variable may repeat the name of the stack or the service.
-  const variables = Env.filter((entry) => !explained.Name.includes(entry.replace(/^[^=]*=/, "")));
-  const log = task && (await unless("failed", readLog(client, failure.ID, { hasTerminal: TTY })));
+  const variables = variablesToMask(spec).filter(
+    (entry) => !explained.Name.includes(entry.replace(/^[^=]*=/, "")),
+  );
+  const log = task && (await unless("failed", readLog(client, failure.ID, { hasTerminal })));
   const lines = maskVariables(withoutColours(log ?? ""), variables)
     .replaceAll("\t", "  ")
     .split(/\r?\n/)

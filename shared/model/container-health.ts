@@ -1,9 +1,20 @@
 /** The results of a container's health check, as its engine reports them. */
 import type { ContainerHealth } from "../docker-api/engine-bodies.js";
-import { maskVariables } from "./mask-variables.js";
+import { maskVariables, variablesToMask } from "./mask-variables.js";
+
+/** The parts of a container's configuration that may have a password. */
+export interface CheckedConfig {
+  readonly Env?: readonly string[] | null;
+  readonly Entrypoint?: readonly string[] | string | null | undefined;
+  readonly Cmd?: readonly string[] | null;
+  readonly Healthcheck?:
+    | { readonly Test?: readonly string[] | null | undefined }
+    | null
+    | undefined;
+}
 
 interface CheckedContainer {
-  readonly Config?: { readonly Env?: readonly string[] | null };
+  readonly Config?: CheckedConfig;
   readonly State: { readonly Health?: ContainerHealth | null | undefined };
 }
 
@@ -14,7 +25,10 @@ const OUTPUT_CHARACTERS_MAX = 300;
 export function failedCheck(container: CheckedContainer | undefined): string | undefined {
   const last = container?.State.Health?.Log?.at(-1);
   if (last === undefined || last.ExitCode === 0) return undefined;
-  const output = endOfOutput(last.Output, container?.Config?.Env ?? []);
+  const { Cmd, Entrypoint, Env, Healthcheck } = container?.Config ?? {};
+  const command = [Entrypoint ?? [], Cmd ?? []].flat();
+  const variables = variablesToMask({ Env: [...(Env ?? [])] }, command, Healthcheck?.Test ?? []);
+  const output = endOfOutput(last.Output, variables);
   return output || `the check ended with status ${last.ExitCode} and printed nothing`;
 }
 

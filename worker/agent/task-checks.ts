@@ -1,6 +1,7 @@
 /** Repeats the readiness check and the primary check of one running task until they are stopped. */
 import { childController, pause } from "../../shared/async/signals.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
+import { variablesToMask } from "../../shared/model/mask-variables.js";
 import { overlayTargets } from "../../shared/model/network.js";
 import { primaryCheck } from "../../shared/model/primary.js";
 import { type Check, readinessCheck } from "../../shared/model/readiness.js";
@@ -89,12 +90,15 @@ async function repeat(
 ): Promise<void> {
   const { assignment, check, container, onChange, tracker } = options;
   const taskId = assignment.task.id;
+  const commands = check.probes
+    .filter((probe) => probe.kind === "command")
+    .map((probe) => probe.command);
   const prober = engine.prober?.({
     taskId,
     containerId: container.containerId,
     pid: container.pid,
     address: routedAddress(assignment),
-    variables: assignment.template?.template.ContainerSpec?.Env ?? [],
+    variables: variablesToMask(assignment.template?.template.ContainerSpec, ...commands),
   });
   if (prober === undefined) return;
   while (!signal.aborted) {

@@ -102,7 +102,7 @@ export interface ProbedTask {
   readonly pid: number;
   /** Undefined if it is on no network of the cluster. */
   readonly address: string | undefined;
-  /** Each as `NAME=value`. No failure quotes their values. */
+  /** From `variablesToMask`. No failure quotes their values. */
   readonly variables: readonly string[];
 }
 

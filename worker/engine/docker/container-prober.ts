@@ -5,6 +5,7 @@ import { childController } from "../../../shared/async/signals.js";
 import { logFrames } from "../../../shared/docker-api/stream-frame.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import { type EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
+import { maskVariables } from "../../../shared/model/mask-variables.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import {
   commandEnded,
@@ -73,7 +74,7 @@ class ContainerCommands {
       this.#lateId = undefined;
       return {
         reason: "command",
-        detail: `its check does not start: ${error.message}`,
+        detail: `its check does not start: ${maskVariables(error.message, this.#task.variables)}`,
         isUnfinished: true,
       };
     }

@@ -176,3 +176,12 @@ test("a very long variable does not keep a failed check from being observed", ()
   const observed = observationOf({ ...inspect({ ...RUNNING, Health }), Config: { Env } });
   expect(observed).toMatchObject({ healthOutput: "refused" });
 });
+
+test.each([
+  { Entrypoint: ["serve", "--requirepass"], Cmd: ["s3cret"] },
+  { Cmd: null, Healthcheck: { Test: ["CMD-SHELL", "ping --pass s3cret"] } },
+])("the output of a health check hides the password in %j", (Config) => {
+  const Health = { Status: "unhealthy", Log: [{ ExitCode: 1, Output: "bad s3cret" }] };
+  const observed = observationOf({ ...inspect({ ...RUNNING, Health }), Config });
+  expect(observed).toMatchObject({ healthOutput: "bad (hidden)" });
+});

@@ -1,6 +1,6 @@
 /** Converts the engine's container state to a task observation: a pure function. */
 import type { ContainerHealth } from "../../../shared/docker-api/engine-bodies.js";
-import { failedCheck } from "../../../shared/model/container-health.js";
+import { type CheckedConfig, failedCheck } from "../../../shared/model/container-health.js";
 import { PORT_PROTOCOLS, type PublishedPort } from "../../../shared/model/task.js";
 import { type Health, HEALTH_STATES, type TaskObservation } from "../core/observation.js";
 
@@ -8,8 +8,7 @@ import { type Health, HEALTH_STATES, type TaskObservation } from "../core/observ
 export interface ContainerInspect {
   readonly Id: string;
   readonly Mounts?: readonly { readonly Source?: string }[] | null;
-  readonly Config?: {
-    readonly Env?: readonly string[] | null;
+  readonly Config?: CheckedConfig & {
     readonly Labels?: Readonly<Record<string, string>> | null;
     readonly Tty?: boolean;
   };
