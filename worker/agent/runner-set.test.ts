@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 
+import { TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskTemplate } from "../../shared/model/assignment.js";
 import type { ServiceId, TaskId } from "../../shared/model/ids.js";
 import type { Task } from "../../shared/model/task.js";
@@ -23,7 +24,7 @@ const TEMPLATE: TaskTemplate = {
   revision: 1,
   serviceName: "web",
   serviceLabels: {},
-  template: {},
+  template: { ContainerSpec: { Env: ["PW=first-s3cret", "ROLE=postgres"] } },
 };
 const SEEDS = Array.from({ length: 60 }, (_, seed) => seed);
 const STEPS = 60;
@@ -102,7 +103,7 @@ class Simulation {
 
   newTask(): void {
     const taskId = `t${this.#created++}` as TaskId;
-    this.#order(taskId, this.random.below(3) === 0 ? "ready" : "running");
+    this.order(taskId, this.random.below(3) === 0 ? "ready" : "running");
   }
 
   /** As with real managers, desired states only move forward, and a removed task stays removed. */
@@ -111,10 +112,10 @@ class Simulation {
     if (before === "gone") return;
     const choices: Order[] =
       before === "ready" ? ["running", "shutdown", "gone"] : ["shutdown", "remove", "gone"];
-    this.#order(taskId, choices[this.random.below(choices.length)] ?? "gone");
+    this.order(taskId, choices[this.random.below(choices.length)] ?? "gone");
   }
 
-  #order(taskId: TaskId, order: Order): void {
+  order(taskId: TaskId, order: Order): void {
     this.orders.set(taskId, order);
     if (order === "gone") {
       this.runners.unassign(taskId);
@@ -223,4 +224,18 @@ test("a task whose assignment was still being stored when the daemon stopped is 
   simulation.newTask();
   await simulation.clock.advance(QUIET_MS);
   expect(simulation.engine.operations).toEqual([]);
+});
+
+test.each([
+  ["start", 'exec: "serve first-s3cret": not found', 'exec: "serve ${PW}": not found'],
+  ["prepare", "No such image: postgres:99", "No such image: postgres:99"],
+] as const)("a refusal to %s with %j is reported as %j", async (step, message, error) => {
+  const taskId = "refused" as TaskId;
+  const simulation = new Simulation(1);
+  await simulation.heal();
+  simulation.engine[step] = () => Promise.reject(new TaskRefusedError(message));
+  simulation.order(taskId, "running");
+  await simulation.clock.advance(QUIET_MS);
+  expect(simulation.reporter.current(taskId)?.error).toBe(error);
+  await simulation.end();
 });

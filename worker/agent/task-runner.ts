@@ -12,6 +12,7 @@ import { isBug } from "../../shared/errors/bugs.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../shared/model/ids.js";
+import { maskVariables, variablesToMask } from "../../shared/model/mask-variables.js";
 import type { Task, TaskStatus } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -238,8 +239,15 @@ export class TaskRunner {
       if (!(cause instanceof ClusterError) || cause instanceof EngineUnavailableError) throw cause;
       const before = this.#observed ?? { kind: "absent" };
       const { state } = this.#ports.status(this.taskId);
-      await this.#reportEnd(refusedStatus(state, before, cause.message));
+      // A failed start quotes the command. Earlier refusals name images, which a variable often repeats.
+      const error = state === "starting" ? this.#masked(cause.message) : cause.message;
+      await this.#reportEnd(refusedStatus(state, before, error));
     }
+  }
+
+  #masked(message: string): string {
+    const spec = this.#assignment?.template?.template.ContainerSpec;
+    return maskVariables(message, variablesToMask(spec));
   }
 
   /** Aborted when the task should no longer run: pulling an image may take minutes. */
