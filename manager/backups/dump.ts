@@ -1,6 +1,8 @@
 /** Runs the dump of a policy, or its load, in a task. The policy is that of the newest spec, and a task may be older. */
+import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
+import { variablesToMask } from "../../shared/model/mask-variables.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import { hostAccessOf } from "../node-access/host-access.js";
@@ -29,9 +31,11 @@ export async function writeDump(
   const { dump, service } = commandsOf(view, key, work.nodeId) ?? {};
   if (dump === undefined || service === undefined)
     throw new FailedPreconditionError("its dump command was removed");
-  const output = stream(work, dumpContainer(view, service, key, { ...work, taskId }), {
+  const { container, template } = dumpTask(view, service, key, { ...work, taskId });
+  const output = stream(work, container, {
     title: "the dump",
     command: whileInputIsOpen(shellCommand(dump)),
+    variables: variablesToMask(template.ContainerSpec, [dump]),
     keepsInputOpen: true,
   });
   if ((await restic.writeFile(CONTENT_PATHS.dump, output)) === 0 && mayBeEmpty !== true)
@@ -52,20 +56,22 @@ export async function loadDump(
   const { load, service } = commandsOf(view, key, work.nodeId) ?? {};
   if (load === undefined || service === undefined)
     throw new FailedPreconditionError("its load command was removed");
-  await run(work, dumpContainer(view, service, key, { ...work, taskId }), {
+  const { container, template } = dumpTask(view, service, key, { ...work, taskId });
+  await run(work, container, {
     title: "loading the dump",
     command: shellCommand(load),
+    variables: variablesToMask(template.ContainerSpec, [load]),
     input: restic.readFile(CONTENT_PATHS.dump),
   });
 }
 
 /** A task that the planner has chosen is known to mount the volume. */
-function dumpContainer(
+function dumpTask(
   view: StoreView,
   service: Service,
   key: string,
   { nodeId, taskId }: { readonly nodeId: NodeId; readonly taskId: TaskId | undefined },
-): TaskContainer {
+): { readonly container: TaskContainer; readonly template: TaskSpec } {
   const newest = view.revision(service.id, service.revision)?.template ?? {};
   // Only a spec with access to the host, and so its command, is certain to be an administrator's.
   const isTrusted = hostAccessOf(newest) !== undefined;
@@ -80,7 +86,7 @@ function dumpContainer(
     const template = view.revision(service.id, task.revision)?.template ?? {};
     const access = isTrusted ? undefined : hostAccessOf(template);
     const obstacle = mounting.includes(task.id) ? access : `do not mount ${key}`;
-    if (obstacle === undefined) return container;
+    if (obstacle === undefined) return { container, template };
     if (task.revision !== service.revision)
       because = `: its update is not finished, and the earlier tasks ${obstacle}`;
   }

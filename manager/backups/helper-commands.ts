@@ -1,5 +1,6 @@
 /** Commands in the containers of helpers and tasks, and what their failures say. */
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { maskVariables } from "../../shared/model/mask-variables.js";
 import { printable } from "../../shared/printable-text.js";
 import {
   execInTask,
@@ -12,12 +13,16 @@ import {
 /** A list of some 50,000 snapshots. */
 const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
 const CAUSE_LENGTH_MAX = 400;
+/** More than is shown, so that a password at the start of the cause is still whole when it is masked. */
+const MASKED_LENGTH_MAX = 4_096;
 
 export interface HelperCommand extends ExecRequest {
   /** What messages call it. */
   readonly title: string;
   /** These are removed from its error output, which viewers and chats get. */
   readonly credentials?: readonly string[];
+  /** From `variablesToMask`, for a command in the task of a user. No failure quotes their values. */
+  readonly variables?: readonly string[];
 }
 
 export class CommandFailedError extends FailedPreconditionError {
@@ -32,10 +37,15 @@ export class CommandFailedError extends FailedPreconditionError {
     this.#hasCause = errors.trim() !== "";
   }
 
-  addOutput(output: string): void {
+  addOutput(output: string, command: HelperCommand): void {
     this.output = output;
-    if (!this.#hasCause) this.message += causeOf(output.slice(-2 * CAUSE_LENGTH_MAX));
+    if (!this.#hasCause) this.message += causeOf(masked(output.slice(-MASKED_LENGTH_MAX), command));
   }
+}
+
+function masked(output: string, { credentials = [], variables }: HelperCommand): string {
+  const text = credentials.reduce((rest, credential) => rest.replaceAll(credential, "***"), output);
+  return variables === undefined ? text : maskVariables(text, variables);
 }
 
 function causeOf(errors: string): string {
@@ -51,8 +61,7 @@ export async function* stream(
   command: HelperCommand,
 ): AsyncGenerator<Uint8Array, void> {
   const result: ExecResult = { errors: "" };
-  const errors = (): string =>
-    (command.credentials ?? []).reduce((text, one) => text.replaceAll(one, "***"), result.errors);
+  const errors = (): string => masked(result.errors, command);
   try {
     yield* execInTask(options, container, command, result);
   } catch (cause) {
@@ -79,7 +88,8 @@ export async function run(
       while (bytes > OUTPUT_BYTES_MAX) bytes -= chunks.shift()?.length ?? 0;
     }
   } catch (error) {
-    if (error instanceof CommandFailedError) error.addOutput(Buffer.concat(chunks).toString());
+    if (error instanceof CommandFailedError)
+      error.addOutput(Buffer.concat(chunks).toString(), command);
     throw error;
   }
   return Buffer.concat(chunks).toString();

@@ -54,11 +54,14 @@ let engine: Server;
 /** A command with this word fails, and prints its arguments and variables. The others succeed. */
 let failing: string;
 let exitCode: number;
+/** Where the failing command prints: 1 is the standard output, 2 the error output. */
+let failureStream: number;
 let execs: { Cmd: string[]; Env: string[] }[];
 
 beforeEach(async () => {
   failing = "plain";
   exitCode = 1;
+  failureStream = 2;
   execs = [];
   helpers = [];
   const execOf = (url = "") => execs[Number(url.split("/")[2])]!;
@@ -74,7 +77,7 @@ beforeEach(async () => {
   }).on("upgrade", (request, socket) => {
     const { Cmd, Env } = execOf(request.url);
     const [stream, text] = Cmd.includes(failing)
-      ? [2, [...Cmd.slice(-2), ...Env].join()]
+      ? [failureStream, [...Cmd.slice(-2), ...Env].join()]
       : [1, Cmd.includes("backup") ? "snapshot 0123abcd saved" : "[]"];
     acceptUpgrade(socket.resume().on("error", () => undefined));
     if (Cmd.includes("/dump")) return;
@@ -131,7 +134,11 @@ function update(Mounts: Mount[], labels = {}): Promise<void> {
     expectedVersion: version,
     frame: { ...frame, Labels: { ...frame.Labels, ...labels } },
     revision: revision + 1,
-    newRevision: { ...present, number: revision + 1, template: { ContainerSpec: { Mounts } } },
+    newRevision: {
+      ...present,
+      number: revision + 1,
+      template: { ContainerSpec: { Mounts, Env: ["DB_PASSWORD=hunter4"] } },
+    },
   });
 }
 
@@ -228,4 +235,18 @@ test("a failed check is a result of a verification, and a failed download is non
   expect(storage.unclosed()).toEqual([]);
   failing = "restore";
   await expect(verify()).rejects.toThrow("restic restore failed");
+});
+
+test("a failed dump quotes no password of its task or its command", async () => {
+  await update([DATA], { "skep.backup.data.dump": "dump hunter4 --pass=hunter5 -" });
+  await runTask(DB);
+  expect(await dump()).toContain("status 1: dump ${DB_PASSWORD} --pass=(hidden) -");
+});
+
+test.each([1, 2])("a failed check quotes no password from stream %i", async (stream) => {
+  failureStream = stream;
+  await update([DATA], { "skep.backup.data.check": "run hunter4 --pass=hunter5 -" });
+  const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "files" } as const;
+  const failures = await storage.verify(JOB, [{ key: "data", into: "scratch", snapshot }]);
+  expect(failures.get("data")).toContain("status 1: run ${DB_PASSWORD} --pass=(hidden) -");
 });

@@ -1,5 +1,6 @@
 /** Loads dumps and runs checks in copies of their services, on restored volumes. */
 import type { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { variablesToMask } from "../../shared/model/mask-variables.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { StandIn } from "./core/policy-commands.js";
 import { shellCommand } from "./core/shell-command.js";
@@ -29,6 +30,7 @@ export async function runStandIn(
       work.onStep(kind === "load" ? "loading the dump" : "checking");
       await run(work, container, {
         command: shellCommand(line),
+        variables: variablesToMask(template.ContainerSpec, [line]),
         ...(kind === "load"
           ? { title: "loading the dump", input: dumpOf(key) }
           : { title: "the check" }),
