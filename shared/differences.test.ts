@@ -29,3 +29,12 @@ test.each<[string, unknown, unknown, string[]]>([
   // Earlier managers answer with the lines alone.
   expect(lines.map(earlierDifference)).toEqual(findDifferences(before, after));
 });
+
+test.each([
+  [{ Env: ["A: s3/cr+et="] }, "+ Env[A: (hidden)]"],
+  [{ Env: ["A:s3cret=", "A s3cret"] }, "+ Env[A: (hidden)]"],
+  [{ Labels: { "a: s3cret": "" } }, "+ Labels.a: (hidden)"],
+  [{ Mounts: [{ Labels: { "a: s3cret": "" } }] }, '+ Mounts[{"Labels":{"a":"(hidden)"}}]'],
+])("the value that %j has in a name is hidden", (after, line) => {
+  expect(differences({}, after)).toEqual([line]);
+});

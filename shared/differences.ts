@@ -31,7 +31,9 @@ export function describeDifferences(all: readonly Difference[], values: SecretVa
     const line = describeDifference(difference);
     const place = values === "hidden" ? placeWithoutValue(difference) : undefined;
     const text = place ?? line.slice(2);
-    signs.set(text, signs.has(text) ? "~" : line.charAt(0));
+    const sign = line.charAt(0);
+    const earlier = signs.get(text) ?? sign;
+    signs.set(text, earlier === sign ? sign : "~");
   }
   return [...signs].map(([text, sign]) => `${sign} ${text}`);
 }

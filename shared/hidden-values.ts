@@ -12,14 +12,19 @@ const FREE_TEXT = /(?:^|\.)(?:(?:Command|Args|Healthcheck\.Test)$|LogDriver\.Opt
 const VARIABLES = /(?:^|\.)Env$/;
 /** The options of a volume's driver have the login for a share. */
 const LISTS_WITH_OPTIONS = /(?:^|\.)(?:Mounts|Networks)$/;
+/** A list entry `NAME: value`, written for `NAME=value`, has its value in its name. */
+const VALUE_IN_NAME = /[:\s].*/s;
 
 /** @returns the place of the difference without such a value; undefined if it has none */
 export function placeWithoutValue({ Entry, Path }: Difference): string | undefined {
   const label = LABEL.exec(Path)?.[1];
   const isHidden = label === undefined ? FREE_TEXT.test(Path) : !isPublicLabel(label);
-  if (isHidden) return `${Path}: (hidden)`;
+  if (isHidden) return `${Path.replace(VALUE_IN_NAME, "")}: (hidden)`;
   if (Entry === undefined) return undefined;
-  if (VARIABLES.test(Path)) return `${Path}[${Entry.replace(/=.*/s, "")}]`;
+  if (VARIABLES.test(Path)) {
+    const name = Entry.replace(/=.*/s, "");
+    return `${Path}[${name.replace(VALUE_IN_NAME, ": (hidden)")}]`;
+  }
   if (!LISTS_WITH_OPTIONS.test(Path)) return undefined;
   const entry = JSON.stringify(JSON.parse(Entry), withoutOptionValues);
   return entry === Entry ? undefined : `${Path}[${entry}]`;
@@ -36,6 +41,9 @@ function withoutOptionValues(field: string, value: unknown): unknown {
   if (!MAP_FIELDS.has(field) || value === null || Array.isArray(value)) return value;
   const entries = Object.entries(value as Readonly<Record<string, string>>);
   return Object.fromEntries(
-    entries.map(([key, text]) => [key, isPublicLabel(key) ? text : "(hidden)"]),
+    entries.map(([key, text]) => [
+      key.replace(VALUE_IN_NAME, ""),
+      isPublicLabel(key) ? text : "(hidden)",
+    ]),
   );
 }
