@@ -107,6 +107,25 @@ describe("the present backup policy", () => {
     }
   });
 
+  test.each([
+    ["dump: dump hunter2, load: load hunter2", "(dump, load)"],
+    ["dump: dump hunter1, load: load hunter1, check: check hunter2", "(check)"],
+    ["dump: dump hunter1, load: load hunter1, keep: 30", undefined],
+  ])("gets a warning if its commands differ from the release's: %s", async (present, named) => {
+    for (const [tag, policy] of ["dump: dump hunter1, load: load hunter1", present].entries())
+      await shop.deployed(
+        `services: { db: { ${DATA}, command: "${tag}" } }\nvolumes: { data: { x-backup: { ${policy} } } }`,
+      );
+    for (const command of ["rollback --plan", "rollback"]) {
+      const { status, stderr, stdout } = await shop.swarm.skep(`${command} -p myshop`);
+      const warning = /"myshop_data" keeps its present backup commands (\(.*?\))/.exec(
+        stdout + stderr,
+      );
+      expect([status, warning?.[1]]).toEqual([0, named]);
+      expect(stdout + stderr).not.toContain("hunter");
+    }
+  });
+
   test("stays with the service to which it has moved", async () => {
     for (const policy of ["service: a, keep: 1", "service: b, keep: 30"])
       await shop.deployed(

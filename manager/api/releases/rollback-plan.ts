@@ -55,7 +55,7 @@ import { modeOf, splitSpec } from "../services/core/service-changes.js";
 import { checkKeepsLogin } from "../stacks/core/check-login.js";
 import { interruptionOf } from "../stacks/core/interruption.js";
 import { hasFailedForGood, namedSpec } from "../stacks/core/stack-changes.js";
-import { specsToRestore } from "./core/present-policies.js";
+import { keptCommandWarnings, specsToRestore } from "./core/present-policies.js";
 import { kindOf, restoreFile, restoreService } from "./core/restore-changes.js";
 import { aroundSwitch, type RollbackOrder, rollbackOrder } from "./core/rollback-order.js";
 
@@ -134,7 +134,8 @@ class RollbackDryRun {
     if (RemovesFirst) this.#remove(removed);
     const Files = (yield* mapInSteps(target.Files, (file) => this.#restoreFile(file))).flat();
     const order = RemovesFirst ? restored : aroundSwitch(restored, RouteMoves);
-    yield* this.#restoreAll(order, specsToRestore(this.#state, target, releasedSpecs));
+    const restoredSpecs = specsToRestore(this.#state, target, releasedSpecs);
+    yield* this.#restoreAll(order, restoredSpecs);
     if (!RemovesFirst) this.#remove(removed);
     return {
       Target: target,
@@ -147,6 +148,7 @@ class RollbackDryRun {
       Jobs: jobs,
       Warnings: [
         ...policyWarnings(this.#state, before),
+        ...keptCommandWarnings(specs, restoredSpecs),
         ...mountWarnings(this.#state, mounts),
         ...nameWarnings(this.#state, [...restored.keys()], lookups),
         ...handOverWarnings(change, removedNames),

@@ -18,6 +18,8 @@ import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { rollbackOrder } from "./rollback-order.js";
 
+const COMMANDS = ["dump", "load", "check"];
+
 /** The specs of the services that a rollback restores. */
 export function specsToRestore(
   view: StoreView,
@@ -54,6 +56,31 @@ export function specsToRestore(
     return withPolicy(spec, volume, next?.Name === spec.Name ? [...owners.values()][0] : {});
   };
   return specs.map((spec) => volumesOf(spec).reduce(withPresentPolicy, spec));
+}
+
+/**
+ * A command that stays may hold a password that the rollback takes from its service, so none is shown.
+ * @param restored the result of `specsToRestore`
+ */
+export function keptCommandWarnings(
+  released: readonly ServiceSpec[],
+  restored: readonly ServiceSpec[],
+): string[] {
+  const warnings = new Set<string>();
+  for (const { Labels, Name } of restored) {
+    // The policy may have moved from another service since the release.
+    const owners = [...released.filter((spec) => spec.Name === Name), ...released];
+    for (const [volume, present] of backupSettingsOf(Labels)) {
+      const owner = owners.find((spec) => backupSettingsOf(spec.Labels).has(volume));
+      const former = backupSettingsOf(owner?.Labels).get(volume) ?? {};
+      const changed = COMMANDS.filter((name) => present[name] && present[name] !== former[name]);
+      if (changed.length > 0)
+        warnings.add(
+          `volume "${volume}" keeps its present backup commands (${changed.join(", ")}), which differ from the release's. If they depend on something that is rolled back, such as a password, they fail until you deploy matching commands.`,
+        );
+    }
+  }
+  return [...warnings];
 }
 
 function volumesOf({ TaskTemplate = {} }: ServiceSpec): readonly string[] {
