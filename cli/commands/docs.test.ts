@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, test } from "vitest";
@@ -198,4 +198,18 @@ test("--export writes scripts and pictures, and overwrites nothing", async () =>
     status: 1,
     stderr: `cannot write the manual to "${folder}": the directory is not empty\n`,
   });
+});
+
+test("--export says why a path cannot be its directory", async () => {
+  const file = join(await temporaryFolder(), "file");
+  writeFileSync(file, "");
+  for (const [path, reason] of [
+    [file, "it exists, and is not a directory"],
+    [join(file, "manual"), "a part of the path is not a directory"],
+    ["", "the name of the directory is empty"],
+  ] as const)
+    expect(await skep(`docs --export=${path}`)).toMatchObject({
+      status: 1,
+      stderr: `cannot write the manual to "${path}": ${reason}\n`,
+    });
 });
