@@ -22,6 +22,7 @@ export const CITED_TOPICS = [
   "routes when-a-host-is-lost",
   "stacks",
   "uploads",
+  "volumes when-the-node-is-not-available",
 ] as const;
 
 /** The command is in backticks, by which the dashboard recognizes it and makes it a link. */

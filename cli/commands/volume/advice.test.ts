@@ -256,3 +256,26 @@ describe("for replicated data", () => {
     expect(await succeed("backup ls")).not.toContain("unfinished");
   });
 });
+
+describe("for a volume without backups, explain", () => {
+  beforeEach(async () => {
+    world = await OperationWorld.startWithApi();
+  });
+  const create = () =>
+    succeed("service create -d --no-resolve-image --name db --mount src=data,dst=/data db");
+
+  test("names the manual's page while its node is down", async () => {
+    await create();
+    expect(await succeed("service explain db")).not.toContain("skep docs");
+    await world.setState("n1", "down");
+    expect(await succeed("service explain db")).toContain("when-the-node-is-not-available`");
+  });
+
+  test("shows no id for the removed node on which a task has failed", async () => {
+    world.crashesOn = "n1" as NodeId;
+    await create();
+    await world.setState("n1", "down");
+    await succeed("node rm --force n1");
+    expect(await succeed("service explain db")).toContain("db.1 failed on a removed node: ");
+  });
+});

@@ -1,6 +1,9 @@
 /** What the records of its volumes mean for a service, above all while their node is down. */
+import { docsCommand } from "../../../../shared/model/docs-command.js";
+import { isDown } from "../../../../shared/model/node.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import type { Service } from "../../../../shared/model/service.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import { formatDuration } from "../../../orchestration/explain/core/format-duration.js";
 import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
@@ -9,7 +12,8 @@ import { homeOf } from "../../../volume-operations/core/copies.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
 import { declaredSources } from "../../../volumes/core/distributed.js";
 import { findDistributed, operationOf } from "../../../volumes/core/read-volumes.js";
-import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
+import { currentNode, isReplica } from "../../../volumes/core/volume-state.js";
+import { tasksOfVolume, volumesOfSlot } from "../../../volumes/core/volume-users.js";
 
 export function explainVolumes(view: StoreView, service: Service, atMs: number): string[] {
   const slots = new Set(view.tasksOfService(service.id).map(slotKey));
@@ -41,7 +45,7 @@ export function explainVolumes(view: StoreView, service: Service, atMs: number):
 function describeLastBackup(view: StoreView, volume: Volume, atMs: number): string[] {
   const { backups, key, memberOf, policy } = volume;
   if ((memberOf ?? policy?.distributed) !== undefined) return [];
-  if (backups.lastGoodMs === undefined) return policy ? [`volume "${key}" has no backup`] : [];
+  if (backups.lastGoodMs === undefined) return describeNoBackup(view, volume);
   const age = `the last backup of volume "${key}" is ${formatDuration(Math.max(0, atMs - backups.lastGoodMs))} old`;
   const command = `\`skep backup restore ${key}\``;
   const recovery = recoveryOf(view, key);
@@ -53,4 +57,14 @@ function describeLastBackup(view: StoreView, volume: Volume, atMs: number): stri
     ...(recovery.isWanted ? [`volume "${key}" is not recovered: ${recovery.reason}`] : []),
     `${age}; to start from it on another node, and give up what was written since: ${command}`,
   ];
+}
+
+function describeNoBackup(view: StoreView, volume: Volume): string[] {
+  const fact = `volume "${volume.key}" has no backup`;
+  const isAwaited =
+    isDown(currentNode(view, volume)) &&
+    tasksOfVolume(view, volume).some(({ desired }) => shouldRun(desired));
+  if (!isAwaited || isReplica(view, volume)) return volume.policy ? [fact] : [];
+  const page = docsCommand("volumes when-the-node-is-not-available");
+  return [`${fact}; if its node does not return, see ${page}`];
 }

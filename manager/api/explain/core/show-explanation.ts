@@ -62,7 +62,9 @@ function showFailure(view: StoreView, task: Task): TaskFailure {
   const Signal = signalOf(ExitCode);
   const Name = taskName(view, task);
   const cause = ExitCode === undefined ? error : inPlainWords(error, ExitCode);
-  const where = `${state === "failed" ? "failed" : "was rejected"} on ${nodeOf(view, task).Node ?? ""}`;
+  const isRemoved = task.nodeId !== undefined && view.node(task.nodeId) === undefined;
+  const host = isRemoved ? "a removed node" : (nodeOf(view, task).Node ?? "");
+  const where = `${state === "failed" ? "failed" : "was rejected"} on ${host}`;
   return {
     ID: task.id,
     Name,
