@@ -73,8 +73,9 @@ export class NotFoundError extends ClusterError {
   readonly kind: ObjectKind;
   readonly reference: string;
 
-  constructor(kind: ObjectKind, reference: string) {
-    super(`${kind} ${reference} not found`);
+  /** @param advice whole sentences, which follow Docker's wording */
+  constructor(kind: ObjectKind, reference: string, advice?: string) {
+    super(`${kind} ${reference} not found${advice === undefined ? "" : `. ${advice}`}`);
     this.kind = kind;
     this.reference = reference;
   }

@@ -41,7 +41,7 @@ test("run covers the volumes of all replicas, and goes on after a failure", asyn
   await world.addCopy("data@db.2", "replica2", "host2");
   const { status, stderr, stdout } = await world.skep("backup run -d other data");
   expect([status, stdout]).toEqual([1, "data\nlog\ndata@db.2\n"]);
-  expect(stderr).toContain("volume other has no backup policy");
+  expect(stderr).toContain("volume other not found");
 });
 
 test("run without names says which volumes it leaves out", async () => {

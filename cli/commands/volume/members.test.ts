@@ -140,6 +140,22 @@ describe("the key of one member", () => {
   });
 });
 
+describe("a key that no member has", () => {
+  test.each(["backup run", "volume revert", "volume move --to n4", "volume rm", "volume inspect"])(
+    "is refused by %s, with the keys that exist",
+    async (command) => {
+      await startMembers();
+      await succeed("backup ls --refresh");
+      await rehearseRestore();
+      const { status, stderr } = await skep(`${command} data@db.1`);
+      expect([status, world.ports.live]).toEqual([1, "december"]);
+      expect(stderr).toContain("data (db.1 on n1), data@db.2 (db.2 on n2), data@db.3 (db.3 on n3)");
+      expect(stderr).toContain("the data of all members");
+      expect((await skep("backup ls")).stdout).not.toContain("data@db.1");
+    },
+  );
+});
+
 describe.each([
   ["its backup policy", POLICY],
   ["its label", LABEL],

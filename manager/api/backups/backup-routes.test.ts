@@ -142,6 +142,8 @@ test("a volume has one operation at a time, which can be cancelled", async () =>
   expect(await operate("data/run")).toContain("no repository for backups is set up");
   await setUp(S3);
   await finishSetUp();
+  expect(await operate("other/run")).toContain("volume other not found");
+  await create("files", {}, "other");
   expect(await operate("other/run")).toContain("has no backup policy");
   expect(await operate("@cluster/restore")).toContain("skep swarm restore");
   expect(await operate("data/restore?snapshot=--help")).toContain("invalid id");

@@ -13,6 +13,7 @@ import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
+import { mountOf } from "../../volumes/core/distributed.js";
 import {
   backupLogOf,
   findDistributed,
@@ -21,6 +22,7 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
+import { describeOtherKeys } from "../../volumes/core/unknown-key.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
 import { chooseNode, firstKey, type Intent } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";
@@ -60,7 +62,7 @@ export interface Preview {
   readonly joins?: VolumeOperation;
 }
 
-/** @throws FailedPreconditionError, InvalidArgumentError */
+/** @throws FailedPreconditionError, InvalidArgumentError, NotFoundError */
 export function previewOperation(view: StoreView, request: OperationRequest): Preview {
   checkRequest(view, request);
   const { operation: kind } = request;
@@ -164,11 +166,22 @@ function checkRequest(view: StoreView, request: OperationRequest): void {
     if (!isBackupOperation(request.operation) && !findVolume(view, key))
       throw new NotFoundError("volume", key);
     checkDistributed(view, key, request);
+    if (operation === "backup") checkKnown(view, key);
     if (operation === "backup" && policyOf(view, key) === undefined)
       fail(
         `volume ${key} has no backup policy: give it x-backup: { schedule: "@daily" } in the Compose file, or give its service the label skep.backup.${volumeOf(view, key).name}.schedule`,
       );
   }
+}
+
+/** Other operations accept an unknown key, because the repository may have its backups. */
+function checkKnown(view: StoreView, key: string): void {
+  if (key === CLUSTER_BACKUP || findVolume(view, key) !== undefined) return;
+  // A share without a policy has no record, nor has a volume that no task has created yet.
+  if (view.services().some((service) => mountOf(view, service, key) !== undefined)) return;
+  const advice =
+    describeOtherKeys(view, key) ?? "Run `skep backup ls` to see which volumes are backed up";
+  fail(`volume ${key} not found. ${advice}`);
 }
 
 /**

@@ -8,6 +8,7 @@ import {
 import { shortCopyId } from "../../../../shared/model/volume-words.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findVolume, volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { describeOtherKeys } from "../../../volumes/core/unknown-key.js";
 import { findNode } from "../../core/find-object.js";
 import { isOnNoNode, listCopies } from "./list-volumes.js";
 import { unreportedCopy } from "./volume-checks.js";
@@ -21,7 +22,7 @@ export interface CopyChoice {
   readonly copy?: string | undefined;
 }
 
-/** @throws NotFoundError there is no such node; InvalidArgumentError */
+/** @throws NotFoundError there is no such node, or no replica has that key; InvalidArgumentError */
 export function matchingCopies(
   view: StoreView,
   { copy, node, volume }: CopyChoice,
@@ -30,6 +31,8 @@ export function matchingCopies(
     throw new InvalidArgumentError(
       `the ${copy === "" ? "id of the copy" : "name of the node"} is empty`,
     );
+  const otherKeys = volume.includes("@") ? describeOtherKeys(view, volume) : undefined;
+  if (otherKeys !== undefined) throw new NotFoundError("volume", volume, otherKeys);
   const keys = new Set<string | undefined>([
     volume,
     ...volumesNamed(view, volume).map(({ key }) => key),

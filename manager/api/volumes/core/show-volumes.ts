@@ -4,6 +4,7 @@ import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { Groups } from "../../../volumes/core/groups.js";
 import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
+import { describeOtherKeys } from "../../../volumes/core/unknown-key.js";
 import { groupOf } from "../../../volumes/core/volume-group.js";
 import { listCopies } from "./list-volumes.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
@@ -38,6 +39,7 @@ export function showVolume(view: StoreView, reference: string): VolumeStatus {
   const found =
     all.find(({ Key }) => Key === reference) ??
     all.find(({ Copies }) => Copies.some(({ Name }) => Name === reference));
-  if (found === undefined) throw new NotFoundError("volume", reference);
+  if (found === undefined)
+    throw new NotFoundError("volume", reference, describeOtherKeys(view, reference));
   return found;
 }
