@@ -104,4 +104,11 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
     replace: "",
     caughtBy: "test/e2e/one-host/volume-copies.test.ts",
   },
+  {
+    name: "a member starts on the volume of another member",
+    file: "manager/orchestration/scheduler/core/filters.ts",
+    find: " || reportOf(load.node, name) !== undefined",
+    replace: "",
+    caughtBy: "test/scenarios/member-volumes.test.ts",
+  },
 ];
