@@ -2,7 +2,8 @@ name: Nightly
 
 on:
   schedule:
-    - cron: "17 2 * * *"
+    # The PostgreSQL recipe backs up at 02:30 and verifies at 05:00, which would disturb the test of its guide.
+    - cron: "17 5 * * *"
   workflow_dispatch:
 
 permissions:

@@ -15,7 +15,14 @@ import { importImage, SHOP_FOLDER } from "./archives.js";
 import { type Order, STORED_ITEMS, withOrders } from "./orders.js";
 
 const BUILDER = "host1";
-const OFFLINE = { build: { network: "none" } };
+/** The hosts are offline, and what a run shows must not depend on the time of day. */
+const OVERRIDE = `
+services:
+  web: { build: { network: none } }
+  migrate: { build: { network: none } }
+volumes:
+  db-member: { x-backup: { schedule: !reset null, verify: !reset null } }
+`;
 /** Three each of `web`, `db`, `db-etcd` and the router, and the cache. */
 const TASKS = 13;
 const POLL_MS = 200;
@@ -71,8 +78,8 @@ export class LabShop {
 
   /** @param variables for the Compose files, as `NAME=VALUE` */
   async deploy(...variables: readonly string[]): Promise<void> {
-    const override = join(scratchFolder(this.lab.dir), "offline.yaml");
-    writeFileSync(override, JSON.stringify({ services: { web: OFFLINE, migrate: OFFLINE } }));
+    const override = join(scratchFolder(this.lab.dir), "override.yaml");
+    writeFileSync(override, OVERRIDE);
     const deploy = ["skep", "deploy", "-c", join(SHOP_FOLDER, "compose.yaml"), "-c", override];
     await this.#run(BUILDER, [
       "env",
