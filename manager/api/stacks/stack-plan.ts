@@ -74,9 +74,17 @@ export function serveStackPlan(app: FastifyInstance, context: ApiContext): void 
   serve(app, "POST /skep/v1/stacks/plan", async (request, reply) => {
     const sent = readJson(request, StackPlanRequest);
     const plan = (input: ExplainContext): Steps<StackPlan> =>
-      new StackDryRun(input, context.random, clientOf(request)).run(sent);
+      planStackChanges({ ...input, random: context.random, client: clientOf(request) }, sent);
     return await runDry(plan, Object.values(sent).flat().length, disconnection(reply));
   });
+}
+
+/** @throws ClusterError the error of the first change that is refused, with its object's name */
+export function planStackChanges(
+  input: ExplainContext & { readonly random: Random; readonly client: ApiClient },
+  request: StackPlanRequest,
+): Steps<StackPlan> {
+  return new StackDryRun(input, input.random, input.client).run(request);
 }
 
 class StackDryRun {
