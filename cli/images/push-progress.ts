@@ -2,8 +2,8 @@
 import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { throwFailure } from "../../shared/images/engine-transfer.js";
+import type { ProgressRow } from "../../shared/rollout/core/rows.js";
 import { humanSize } from "../output/human.js";
-import type { ProgressRow } from "../output/progress/core/rows.js";
 import type { ProgressDisplay } from "../output/progress/display.js";
 
 /** Without a terminal these would be lines that say nothing. */

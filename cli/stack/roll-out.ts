@@ -5,16 +5,7 @@
 import { goDuration, NS_PER_MS } from "../../shared/core/time.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import { minAvailable } from "../../shared/model/availability.js";
-import type { CommandContext } from "../context.js";
-import type { Client } from "../daemon/client.js";
-import { PartialFailureError } from "../errors.js";
-import { filterQuery } from "../flags/filter.js";
-import { failureDetails } from "../output/failure-details.js";
-import type { Observation } from "../output/progress/core/count-tasks.js";
-import type { ProgressRow } from "../output/progress/core/rows.js";
-import { createDisplay, NO_DISPLAY, type ProgressDisplay } from "../output/progress/display.js";
-import { Poller } from "../output/progress/poller.js";
-import { UNAVAILABLE_ROW } from "../output/progress/wait-for-service.js";
+import type { Observation } from "../../shared/rollout/core/count-tasks.js";
 import {
   awaitingRepairs,
   justDeployed,
@@ -23,7 +14,16 @@ import {
   progressMade,
   type ServiceState,
   withoutCrashing,
-} from "./core/rollout.js";
+} from "../../shared/rollout/core/rollout.js";
+import type { ProgressRow } from "../../shared/rollout/core/rows.js";
+import type { CommandContext } from "../context.js";
+import type { Client } from "../daemon/client.js";
+import { PartialFailureError } from "../errors.js";
+import { filterQuery } from "../flags/filter.js";
+import { failureDetails } from "../output/failure-details.js";
+import { createDisplay, NO_DISPLAY, type ProgressDisplay } from "../output/progress/display.js";
+import { Poller } from "../output/progress/poller.js";
+import { UNAVAILABLE_ROW } from "../output/progress/wait-for-service.js";
 import type { ServiceRequest } from "./specs/stack-spec.js";
 import { stackQuery } from "./stack-objects.js";
 

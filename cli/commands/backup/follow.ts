@@ -8,6 +8,7 @@ import type {
 import { isBackupOperation } from "../../../shared/model/backup.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { printable } from "../../../shared/printable-text.js";
+import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
@@ -15,7 +16,6 @@ import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { unless } from "../../optional-answer.js";
 import { humanSize } from "../../output/human.js";
-import type { ProgressRow } from "../../output/progress/core/rows.js";
 import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
 import { Poller } from "../../output/progress/poller.js";
 

@@ -1,8 +1,8 @@
 // Other changes and commands during a hold at canaries, against the real API and leader.
 import { expect, test } from "vitest";
 
+import { checkConvergence, startConvergence } from "../../../shared/rollout/core/converge.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
-import { checkConvergence, startConvergence } from "../../output/progress/core/converge.js";
 
 const CREATE = "service create --no-resolve-image --name web --replicas 2 --canary 1";
 const UPDATE = "service update --no-resolve-image --detach";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
+import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
 import { CapturedStream } from "../../../test/setup/run-skep.js";
-import type { ProgressRow } from "./core/rows.js";
 import { createDisplay } from "./display.js";
 
 function row(id: string, text: string, steps?: number): ProgressRow {

@@ -2,9 +2,9 @@
  * Displays progress rows: redrawn in place in a terminal, as new lines elsewhere, or not at all.
  */
 import { printable } from "../../../shared/printable-text.js";
+import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
 import type { OutputStream } from "../../context.js";
 import { writeControls } from "../../printable-output.js";
-import type { ProgressRow } from "./core/rows.js";
 
 export interface ProgressDisplay {
   show(rows: readonly ProgressRow[]): void;

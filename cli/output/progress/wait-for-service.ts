@@ -1,18 +1,18 @@
 /** Shows the progress of a change to a service, and returns when it has converged. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
-import type { CommandContext } from "../../context.js";
-import type { Client } from "../../daemon/client.js";
-import { PartialFailureError } from "../../errors.js";
-import { filterQuery } from "../../flags/filter.js";
-import { failureDetails } from "../failure-details.js";
 import {
   checkConvergence,
   type Convergence,
   type RequestedChange,
   startConvergence,
-} from "./core/converge.js";
-import type { Observation } from "./core/count-tasks.js";
-import type { ProgressRow } from "./core/rows.js";
+} from "../../../shared/rollout/core/converge.js";
+import type { Observation } from "../../../shared/rollout/core/count-tasks.js";
+import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
+import type { CommandContext } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
+import { PartialFailureError } from "../../errors.js";
+import { filterQuery } from "../../flags/filter.js";
+import { failureDetails } from "../failure-details.js";
 import { createDisplay, NO_DISPLAY, type ProgressDisplay } from "./display.js";
 import { Poller } from "./poller.js";
 

@@ -1,23 +1,7 @@
 /** Puts services into the order in which they can start. */
+import type { Dependent } from "../../../shared/rollout/core/dependency.js";
 import type { Problems } from "./problems.js";
 import type { Position } from "./yaml-tree.js";
-
-export type Condition = "service_started" | "service_healthy" | "service_completed_successfully";
-
-export interface Dependency {
-  /** The service that must be ready first. */
-  readonly name: string;
-  readonly condition: Condition;
-  /** Whether an update of it restarts the dependent service. */
-  readonly restarts: boolean;
-  /** If it is not required, its failure or its absence prevents nothing. */
-  readonly isRequired: boolean;
-}
-
-export interface Dependent {
-  readonly name: string;
-  readonly dependencies: readonly Dependency[];
-}
 
 export interface DeclaredDependent extends Dependent {
   /** The position of `depends_on`. */

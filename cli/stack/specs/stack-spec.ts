@@ -5,15 +5,11 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { parseRoute, ROUTE_LABEL } from "../../../shared/model/route.js";
+import type { Dependency, Dependent } from "../../../shared/rollout/core/dependency.js";
 import { decodeText } from "../../../shared/text-file.js";
 import type { FileReference } from "../../flags/attachments.js";
 import { omitUndefined } from "../../omit-undefined.js";
-import {
-  type DeclaredDependent,
-  type Dependency,
-  type Dependent,
-  inStartOrder,
-} from "../core/dependencies.js";
+import { type DeclaredDependent, inStartOrder } from "../core/dependencies.js";
 import { ComposeFileError, Problems } from "../core/problems.js";
 import { positionOf } from "../core/yaml-tree.js";
 import type { Project } from "../project.js";

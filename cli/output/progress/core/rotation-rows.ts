@@ -1,7 +1,7 @@
 /** Progress of a rotation of the root certificate, in Docker's rows. */
 import type { Node } from "../../../../shared/docker-api/node-spec.js";
 import type { ClusterInfo } from "../../../../shared/docker-api/swarm-spec.js";
-import type { ProgressRow } from "./rows.js";
+import type { ProgressRow } from "../../../../shared/rollout/core/rows.js";
 
 /** Named in the display; more are counted. */
 const NAMES_MAX = 3;

@@ -1,5 +1,5 @@
 /** A service with a primary check is complete only when exactly one of its tasks claims the role. */
-import { primaryAlias } from "../../../../shared/model/primary-alias.js";
+import { primaryAlias } from "../../model/primary-alias.js";
 import type { Observation } from "./count-tasks.js";
 
 /** @returns the reason to wait, if there is one */

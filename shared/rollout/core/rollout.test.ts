@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
-import type { Service } from "../../../shared/docker-api/service-spec.js";
-import type { Task } from "../../../shared/docker-api/task.js";
+import type { Service } from "../../docker-api/service-spec.js";
+import type { Task } from "../../docker-api/task.js";
 import { justDeployed, observed, type ServiceState, withoutCrashing } from "./rollout.js";
 
 function taskOf(state: string, second = 1): Task {

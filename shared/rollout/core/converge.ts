@@ -2,11 +2,11 @@
  * Decides whether a change to a service has converged: all tasks run, and kept running for the
  * monitor period of the service. Pure; called once per observation.
  */
-import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import type { Service, UpdateStatus } from "../../../../shared/docker-api/service-spec.js";
-import type { Task } from "../../../../shared/docker-api/task.js";
-import { repairTimeMs } from "../../../../shared/model/readiness.js";
-import { nextRunText, utcTime } from "../../../../shared/model/schedule-text.js";
+import { NS_PER_MS, SECOND_MS } from "../../core/time.js";
+import type { Service, UpdateStatus } from "../../docker-api/service-spec.js";
+import type { Task } from "../../docker-api/task.js";
+import { repairTimeMs } from "../../model/readiness.js";
+import { nextRunText, utcTime } from "../../model/schedule-text.js";
 import { awaitedPrimary } from "./awaited-primary.js";
 import { countTasks, type Observation, unreadyTasks } from "./count-tasks.js";
 import { type ProgressRow, reasonText } from "./rows.js";

@@ -1,6 +1,6 @@
 /** A database that has lost a host must not keep its application from being deployed or rolled back. */
-import { minAvailable } from "../../../shared/model/availability.js";
-import type { Observation } from "../../output/progress/core/count-tasks.js";
+import { minAvailable } from "../../model/availability.js";
+import type { Observation } from "./count-tasks.js";
 
 /** @returns the service as if it lacked the slots that wait for a node, if there are some and its minimum spares them */
 export function withoutSpareTasks(observation: Observation): Observation | undefined {

@@ -2,10 +2,10 @@
  * Decides which services of a stack can be deployed next, and when the deployment ends. Pure;
  * called once per observation of the cluster.
  */
-import type { Service } from "../../../shared/docker-api/service-spec.js";
-import type { Task, TaskState } from "../../../shared/docker-api/task.js";
-import type { RestartPolicy } from "../../../shared/docker-api/task-spec.js";
-import { awaitedPrimary } from "../../output/progress/core/awaited-primary.js";
+import type { Service } from "../../docker-api/service-spec.js";
+import type { Task, TaskState } from "../../docker-api/task.js";
+import type { RestartPolicy } from "../../docker-api/task-spec.js";
+import { awaitedPrimary } from "./awaited-primary.js";
 import {
   checkConvergence,
   type Convergence,
@@ -13,10 +13,10 @@ import {
   describeSchedule,
   startConvergence,
   waitRows,
-} from "../../output/progress/core/converge.js";
-import { countTasks, type Observation } from "../../output/progress/core/count-tasks.js";
-import type { ProgressRow } from "../../output/progress/core/rows.js";
-import type { Condition, Dependency, Dependent } from "./dependencies.js";
+} from "./converge.js";
+import { countTasks, type Observation } from "./count-tasks.js";
+import type { Condition, Dependency, Dependent } from "./dependency.js";
+import type { ProgressRow } from "./rows.js";
 import { withoutSpareTasks } from "./spare-tasks.js";
 
 export type ServiceState =

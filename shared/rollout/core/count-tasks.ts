@@ -2,8 +2,8 @@
  * Counts the progress of a service's tasks by service mode, and builds the rows of the progress
  * display.
  */
-import type { Service } from "../../../../shared/docker-api/service-spec.js";
-import type { Task, TaskState } from "../../../../shared/docker-api/task.js";
+import type { Service } from "../../docker-api/service-spec.js";
+import type { Task, TaskState } from "../../docker-api/task.js";
 import { type ProgressRow, reasonRows, reasonText, TASK_ROWS_MAX } from "./rows.js";
 
 export interface Observation {

@@ -1,8 +1,8 @@
 // Successive observations of a service, and the rows and verdict for each.
 import { describe, expect, test } from "vitest";
 
-import type { Service, ServiceMode } from "../../../../shared/docker-api/service-spec.js";
-import type { Task, TaskState } from "../../../../shared/docker-api/task.js";
+import type { Service, ServiceMode } from "../../docker-api/service-spec.js";
+import type { Task, TaskState } from "../../docker-api/task.js";
 import {
   checkConvergence,
   type ConvergenceCheck,
