@@ -17,6 +17,7 @@ import { parseLine } from "./flags/parse-line.js";
 import { withNextStep } from "./help/next-steps.js";
 import { commandHelp, nounHelp, programHelp } from "./help/pages.js";
 import { unknownCommand } from "./help/suggestions.js";
+import { waitNotice } from "./output/wait-notice.js";
 import { printableOutput } from "./printable-output.js";
 
 const PROGRAM = "skep";
@@ -151,7 +152,7 @@ async function runCommand(
     throw new UsageError(
       `'${line.path}' changes one host, but a context leads to any manager: name the host with --host ssh://USER@HOST, or this machine with --context default`,
     );
-  const client = clientFor(endpoint, surroundings, "wait-for-socket");
+  const client = clientFor(endpoint, surroundings, "wait");
   const context = contextOf(surroundings, client, choice);
   try {
     const outcome = await command.execute(context, line.words, line.path);
@@ -214,7 +215,7 @@ function flagIn(words: readonly string[], names: readonly string[]): string | un
 function clientFor(
   endpoint: Endpoint,
   { env, interrupted, clock, readFile, stderr }: ProgramContext,
-  whenAbsent: "wait-for-socket" | "fail-at-once",
+  whenAbsent: "wait" | "fail-at-once",
 ): Client {
   const onDelay = (reason: string): void => {
     stderr.write(`Waiting for skepd at ${endpoint.address}: ${reason}\n`);
@@ -225,7 +226,8 @@ function clientFor(
     signal: interrupted,
     clock,
     connection: { env, readFile },
-    ...(whenAbsent === "wait-for-socket" && {
+    ...(whenAbsent === "wait" && {
+      retry: { waits: "after-answer", notice: waitNotice(stderr) },
       waitForSocket: (path) => waitForSocket(path, { clock, signal: interrupted, onDelay }),
     }),
   });

@@ -1,20 +1,19 @@
-/** The API for commands that outlast elections and the reboots of managers. */
-import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+/** The API through several managers, for commands that reboot or remove some of them. */
 import type { JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";
-import type { Client, RequestArguments } from "../daemon/client.js";
+import { type Client, type RequestArguments, withOptions } from "../daemon/client.js";
+import { Failover, newRequestId, NO_RETRY } from "../daemon/failover.js";
 import { get } from "./fleet.js";
-
-/** A login through a jump host that has rebooted takes 45 s to end. */
-const UNAVAILABLE_LIMIT_MS = MINUTE_MS;
 
 export class Managers {
   readonly #context: CommandContext;
+  readonly #failover: Failover;
   #clients: readonly Client[];
 
   constructor(context: CommandContext, clients: readonly Client[]) {
     this.#context = context;
+    this.#failover = new Failover({ clock: context.clock, asksAllManagers: true });
     this.#clients = clients;
   }
 
@@ -27,21 +26,15 @@ export class Managers {
     this.#clients = this.#clients.toSorted((a, b) => Number(a === client) - Number(b === client));
   }
 
-  /** Only for requests that can be repeated. @throws ClusterError */
+  /** @throws ClusterError */
   async request<R extends JsonRoute>(
     route: R,
     ...options: RequestArguments<R>
   ): Promise<ResponseOf<R>> {
-    const { clock, interrupted } = this.#context;
-    const endMs = clock.nowMs() + UNAVAILABLE_LIMIT_MS;
-    for (;;) {
-      try {
-        return await this.requestOnce(route, ...options);
-      } catch (error) {
-        if (!isUnavailable(error) || clock.nowMs() >= endMs) throw error;
-      }
-      await clock.sleep(SECOND_MS, interrupted);
-    }
+    const { client, interrupted: signal } = this.#context;
+    const sent = withOptions<R>(options, { headers: newRequestId() });
+    const send = (): Promise<ResponseOf<R>> => this.requestOnce(route, ...sent);
+    return await this.#failover.request(route, send, { ...client.retry, waits: "always", signal });
   }
 
   /** Tries each manager once. @throws ClusterError */
@@ -52,7 +45,7 @@ export class Managers {
     let failure: ClusterError | undefined;
     for (const client of this.#clients) {
       try {
-        return await get(client, route, ...options);
+        return await get(client.withRetry(NO_RETRY), route, ...options);
       } catch (error) {
         if (!isUnavailable(error)) throw error;
         failure ??= error;

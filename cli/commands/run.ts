@@ -12,10 +12,12 @@ export const runCommand = defineCommand({
   completion: PROJECT_SERVICES,
   flags: RUN_FLAGS,
   flagPosition: "before-arguments",
-  async run(context, { flags, args: [service = "", ...words] }) {
+  async run(given, { flags, args: [service = "", ...words] }) {
     const { oneOffOf } = await import("../one-off/one-off-request.js");
     const { runOneOff } = await import("../one-off/run-one-off.js");
     const command = words[0] === "--" ? words.slice(1) : words;
+    const client = given.client.withRetry({ ...given.client.retry, waits: "always" });
+    const context = { ...given, client };
     await withOwnStatus(async () => {
       await runOneOff(context, await oneOffOf(context, { command, flags, service }));
     });

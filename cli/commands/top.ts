@@ -4,6 +4,7 @@ import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { printable } from "../../shared/printable-text.js";
 import { defineCommand, NO_ARGUMENTS } from "../command.js";
 import type { CommandContext } from "../context.js";
+import { NO_RETRY } from "../daemon/failover.js";
 import { UsageError } from "../errors.js";
 import { writeControls } from "../printable-output.js";
 import { INITIAL_STATE, pressKeys, type ScreenState } from "../top/core/screen-state.js";
@@ -94,7 +95,7 @@ class Console {
   /** A manager that is away for a moment does not end the display. */
   async #refresh(): Promise<void> {
     try {
-      const usage = await this.#context.client.request("GET /skep/v1/usage");
+      const usage = await this.#context.client.withRetry(NO_RETRY).request("GET /skep/v1/usage");
       this.#rows = usageRows(this.#usage, usage);
       this.#usage = usage;
       this.#problem = "";

@@ -32,7 +32,7 @@ import { textLines } from "../../shared/text-lines.js";
 import { DaemonResponseError } from "../errors.js";
 import { type ConnectionOptions, Connector } from "./connection.js";
 import type { Endpoint } from "./endpoint.js";
-import { Failover } from "./failover.js";
+import { Failover, newRequestId, NO_RETRY, type RetryPolicy } from "./failover.js";
 import { ResponseReader } from "./response-reader.js";
 import { USER_AGENT } from "./user-agent.js";
 
@@ -68,6 +68,8 @@ export interface ClientOptions {
   /** Sent with every request. */
   readonly headers?: CommonOptions["headers"];
   readonly clock?: Clock;
+  /** By default, no request is repeated. */
+  readonly retry?: RetryPolicy;
   /** Called before the first request to a unix socket. */
   readonly waitForSocket?: (path: string) => Promise<void>;
   /** The options for connections with TLS or through SSH. */
@@ -91,7 +93,7 @@ export type Hijacked = Duplex & { readonly headers: IncomingHttpHeaders };
 export class Client {
   readonly #options: ClientOptions;
   readonly #connector: Connector;
-  readonly #failover: Failover | undefined;
+  readonly #failover: Failover;
   #socketWait: Promise<void> | undefined;
   #daemonTimeMs: number | undefined;
 
@@ -101,7 +103,7 @@ export class Client {
     this.#options = options;
     this.#connector = parent ? parent.#connector : new Connector(endpoint, connection);
     const { link } = this.#connector;
-    this.#failover = parent ? parent.#failover : link && new Failover(link, clock);
+    this.#failover = parent ? parent.#failover : new Failover({ clock, link });
     if (parent) this.#socketWait = parent.#socketWait;
   }
 
@@ -109,6 +111,15 @@ export class Client {
   with({ headers, signal = this.#options.signal }: CommonOptions): Client {
     const options = this.#options;
     return new Client({ ...options, headers: { ...options.headers, ...headers }, signal }, this);
+  }
+
+  /** A client on the same connections, which repeats its requests by another policy. */
+  withRetry(retry: RetryPolicy): Client {
+    return new Client({ ...this.#options, retry }, this);
+  }
+
+  get retry(): RetryPolicy {
+    return this.#options.retry ?? NO_RETRY;
   }
 
   get address(): string {
@@ -200,12 +211,15 @@ export class Client {
     options: RouteInput<NoInfer<R>>,
   ): Promise<Hijacked> {
     const send = (): Promise<Hijacked> => this.#upgrade(route, options);
-    return await (this.#failover?.request(route, send, this.#options.signal) ?? send());
+    return await this.#failover.request(route, send, {
+      ...this.retry,
+      signal: this.#options.signal,
+    });
   }
 
   /** For work that can begin again as a whole, such as a push: an upload cannot be repeated by itself. */
   repeatAfterLoss<T>(work: () => Promise<T>): Promise<T> {
-    return this.#failover?.transfer(work, () => this.request("GET /swarm")) ?? work();
+    return this.#failover.transfer(work, () => this.request("GET /swarm"));
   }
 
   async #upgrade(route: ApiRoute, options: SentOptions): Promise<Hijacked> {
@@ -275,6 +289,7 @@ export class Client {
   }
 
   close(): void {
+    this.#failover.close();
     this.#connector.close();
   }
 
@@ -294,14 +309,14 @@ export class Client {
     const signal = options?.signal === undefined ? own : AbortSignal.any([own, options.signal]);
     signal.throwIfAborted();
     const reader = new ResponseReader(endpoint, signal);
-    const id = this.#failover && { "x-skep-request-id": crypto.randomUUID() };
+    const id = this.retry.waits === "never" ? {} : newRequestId();
     const sent = { ...options, headers: { ...id, ...options?.headers }, signal };
     const send = async (): Promise<T> => {
       const response = await this.#send(method, routeUrl(route, sent), sent, reader);
       await reader.checkStatus(response);
       return await read(response, reader);
     };
-    return await (this.#failover?.request(route, send, signal) ?? send());
+    return await this.#failover.request(route, send, { ...this.retry, signal });
   }
 
   async #send(

@@ -109,7 +109,8 @@ test("a read outlasts the election after a loss, without further logins", async 
   for (const [route, answer] of two.handlers)
     two.handlers.set(route, (request) => (refusals-- > 0 ? NO_LEADER : answer(request)));
   one.handlers.set("GET /secrets", () => kill(one));
-  expect(await skep("secret ls -q")).toEqual(answerOf("two"));
+  const stderr = "Waiting for the cluster: it has no leader\n";
+  expect(await skep("secret ls -q")).toEqual({ ...answerOf("two"), stderr });
   expect(ssh.logins).toEqual(["one", "two"]);
 });
 
@@ -124,7 +125,7 @@ test("a write whose answer no manager can give is reported as unknown", async ()
   one.handlers.set(CREATE, () => Promise.all([kill(one), kill(two)]));
   expect(await skep("secret create key -")).toMatchObject({
     status: 1,
-    stderr: expect.stringMatching(/^it is unknown whether the change was committed: No manager/),
+    stderr: expect.stringMatching(/^it is unknown whether the change was committed: No manager/m),
   });
 });
 

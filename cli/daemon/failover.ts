@@ -1,19 +1,24 @@
 /**
- * Repeats the requests of a command over SSH after the loss of its manager, and during the election
- * that may follow. All attempts of a write have one request id, by which the managers apply it once.
+ * Repeats the requests of a command during an election, while a daemon restarts, and after the loss of
+ * a manager. No command has a loop of its own for that. All attempts of a write have one request id,
+ * by which the managers apply it once.
  */
 import { abortable } from "../../shared/async/signals.js";
-import { backOffMs } from "../../shared/core/back-off.js";
+import { type BackOff, backOffMs } from "../../shared/core/back-off.js";
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { ApiRoute } from "../../shared/docker-api/api-routes.js";
 import { ClusterError, OutcomeUnknownError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
-import { DaemonResponseError, DaemonUnreachableError, SshError } from "../errors.js";
+import { DaemonResponseError, DaemonUnreachableError, SshError, TlsError } from "../errors.js";
 import type { Link } from "./endpoint.js";
 
-/** Longer than the election of a large cluster. */
-const FAILOVER_LIMIT_MS = 30_000;
+/** This outlasts the election of a large cluster, and the 45 s in which a login through a lost jump host ends. */
+const FAILOVER_LIMIT_MS = MINUTE_MS;
+/** A shorter wait needs no explanation. */
+const SILENT_WAIT_MS = SECOND_MS;
+const BACK_OFF = { firstMs: 100, limitMs: 1_000 };
 /** An attempt may need a login, and `ufw limit` refuses the sixth in 30 s. */
-const BACK_OFF = { firstMs: 2_000, limitMs: 16_000 };
+const LOGIN_BACK_OFF = { firstMs: 2_000, limitMs: 16_000 };
 /** A cluster of five managers can lose two. */
 const TRANSFERS_MAX = 3;
 
@@ -22,6 +27,7 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /swarm/update",
   "POST /nodes/:id/update",
   "POST /skep/v1/nodes/:id/drain",
+  "POST /skep/v1/reboot",
   "POST /services/create",
   "POST /services/:id/update",
   "DELETE /services/:id",
@@ -66,6 +72,7 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /skep/v1/backups/:id/cancel",
   "POST /skep/v1/backup-repository/refresh",
   "DELETE /skep/v1/backup-repository",
+  "POST /containers/:id/attach",
   "POST /containers/:id/exec",
   "POST /skep/v1/containers/:id/connect",
   "POST /skep/v1/containers/:id/probe",
@@ -74,41 +81,90 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
 /** If the manager was lost, the status of a command must not vouch for its output. */
 const EXEC_STATUS: ApiRoute = "GET /exec/:id/json";
 
+/** A daemon answers these routes also while the cluster has no leader. */
+const NEEDS_NO_LEADER = /\/(_ping|version|info|raft|explain)$/;
+
+/** These routes need only the managers. Other routes are also unavailable while some node is down. */
+const NEEDS_ONLY_MANAGERS = [
+  /^\w+ \/(services|tasks|nodes|secrets|configs)(?!.*\/logs$)/,
+  /^\w+ \/skep\/v1\/(services|stacks|routes|operations|volume-operations)/,
+  /^GET (\/swarm|\/skep\/v1\/backups)$/,
+];
+
+export interface WaitNotice {
+  begin(reason: string): void;
+  end(): void;
+}
+
+export interface RetryPolicy {
+  /**
+   * `never`: for callers that show or measure an outage.
+   * `after-answer`: a cluster that has not answered during this command is reported at once.
+   * `always`: the first request waits for a leader too, and a request to a node waits for that node.
+   */
+  readonly waits: "never" | "after-answer" | "always";
+  readonly notice?: WaitNotice;
+}
+
+export const NO_RETRY: RetryPolicy = { waits: "never" };
+
+/** The header that all attempts of one request share. */
+export function newRequestId(): Record<string, string> {
+  return { "x-skep-request-id": crypto.randomUUID() };
+}
+
+interface FailoverOptions {
+  readonly clock: Clock;
+  readonly link?: Link | undefined;
+  /** The caller has already reached the managers, and each of its attempts asks all of them. */
+  readonly asksAllManagers?: boolean;
+}
+
 export class Failover {
-  readonly #link: Link;
+  readonly #link: Link | undefined;
   readonly #clock: Clock;
+  readonly #asksAllManagers: boolean;
+  #hasSeenDaemon = false;
+  #hasSeenLeader = false;
   /** A command with many requests waits for the limit only once. */
   #hasGivenUp = false;
 
-  constructor(link: Link, clock: Clock) {
+  constructor({ asksAllManagers = false, clock, link }: FailoverOptions) {
     this.#link = link;
     this.#clock = clock;
+    this.#asksAllManagers = asksAllManagers;
   }
 
   /** @throws the error of the last attempt; OutcomeUnknownError if a write may have been applied */
-  async request<T>(route: ApiRoute, send: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  async request<T>(
+    route: ApiRoute,
+    send: () => Promise<T>,
+    { notice, signal, waits }: RetryPolicy & { readonly signal: AbortSignal },
+  ): Promise<T> {
+    if (waits === "never") return await send();
     const isRead = route.startsWith("GET ") || route.endsWith("/plan");
     const isRepeatable = (isRead && route !== EXEC_STATUS) || REPEATABLE.has(route);
-    let deadlineMs: number | undefined;
+    using wait = new Wait(this.#clock, this.#link ? LOGIN_BACK_OFF : BACK_OFF, notice);
     let isUnknown = false;
-    for (let repeats = 0; ; repeats++) {
+    for (;;) {
       let isSent = false;
       try {
-        await abortable(this.#link.ready(), signal);
+        if (this.#link) await abortable(this.#link.ready(), signal);
         isSent = true;
         const answer = await send();
-        this.#hasGivenUp = false;
+        this.#noteAnswer(route);
         return answer;
       } catch (error) {
-        if (signal.aborted || !(error instanceof ClusterError) || error.code !== "unavailable")
-          throw error;
-        isUnknown ||= isSent && !isRead && leavesOutcomeOpen(error);
-        deadlineMs ??= this.#clock.nowMs() + FAILOVER_LIMIT_MS;
-        this.#hasGivenUp ||= this.#clock.nowMs() >= deadlineMs;
-        if ((isSent && !isRepeatable) || !this.#mayPass(error, repeats))
+        if (signal.aborted || !(error instanceof ClusterError)) throw error;
+        if (error instanceof DaemonResponseError) this.#noteRefusal(error);
+        if (error.code !== "unavailable") throw error;
+        isUnknown ||= isSent && !isRead && this.#hasReachedDaemon && leavesOutcomeOpen(error);
+        this.#hasGivenUp ||= wait.isOver;
+        const mayPass = this.#mayPass(error, { route, waits, repeats: wait.repeats });
+        if ((isSent && !isRepeatable) || this.#hasGivenUp || !mayPass)
           throw isUnknown ? asUnknown(error) : error;
+        await wait.pause(error, signal);
       }
-      if (repeats > 0) await this.#clock.sleep(backOffMs(BACK_OFF, repeats), signal);
     }
   }
 
@@ -117,31 +173,113 @@ export class Failover {
    * @param findManager runs before that, because relayed requests take any idle connection
    */
   async transfer<T>(work: () => Promise<T>, findManager: () => Promise<unknown>): Promise<T> {
+    const link = this.#link;
+    if (link === undefined) return await work();
     for (let count = 1; ; count++) {
-      const { failures } = this.#link;
+      const { failures } = link;
       try {
         return await work();
       } catch (error) {
-        const isLoss = error instanceof ClusterError && this.#link.failures > failures;
+        const isLoss = error instanceof ClusterError && link.failures > failures;
         if (!isLoss || this.#hasGivenUp || count === TRANSFERS_MAX) throw error;
       }
       await findManager();
     }
   }
 
-  /** A cluster that has not worked during this command is reported at once. */
-  #mayPass(error: ClusterError, repeats: number): boolean {
-    const { reached } = this.#link;
-    if (this.#hasGivenUp || reached === undefined) return false;
-    if (!(error instanceof DaemonResponseError)) return true;
+  /** Requests that are still under way at the end of the command are not repeated. */
+  close(): void {
+    this.#hasGivenUp = true;
+  }
+
+  get #hasReachedDaemon(): boolean {
+    return this.#hasSeenDaemon || this.#asksAllManagers || this.#link?.reached !== undefined;
+  }
+
+  #noteAnswer(route: ApiRoute): void {
+    this.#hasSeenDaemon = true;
+    this.#hasSeenLeader ||= !NEEDS_NO_LEADER.test(route);
+    this.#hasGivenUp = false;
+  }
+
+  #noteRefusal({ daemonCode }: DaemonResponseError): void {
+    this.#hasSeenDaemon = true;
+    // Only a write that has reached a leader ends with one of these codes.
+    this.#hasSeenLeader ||= daemonCode === "outcome-unknown" || daemonCode === "proposal-dropped";
+  }
+
+  #mayPass(error: ClusterError, { repeats, route, waits }: Attempt): boolean {
+    if (!(error instanceof DaemonResponseError)) return this.#hasReachedDaemon;
+    const canChangeManager = this.#asksAllManagers || this.#link?.reached === "manager";
+    const code = error.daemonCode ?? "unavailable";
+    if (code === "not-a-manager" || code === "locked" || code === "member-removed")
+      return canChangeManager;
+    if (waits === "always") return true;
+    if (!canChangeManager && !this.#hasSeenLeader) return false;
+    if (code !== "unavailable") return true;
     // Without a more exact code, the cause is a manager that stops, or a node that stays down.
-    const isVague = (error.daemonCode ?? "unavailable") === "unavailable";
-    return reached === "manager" && (!isVague || repeats === 0);
+    return repeats === 0 || NEEDS_ONLY_MANAGERS.some((routes) => routes.test(route));
   }
 }
 
+interface Attempt {
+  readonly route: ApiRoute;
+  readonly waits: RetryPolicy["waits"];
+  readonly repeats: number;
+}
+
+/** The pauses of one request, from its first failure on. */
+class Wait implements Disposable {
+  repeats = 0;
+  readonly #clock: Clock;
+  readonly #backOff: BackOff;
+  readonly #notice: WaitNotice | undefined;
+  #sinceMs: number | undefined;
+  #isAnnounced = false;
+
+  constructor(clock: Clock, backOff: BackOff, notice: WaitNotice | undefined) {
+    this.#clock = clock;
+    this.#backOff = backOff;
+    this.#notice = notice;
+  }
+
+  get isOver(): boolean {
+    return this.#sinceMs !== undefined && this.#clock.nowMs() - this.#sinceMs >= FAILOVER_LIMIT_MS;
+  }
+
+  async pause(error: ClusterError, signal: AbortSignal): Promise<void> {
+    this.repeats++;
+    if (this.#sinceMs === undefined) {
+      // The first repetition has no delay, because it may only need a new connection.
+      this.#sinceMs = this.#clock.nowMs();
+      return;
+    }
+    const waitedMs = this.#clock.nowMs() - this.#sinceMs;
+    const delayMs = backOffMs(this.#backOff, this.repeats - 1);
+    if (!this.#isAnnounced && waitedMs + delayMs > SILENT_WAIT_MS) {
+      this.#isAnnounced = true;
+      this.#notice?.begin(reasonOf(error));
+    }
+    await this.#clock.sleep(Math.min(delayMs, Math.max(0, FAILOVER_LIMIT_MS - waitedMs)), signal);
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#isAnnounced) this.#notice?.end();
+  }
+}
+
+function reasonOf(error: ClusterError): string {
+  if (!(error instanceof DaemonResponseError)) return "the manager does not answer";
+  return error.daemonCode === "no-leader" ? "it has no leader" : error.daemonMessage;
+}
+
 function leavesOutcomeOpen(error: ClusterError): boolean {
-  return error instanceof SshError || error instanceof DaemonUnreachableError || saysUnknown(error);
+  if (error instanceof DaemonUnreachableError || error instanceof TlsError) {
+    // A request that got no connection has not been sent.
+    const { code } = error.cause as NodeJS.ErrnoException;
+    return code !== "ECONNREFUSED" && code !== "ENOENT";
+  }
+  return error instanceof SshError || saysUnknown(error);
 }
 
 function saysUnknown(error: ClusterError): boolean {

@@ -21,6 +21,7 @@ import { type CommandContext, printLine } from "../context.js";
 import { anyManager } from "../daemon/any-manager.js";
 import { Client, type RequestOptions } from "../daemon/client.js";
 import { chosenContext, overridingAddress } from "../daemon/contexts.js";
+import { NO_RETRY } from "../daemon/failover.js";
 import { PartialFailureError, UsageError } from "../errors.js";
 import { renderTable } from "../output/table.js";
 import type { Incident } from "../report/core/recording.js";
@@ -143,7 +144,7 @@ async function isolate(
   };
   const until = (atMs: number): Promise<void> =>
     pause(clock, Math.max(0, atMs - clock.nowMs()), interrupted);
-  const observer = new DrillObserver({ ...subject, print });
+  const observer = new DrillObserver({ ...subject, client: client.withRetry(NO_RETRY), print });
   using done = childController(interrupted);
   const play = async (): Promise<readonly [Incident, number]> => {
     await client
@@ -190,7 +191,7 @@ async function otherManager(
   const hosts = known ? known.hosts.filter(({ nodeId }) => nodeId !== node.ID) : [];
   if (known && hosts.length > 0) {
     const endpoint = { address: client.address, target: anyManager({ ...known, hosts }, env) };
-    return new Client({ endpoint, apiVersion: client.apiVersion, signal });
+    return new Client({ endpoint, apiVersion: client.apiVersion, retry: client.retry, signal });
   }
   const { Swarm } = await client.request("GET /info");
   if (Swarm?.NodeID !== node.ID) return client;

@@ -7,7 +7,6 @@ import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import { findLiveTasks } from "../stack/live-tasks.js";
-import { outlastElection } from "./outlast-election.js";
 
 /** For a run of the service's own command. @throws UsageError if a task writes to its data */
 export async function checkNoSecondServer(
@@ -16,9 +15,7 @@ export async function checkNoSecondServer(
 ): Promise<void> {
   const sources = writtenSources(spec.TaskTemplate);
   if (isJob(spec) || sources.length === 0) return;
-  const tasks = await outlastElection(context, () =>
-    findLiveTasks(context.client, { service: [ID] }),
-  );
+  const tasks = await findLiveTasks(context.client, { service: [ID] });
   if (!tasks.some(({ Status }) => ["starting", "running"].includes(Status.State))) return;
   throw new UsageError(
     `${serviceName(spec)} is running and writes to ${sources.join(", ")}, which a second server could corrupt: add the command to run; to insist, give the service's own command explicitly`,

@@ -12,7 +12,6 @@ import { findNamed } from "../stack/deployed-services.js";
 import { readEnvFile } from "../stack/read-env-file.js";
 import { ofStack } from "../stack/stack-objects.js";
 import { checkNoSecondServer, noteNewerSpec } from "./deployed-checks.js";
-import { outlastElection } from "./outlast-election.js";
 import type { RunFlags } from "./run-flags.js";
 import type { OneOff } from "./run-one-off.js";
 import { specFromFile } from "./spec-from-file.js";
@@ -41,9 +40,7 @@ export async function oneOffOf(context: CommandContext, line: RunLine): Promise<
     throw new UsageError("standard input is no terminal: leave out -t, or add --interactive=false");
   const variables = variablesOf(context, flags);
   const stack = currentStack(context, flags);
-  const existing = await outlastElection(context, () =>
-    context.client.request("GET /services", ofStack(stack)),
-  );
+  const existing = await context.client.request("GET /services", ofStack(stack));
   const found = findNamed(stack, existing, service);
   const isBare = line.command.length === 0 && flags.entrypoint === undefined;
   if (found !== undefined && isBare) await checkNoSecondServer(context, found);

@@ -56,7 +56,9 @@ test.each(["GET /services", CREATE, STATUS, ATTACH, START])(
     const { handlers, requests, socketPath } = await cluster.startManager();
     const answer = handlers.get(route)!;
     handlers.set(route, (request) => (cluster.nowMs < 59_000 ? NO_LEADER : answer(request)));
-    expect(await cluster.run(socketPath)).toEqual(SUCCESS);
+    const isAttached = route === ATTACH || route === START;
+    const stderr = isAttached ? "" : "Waiting for the cluster: it has no leader\n";
+    expect(await cluster.run(socketPath)).toEqual({ ...SUCCESS, stderr });
     const creations = requests.filter(({ path }) => path.endsWith("/one-offs"));
     const ids = new Set(creations.map(({ headers }) => headers["x-skep-request-id"]));
     expect([...ids]).toEqual([expect.any(String)]);

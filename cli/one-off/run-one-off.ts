@@ -12,7 +12,6 @@ import { CommandLostError, CommandStatusError, UsageError } from "../errors.js";
 import { connectStreams, MARKED_END, type Streams } from "../operations/attach.js";
 import { isUnknownRoute, unless } from "../optional-answer.js";
 import { Poller } from "../output/progress/poller.js";
-import { outlastElection } from "./outlast-election.js";
 
 const RENEWAL_PERIOD_MS = ONE_OFF_LEASE_MS / 6;
 /** A shorter wait needs no explanation. */
@@ -35,10 +34,10 @@ export async function runOneOff(context: CommandContext, oneOff: OneOff): Promis
   const { isQuiet, streams } = oneOff;
   const id = await create(context, oneOff);
   const ended = new AbortController();
-  // Its requests outlast Ctrl-C.
+  // Its requests outlast Ctrl-C. They wait without a notice, because the output belongs to the command.
   const lasting = {
     ...context,
-    client: client.with({ signal: ended.signal }),
+    client: client.with({ signal: ended.signal }).withRetry({ waits: "always" }),
     interrupted: ended.signal,
   };
   using _lease = renewLease(lasting, id);
@@ -69,14 +68,12 @@ export async function runOneOff(context: CommandContext, oneOff: OneOff): Promis
 }
 
 async function create(context: CommandContext, { registryAuth, request }: OneOff): Promise<string> {
-  const headers = {
-    "x-skep-request-id": crypto.randomUUID(),
-    ...(registryAuth !== undefined && { "x-registry-auth": registryAuth }),
-  };
+  const headers = registryAuth === undefined ? {} : { "x-registry-auth": registryAuth };
   try {
-    const { ID } = await outlastElection(context, () =>
-      context.client.request("POST /skep/v1/one-offs", { body: request, headers }),
-    );
+    const { ID } = await context.client.request("POST /skep/v1/one-offs", {
+      body: request,
+      headers,
+    });
     return ID;
   } catch (cause) {
     if (!isUnknownRoute(cause)) throw cause;
@@ -89,9 +86,7 @@ async function start(
   id: string,
   query: { readonly detach?: true } = {},
 ): Promise<void> {
-  await outlastElection(context, () =>
-    context.client.request("POST /skep/v1/one-offs/:id/start", { id, query }),
-  );
+  await context.client.request("POST /skep/v1/one-offs/:id/start", { id, query });
   await until(context, id, ["running", "exited"]);
 }
 
@@ -101,12 +96,10 @@ async function runAttached(
   streams: Streams,
 ): Promise<OneOffStatus> {
   const { client } = context;
-  const connection = await outlastElection(context, () =>
-    client.with(MARKED_END).hijack("POST /containers/:id/attach", {
-      id: taskId,
-      query: { stream: true, stdin: streams.interactive, stdout: true, stderr: true },
-    }),
-  );
+  const connection = await client.with(MARKED_END).hijack("POST /containers/:id/attach", {
+    id: taskId,
+    query: { stream: true, stdin: streams.interactive, stdout: true, stderr: true },
+  });
   const copying = connectStreams(context, connection, {
     ...streams,
     resize: (query) => client.request("POST /containers/:id/resize", { id: taskId, query }),
@@ -131,20 +124,16 @@ async function until(
   report?: (status: OneOffStatus) => void,
 ): Promise<OneOffStatus> {
   const poller = new Poller(context);
-  const read = async (): Promise<OneOffStatus> => {
+  for (;;) {
     const status = await unless(
       "missing",
       context.client.request("GET /skep/v1/one-offs/:id", { id }),
     );
     if (status === undefined) throw new CommandLostError("the task was removed before its end");
-    return status;
-  };
-  for (;;) {
-    const status = await outlastElection(context, () => poller.observe(read));
-    if (status !== undefined && states.includes(status.State)) return status;
-    if (status?.State === "failed" || status?.State === "exited")
+    if (states.includes(status.State)) return status;
+    if (status.State === "failed" || status.State === "exited")
       throw new CommandLostError(`${status.Name} has failed: ${status.Message}`);
-    if (status !== undefined) report?.(status);
+    report?.(status);
     await poller.wait();
     poller.adjustInterval("same");
   }

@@ -44,11 +44,11 @@ async function settledJobs(context: CommandContext, wait: RouteWait): Promise<Ad
   const poller = new Poller(context);
   const startMs = clock.nowMs();
   for (let isAnnounced = wait.isQuiet; ; isAnnounced = true) {
-    const list = await poller.observe(() => listRoutes(client));
-    const jobs = (list?.AddressJobs ?? []).filter(({ ServiceID, ServiceName }) =>
+    const list = await listRoutes(client);
+    const jobs = (list.AddressJobs ?? []).filter(({ ServiceID, ServiceName }) =>
       wait.services.some((one) => one === ServiceID || one === ServiceName),
     );
-    if (list && jobs.every(({ State }) => clock.nowMs() - startMs >= WAIT_MS[State])) return jobs;
+    if (jobs.every(({ State }) => clock.nowMs() - startMs >= WAIT_MS[State])) return jobs;
     if (!isAnnounced) printLine(stdout, "Waiting for address jobs");
     poller.adjustInterval("same");
     await poller.wait();

@@ -53,8 +53,7 @@ async function settled(context: CommandContext, removed: readonly string[]): Pro
   let last = { states: "", sinceMs: 0 };
   for (;;) {
     await poller.wait();
-    const now = await poller.observe(() => observe(context, removed));
-    if (now === undefined) continue;
+    const now = await observe(context, removed);
     const states = now.addresses.map(({ State }) => State);
     if (states.join() !== last.states) last = { states: states.join(), sinceMs: clock.nowMs() };
     const isSteady = !states.includes("pending") && clock.nowMs() - last.sinceMs >= STEADY_MS;

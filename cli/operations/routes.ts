@@ -110,12 +110,12 @@ async function settledRoutes(context: CommandContext, wait: RouteWait): Promise<
   const poller = new Poller(context);
   const deadlineMs = clock.nowMs() + WAIT_MS;
   for (let isAnnounced = wait.isQuiet; ; isAnnounced = true) {
-    const all = await poller.observe(() => listRoutes(client));
-    const Routes = all?.Routes.filter(({ ServiceID, ServiceName }) =>
+    const all = await listRoutes(client);
+    const Routes = all.Routes.filter(({ ServiceID, ServiceName }) =>
       wait.services.some((one) => one === ServiceID || one === ServiceName),
     );
-    const list = all && Routes && { ...all, Routes };
-    if (list && (isSettled(list) || clock.nowMs() >= deadlineMs)) return list;
+    const list = { ...all, Routes };
+    if (isSettled(list) || clock.nowMs() >= deadlineMs) return list;
     if (!isAnnounced) printLine(stdout, "Waiting for routers and certificates");
     poller.adjustInterval("same");
     await poller.wait();

@@ -60,9 +60,8 @@ async function waitForOrders(
   const poller = new Poller(context);
   const deadlineMs = clock.nowMs() + WAIT_MINUTES * MINUTE_MS;
   for (;;) {
-    const list = await poller.observe(() => listRoutes(client));
-    const outcomes = list && outcomesIn(list, names);
-    if (outcomes && (clock.nowMs() >= deadlineMs || !outcomes.some(({ isPending }) => isPending)))
+    const outcomes = outcomesIn(await listRoutes(client), names);
+    if (clock.nowMs() >= deadlineMs || !outcomes.some(({ isPending }) => isPending))
       return outcomes;
     poller.adjustInterval("same");
     await poller.wait();

@@ -53,10 +53,7 @@ async function waitForEnd(
     for (;;) {
       await poller.wait();
       poller.adjustInterval("same");
-      const explained = await poller.observe(() =>
-        context.client.request("GET /skep/v1/services/:id/explain", { id }),
-      );
-      if (explained === undefined) continue;
+      const explained = await context.client.request("GET /skep/v1/services/:id/explain", { id });
       const run = explained.Schedule?.Runs.find(({ Number }) => Number === started.Number);
       if (run === undefined)
         throw new PartialFailureError([`run ${started.Number} is not listed any more`]);

@@ -72,6 +72,5 @@ async function removeStack(
 
 async function waitForTasks(context: CommandContext, serviceId: string): Promise<void> {
   const poller = new Poller(context);
-  while ((await poller.observe(() => liveTasks(context.client, serviceId)))?.length !== 0)
-    await poller.wait();
+  while ((await liveTasks(context.client, serviceId)).length > 0) await poller.wait();
 }

@@ -6,7 +6,6 @@ import type { CommandContext } from "../../context.js";
 import { rotationProgress } from "./core/rotation-rows.js";
 import { createDisplay, NO_DISPLAY } from "./display.js";
 import { Poller } from "./poller.js";
-import { UNAVAILABLE_ROW } from "./wait-for-service.js";
 
 export async function waitForRotation(
   context: CommandContext,
@@ -18,14 +17,9 @@ export async function waitForRotation(
   let shown = "";
   try {
     for (;;) {
-      const observed = await poller.observe(async () => {
-        const swarm = await client.request("GET /swarm");
-        return { swarm, nodes: await client.request("GET /nodes") };
-      });
-      const { isDone, rows } =
-        observed === undefined
-          ? { isDone: false, rows: [UNAVAILABLE_ROW] }
-          : rotationProgress(observed.swarm, observed.nodes, digestOf(observed.swarm));
+      const swarm = await client.request("GET /swarm");
+      const nodes = await client.request("GET /nodes");
+      const { isDone, rows } = rotationProgress(swarm, nodes, digestOf(swarm));
       display.show(rows);
       if (isDone) return "complete";
       const now = JSON.stringify(rows);

@@ -155,9 +155,8 @@ test("a temporary loss of the leader is tolerated", async () => {
   await service.pass(3000);
   service.unavailable = false;
   service.state = "running";
-  const { status, stdout } = await service.finish(running);
-  expect(status).toBe(0);
-  expect(stdout).toContain("skepd: unavailable, retrying\n");
+  const { status, stderr, stdout } = await service.finish(running);
+  expect([status, stderr]).toEqual([0, "Waiting for the cluster: no leader\n"]);
   expect(stdout).toMatch(/verify: Service web converged\n$/);
 });
 
@@ -166,8 +165,11 @@ test("a permanent loss of the leader is an error", async () => {
   await using daemon = await service.start();
   service.unavailable = true;
   const { status, stderr } = await service.finish(service.run(daemon, CREATE));
-  expect([status, stderr]).toEqual([1, "Error response from daemon: no leader\n"]);
-  expect(service.clock.nowMs()).toBeGreaterThanOrEqual(10_000);
+  expect([status, stderr]).toEqual([
+    1,
+    "Waiting for the cluster: no leader\nError response from daemon: no leader\n",
+  ]);
+  expect(service.clock.nowMs()).toBeGreaterThanOrEqual(60_000);
 });
 
 test("polling slows down while nothing changes", async () => {

@@ -75,11 +75,7 @@ class ServiceWatch {
   /** @returns when the rows change next without a change in the cluster, or "done" */
   async #poll(): Promise<number | undefined | "done"> {
     const { clock, client } = this.#context;
-    const observation = await this.#poller.observe(() => observe(client, this.#serviceId));
-    if (observation === undefined) {
-      this.#display.show([...this.#rows, UNAVAILABLE_ROW]);
-      return undefined;
-    }
+    const observation = await observe(client, this.#serviceId);
     const { rows, verdict, next } = checkConvergence(observation, this.#convergence, clock.nowMs());
     this.#convergence = next;
     this.#show(rows);
