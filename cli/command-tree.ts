@@ -244,6 +244,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   },
   {
     kind: "group",
+    name: "operation",
+    summary: "Follow or cancel deployments and other long operations",
+    load: async () => (await import("./commands/operation.js")).OPERATION_COMMANDS,
+  },
+  {
+    kind: "group",
     name: "webhook",
     summary: "Manage the webhooks that are notified of failures",
     load: async () => (await import("./commands/webhook.js")).WEBHOOK_COMMANDS,

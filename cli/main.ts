@@ -32,6 +32,17 @@ process.once("SIGINT", () => {
   interruption.abort(new Error("interrupted"));
 });
 
+/** A command has this long to cancel its operation after SIGTERM, as when a CI job is stopped. */
+const TERMINATION_LIMIT_MS = 5_000;
+
+process.once("SIGTERM", () => {
+  interruption.abort(new Error("terminated"));
+  // The parent process still sees that the signal has ended this process.
+  const terminate = (): void => void process.kill(process.pid, "SIGTERM");
+  process.once("exit", terminate);
+  setTimeout(terminate, TERMINATION_LIMIT_MS).unref();
+});
+
 // Node exits once nothing is left to wait for, also if a promise is still pending.
 process.exitCode = EXIT_FAILED;
 process.once("beforeExit", reportUnfinished);

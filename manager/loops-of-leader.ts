@@ -24,7 +24,7 @@ import {
 import type { RouterObservations } from "./routes/route-publisher.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
-import { OperationKeeper } from "./volume-operations/operation-keeper.js";
+import { volumeOperationKeeper } from "./volume-operations/volume-operations.js";
 
 /** This file is as deep in the sources as its chunk is in the bundle. */
 const acmeProgram = fileURLToPath(
@@ -77,7 +77,7 @@ export function loopsOfLeader(
       acmeProgram,
       runInTask: legoCommands({ clock, tunnels }),
     }),
-    new OperationKeeper({
+    volumeOperationKeeper({
       store,
       nodes: volumes,
       storage: new ResticStorage({

@@ -74,6 +74,10 @@ async function fetchNames(
       const { Volumes } = await client.request("GET /skep/v1/backups", { signal });
       return Volumes.map(({ Name: name }) => name);
     }
+    case "operation": {
+      const operations = await client.request("GET /skep/v1/operations", { signal });
+      return operations.map(({ ID }) => ID);
+    }
     case "webhook": {
       const webhooks = await client.request("GET /skep/v1/webhooks", { signal });
       return webhooks.map(({ Name: name }) => name);

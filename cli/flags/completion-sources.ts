@@ -13,6 +13,7 @@ export const NAMED_OBJECTS = [
   "volume",
   "copy",
   "backup",
+  "operation",
   "webhook",
 ] as const;
 export type NamedObject = (typeof NAMED_OBJECTS)[number];

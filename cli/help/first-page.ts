@@ -14,7 +14,7 @@ export const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   Data: ["add", "volume", "backup"],
   "Addresses and networks": ["route", "router", "network"],
   Images: ["image", "registry"],
-  Monitoring: ["dashboard", "top", "events", "webhook", "audit", "info"],
+  Monitoring: ["dashboard", "top", "events", "operation", "webhook", "audit", "info"],
   Access: ["context", "client-cert", "system"],
   "Docker Swarm": ["import", "export"],
   "This program": ["docs", "completion", "version"],

@@ -54,6 +54,7 @@ import { serveMaintenance } from "./maintenance/maintenance-routes.js";
 import { serveNetworks } from "./networks/network-routes.js";
 import { serveNodes } from "./nodes/node-routes.js";
 import { serveOneOffs } from "./one-offs/one-off-routes.js";
+import { serveOperationProgress } from "./operations/operation-routes.js";
 import { serveOverview } from "./overview/overview-routes.js";
 import { readRawBody } from "./raw-body.js";
 import { distributionHeaders } from "./registries/distribution-auth.js";
@@ -262,6 +263,7 @@ function serveSubjects(app: FastifyInstance, context: ApiContext): void {
   serveServices(app, context);
   serveOneOffs(app, context);
   serveRegistries(app, context);
+  serveOperationProgress(app, context);
   serveWebhooks(app, context);
   serveImages(app, context);
   serveExplain(app, context);

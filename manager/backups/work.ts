@@ -1,12 +1,12 @@
 /** One call of the storage: what it works with, and how it waits. */
 import { childController } from "../../shared/async/signals.js";
+import { formatDuration } from "../../shared/core/format-duration.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { ImageStore } from "../images/image-store.js";
 import type { Tunnels } from "../node-access/tunnels/tunnels.js";
-import { formatDuration } from "../orchestration/explain/core/format-duration.js";
 import type { StoreAccess } from "../store/store-access.js";
 import type { StorageJob } from "./backup-storage.js";
 

@@ -4,6 +4,7 @@ import { newId } from "../../shared/model/ids.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";
 import { removeRepository } from "../backups/repository.js";
+import { fail } from "../operations/core/step.js";
 import type { Transaction } from "../store/store-access.js";
 import {
   allOperations,
@@ -18,7 +19,6 @@ import { firstKey } from "./core/choose-node.js";
 import { end } from "./core/ending.js";
 import { withListing } from "./core/listing.js";
 import { newOperation, type OperationRequest, previewOperation } from "./core/request.js";
-import { fail } from "./core/step.js";
 import { write } from "./write-step.js";
 
 export interface Begun {

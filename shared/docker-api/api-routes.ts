@@ -53,6 +53,7 @@ import type {
 } from "./network.js";
 import type { Node, NodeDrainRequest, UncheckedNodeSpec } from "./node-spec.js";
 import type { OneOffRequest, OneOffStatus } from "./one-off.js";
+import type { FollowedOperation, OperationSummary } from "./operation.js";
 import type { OverviewUpdate } from "./overview.js";
 import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-and-explain.js";
 import type { RaftReport } from "./raft-report.js";
@@ -141,6 +142,9 @@ export interface ServedRoutes {
   "DELETE /skep/v1/client-certs/:id": { response: { Revoked: readonly string[] } };
   "GET /skep/v1/audit": { response: readonly ShownAuditEntry[] };
   "POST /skep/v1/audit": { body: unknown[]; response: undefined };
+  "GET /skep/v1/operations": { response: readonly OperationSummary[] };
+  "GET /skep/v1/operations/:id": { response: FollowedOperation };
+  "POST /skep/v1/operations/:id/cancel": { response: undefined };
   "GET /skep/v1/webhooks": { response: readonly ShownWebhook[] };
   "POST /skep/v1/webhooks": { body: WebhookRequest; response: undefined };
   "DELETE /skep/v1/webhooks/:id": { response: undefined };

@@ -11,6 +11,7 @@ import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
 import { DnsOrder } from "./dns-order.js";
 import { OneOffFacts } from "./one-off.js";
+import { OperationFacts } from "./operation.js";
 import { RebootFacts } from "./reboot.js";
 import { RELEASE_KINDS } from "./releases.js";
 import { RouteHealthFacts } from "./route-health.js";
@@ -27,6 +28,7 @@ const RECORD_KINDS = {
   "absent-tasks": AbsentTasks,
   "address-job": AddressJobFacts,
   "one-off": OneOffFacts,
+  operation: OperationFacts,
   reboot: RebootFacts,
   repository: RepositoryFacts,
   "route-health": RouteHealthFacts,

@@ -135,6 +135,8 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     TaskStatus: 9,
     UpdateProgress: 7,
   },
+  // A manager that reads format 10 carries out operations.
+  {},
 ];
 
 /** The newest format that this release reads and writes. */

@@ -9,8 +9,8 @@ import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";
 import type { Transaction } from "../../manager/store/store-access.js";
 import type { OperationRequest } from "../../manager/volume-operations/core/request.js";
-import { OperationKeeper } from "../../manager/volume-operations/operation-keeper.js";
 import { beginOperation } from "../../manager/volume-operations/requests.js";
+import { volumeOperationKeeper } from "../../manager/volume-operations/volume-operations.js";
 import {
   backupLogOf,
   operationOf,
@@ -180,8 +180,9 @@ export class OperationWorld {
       nodes: ports,
       storage: ports,
     };
-    for (const Loop of [Orchestrator, Scheduler, VolumeKeeper, OperationKeeper])
+    for (const Loop of [Orchestrator, Scheduler, VolumeKeeper])
       void new Loop(options).run({ signal: this.#term.signal });
+    void volumeOperationKeeper(options).run({ signal: this.#term.signal });
   }
 
   apply(...changes: Change[]): Promise<void> {

@@ -22,6 +22,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   "local-certificate": "site",
   "local-root": "site",
   "one-off": "unfinished",
+  operation: "shop",
   reboot: "unfinished",
   release: "shop",
   repository: "shop",

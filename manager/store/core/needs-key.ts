@@ -12,13 +12,14 @@ const AUTOMATIC_KINDS: readonly string[] = [
   "absent-tasks",
   "deployment",
   "one-off",
+  "operation",
   "reboot",
   "release",
   "volume-operation",
 ];
 
 export function backupNeedsKey(view: StoreView, format: number): boolean {
-  if (format !== AUTOMATIC_FORMAT) return format > 1;
+  if (format < AUTOMATIC_FORMAT) return format > 1;
   const { authority, clientCertificates, hasRouted, networkKeys, rootRotation, unlockKey } =
     view.cluster() ?? {};
   const ofCluster = [

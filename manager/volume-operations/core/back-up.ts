@@ -5,6 +5,7 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { Upload } from "../../backups/core/transfers.js";
+import { fail, firstStep } from "../../operations/core/step.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
 import { stopLimitOf } from "./choose-node.js";
@@ -13,16 +14,7 @@ import { end } from "./ending.js";
 import { listRepository } from "./listing.js";
 import { checkParts, copyParts, planParts } from "./parts.js";
 import { claimPruning, prune, pruningProblem } from "./retention.js";
-import {
-  attempt,
-  change,
-  changeOnce,
-  describeError,
-  fail,
-  firstStep,
-  type Run,
-  type Step,
-} from "./step.js";
+import { attempt, change, changeOnce, describeError, type Run, type Step } from "./step.js";
 import { released, whileStopped } from "./stop.js";
 
 export function planBackup(run: Run): Step {

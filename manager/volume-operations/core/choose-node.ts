@@ -5,6 +5,7 @@ import { isDown, type Node, nodeHostname, readableFormat } from "../../../shared
 import { holdsResources } from "../../../shared/model/resources.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { fail } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { isNumbered, parseSlot, taskMounts } from "../../volumes/core/mounts.js";
@@ -18,7 +19,6 @@ import { usersOf } from "../../volumes/core/volume-users.js";
 import { homeOf, reports, requireHome, tasksOfUser, volumeOf } from "./copies.js";
 import { eligibleNodes } from "./distributed-access.js";
 import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
-import { fail } from "./step.js";
 
 /** How many nodes a refusal describes. */
 const OBSTACLES_MAX = 3;

@@ -11,6 +11,7 @@ import type { Node } from "../../../shared/model/node.js";
 import { holdsResources } from "../../../shared/model/resources.js";
 import { isHeldBack, waitsForHold } from "../../../shared/model/task.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
+import { hasSucceeded } from "../../operations/core/step.js";
 import { epochOf } from "../../store/core/epoch.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
@@ -18,7 +19,7 @@ import { findVolume, nodeOfCopy, operationOf } from "../../volumes/core/read-vol
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { orderObstacle } from "./choose-node.js";
 import { reports, tasksOfUser } from "./copies.js";
-import { change, hasSucceeded, insist, ordering, type Situation, type Step } from "./step.js";
+import { change, insist, ordering, type Situation, type Step } from "./step.js";
 
 const WAIT: Step = { kind: "wait", name: "others" };
 

@@ -6,13 +6,14 @@ import type { Task } from "../../../shared/model/task.js";
 import type { CopyName } from "../../../shared/model/volume-orders.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { Part } from "../../../shared/records/volume-operation.js";
+import { fail, waitUpTo } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import type { VolumeUser } from "../../volumes/core/mounts.js";
 import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { lastKeptCopy, revertCommand } from "../../volumes/core/volume-commands.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
-import { fail, type Situation, type Step, waitUpTo } from "./step.js";
+import type { Situation, Step } from "./step.js";
 
 export function volumeOf(view: StoreView, key: string): Volume {
   return findVolume(view, key) ?? newVolume(view, key);

@@ -10,11 +10,11 @@ import {
 import { hasPrimaryCheck, primaryOf } from "../../../shared/model/primary.js";
 import { serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
+import { fail } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { mountOf, tasksOnShare } from "../../volumes/core/distributed.js";
 import type { DistributedData } from "../../volumes/core/read-volumes.js";
 import { reportOf } from "../../volumes/core/reports.js";
-import { fail } from "./step.js";
 
 export interface Access {
   /** Where restic runs. */

@@ -8,6 +8,7 @@ import { writableVolumes } from "../../../shared/model/local-volumes.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
+import { waitUpTo } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { slotName } from "../../volumes/core/mounts.js";
@@ -16,7 +17,7 @@ import { groupOf } from "../../volumes/core/volume-group.js";
 import { liveNodeOf, reports, slotsOf, tasksOfUser, volumeOf } from "./copies.js";
 import { newOperation } from "./request.js";
 import { roomObstacle } from "./service-fit.js";
-import { change, type Situation, type Step, waitUpTo } from "./step.js";
+import { change, type Situation, type Step } from "./step.js";
 
 /** Without a health check, a program that crashes on its data also runs for a moment. */
 const STARTED_AFTER_MS = 10 * SECOND_MS;

@@ -4,6 +4,7 @@
  */
 import { MINUTE_MS, NS_PER_MS } from "../../../shared/core/time.js";
 import type { Part, VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { fail, firstStep, hasSucceeded, waitUpTo } from "../../operations/core/step.js";
 import { dropCopy } from "./clean-up.js";
 import {
   copyOfPart,
@@ -18,16 +19,7 @@ import { describeUnfinished, end } from "./ending.js";
 import { describeUnrenamed } from "./parts.js";
 import { lostWarnings } from "./sources.js";
 import { startState, UNUSED } from "./start-state.js";
-import {
-  attempt,
-  fail,
-  firstStep,
-  hasSucceeded,
-  ordering,
-  type Run,
-  type Step,
-  waitUpTo,
-} from "./step.js";
+import { attempt, ordering, type Run, type Step } from "./step.js";
 import { holdIdOf } from "./stop.js";
 
 const RENAME_LIMIT_MS = 2 * MINUTE_MS;

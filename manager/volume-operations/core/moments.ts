@@ -4,12 +4,12 @@ import { isKeptBackup } from "../../../shared/model/backup.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
+import { fail } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { policyOf } from "../../volumes/core/read-volumes.js";
 import { firstKey, type Intent } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";
-import { fail } from "./step.js";
 
 export interface Backup {
   readonly key: string;

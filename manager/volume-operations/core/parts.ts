@@ -6,24 +6,14 @@ import type { Snapshot } from "../../../shared/records/backups.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { Part } from "../../../shared/records/volume-operation.js";
 import type { Download } from "../../backups/core/transfers.js";
+import { fail, firstStep, waitUpTo } from "../../operations/core/step.js";
 import { scratchName } from "../../volumes/core/copy-names.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { reportOf } from "../../volumes/core/reports.js";
 import { copyOfPart, liveNodeOf, requireHome, untilConnected, volumeOf } from "./copies.js";
 import { listedSnapshots } from "./listing.js";
-import {
-  attempt,
-  change,
-  fail,
-  firstStep,
-  ordering,
-  perform,
-  type Run,
-  type Situation,
-  type Step,
-  waitUpTo,
-} from "./step.js";
+import { attempt, change, ordering, perform, type Run, type Situation, type Step } from "./step.js";
 
 /** For the scratch copies of an earlier operation to go, whose room this one may need. */
 const LEFTOVERS_MS = 20 * SECOND_MS;

@@ -7,6 +7,8 @@ import { CLUSTER_BACKUP, isBackupOperation } from "../../../shared/model/backup.
 import { DEFAULT_BACKUP_TIMEOUT_MS } from "../../../shared/model/backup-policy.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { checkEpoch } from "../../operations/core/read-operations.js";
+import { checkNotRefused, fail, within } from "../../operations/core/step.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
@@ -27,7 +29,7 @@ import { planListing } from "./listing.js";
 import { planRecovery } from "./recovery.js";
 import { planReplacement } from "./replace.js";
 import { planSchedule } from "./schedule.js";
-import { change, fail, insist, type Run, type Situation, type Step, within } from "./step.js";
+import { change, insist, type Run, type Situation, type Step } from "./step.js";
 import { planVerification } from "./verify.js";
 
 /** An operation that ends one leader after the other is given up. */
@@ -72,11 +74,11 @@ function planOperation(now: Situation, id: string): Step | undefined {
 
 function advance(now: Situation, operation: VolumeOperation): Step {
   const { committed, nodeId, operation: kind, volumes } = operation;
-  if (operation.epoch !== epochOf(now.view)) {
-    // The backup of the state always contains its own operation.
-    if (kind === "backup" && volumes.includes(CLUSTER_BACKUP)) return change({ ended: operation });
-    fail("the cluster was restored, or lost its quorum, before the result was known");
-  }
+  // The backup of the state always contains its own operation.
+  const isStateBackup = kind === "backup" && volumes.includes(CLUSTER_BACKUP);
+  if (isStateBackup && operation.epoch !== epochOf(now.view)) return change({ ended: operation });
+  checkEpoch(now.view, operation);
+  checkNotRefused(now);
   if (committed && nodeId) return planHandover({ ...now, operation, nodeId }, committed);
   if (!now.results.has("begin")) return begin(now, operation);
   const limit = {

@@ -11,6 +11,7 @@ import { isJob, serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { fail, waitUpTo } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import {
@@ -31,7 +32,7 @@ import { awaitsListing } from "./listing.js";
 import { type Backup, usableBackups } from "./moments.js";
 import { newOperation } from "./request.js";
 import { describeOptions } from "./sources.js";
-import { change, fail, type Situation, type Step, waitUpTo } from "./step.js";
+import { change, type Situation, type Step } from "./step.js";
 
 /** Between recoveries that fail, beyond the policy's own time. */
 const RECOVERY_PAUSE_MS = MINUTE_MS;

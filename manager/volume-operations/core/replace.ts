@@ -8,6 +8,7 @@ import { nodeHostname } from "../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
+import { fail, waitUpTo } from "../../operations/core/step.js";
 import { keptName } from "../../volumes/core/copy-names.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
 import { chooseNode, firstKey } from "./choose-node.js";
@@ -27,7 +28,7 @@ import {
 } from "./parts.js";
 import { checkStillLost } from "./recovery.js";
 import { checkMayStop, keptSources, withRestOfGroup } from "./sources.js";
-import { change, fail, type Run, type Step, waitUpTo } from "./step.js";
+import { change, type Run, type Step } from "./step.js";
 import { hold, released, whileStopped } from "./stop.js";
 
 /** Tasks start again after this time if the managers are lost. Their grace periods and the copy add to it. */

@@ -9,6 +9,7 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { fail } from "../../operations/core/step.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
@@ -36,7 +37,7 @@ import {
   unfinishedWarnings,
   withRestOfGroup,
 } from "./sources.js";
-import { fail, type Situation } from "./step.js";
+import type { Situation } from "./step.js";
 
 export interface OperationRequest extends Pick<
   VolumeOperation,

@@ -2,6 +2,7 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { CLUSTER_BACKUP, isKeptBackup } from "../../../shared/model/backup.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
+import { firstStep } from "../../operations/core/step.js";
 import {
   allOperations,
   allVolumes,
@@ -13,7 +14,7 @@ import { groupOf } from "../../volumes/core/volume-group.js";
 import { inPresentEpoch } from "./listing.js";
 import { lastVerified, withSnapshots } from "./log-limits.js";
 import { newestMoment, ofLineage } from "./moments.js";
-import { attempt, change, changeOnce, firstStep, type Run, type Step } from "./step.js";
+import { attempt, change, changeOnce, type Run, type Step } from "./step.js";
 
 const STEP = "removing old backups";
 

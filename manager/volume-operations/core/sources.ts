@@ -4,6 +4,7 @@ import { isDown, nodeAvailability, nodeHostname } from "../../../shared/model/no
 import { isHeldBack } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { VolumeCopy } from "../../../shared/records/volume.js";
+import { fail } from "../../operations/core/step.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 import { scratchName } from "../../volumes/core/copy-names.js";
@@ -13,7 +14,6 @@ import { tasksOfVolume } from "../../volumes/core/volume-users.js";
 import { firstKey, type Intent, orderObstacle, refuse } from "./choose-node.js";
 import { canRestore, hasOptions, homeOf, liveNodeOf, requireHome, volumeOf } from "./copies.js";
 import type { Source } from "./parts.js";
-import { fail } from "./step.js";
 
 /**
  * Adds the rest of the group to the volumes that get a backup or a kept copy. These others stay if they

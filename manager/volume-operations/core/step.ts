@@ -1,7 +1,6 @@
 /** What the planner reads, and the steps that it answers with. */
 import { backOffMs } from "../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { NodeOrder } from "../../../shared/model/volume-orders.js";
@@ -10,15 +9,19 @@ import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { Snapshots } from "../../backups/core/snapshots.js";
 import type { Download, Overwrite, Upload, Uploaded } from "../../backups/core/transfers.js";
-import { formatDuration } from "../../orchestration/explain/core/format-duration.js";
-import type { StoreView } from "../../store/core/view.js";
+import {
+  fail,
+  type PlanningInput,
+  type Step as OperationStep,
+  type StepError,
+} from "../../operations/core/step.js";
 
 /** Nodes need a moment to connect to a new leader. */
 const ORDER_TRIES = 10;
 /** For what is tried until it works. */
 const RETRY = { firstMs: 250, limitMs: 30 * SECOND_MS };
 
-export type Step = ChangeStep | EffectStep | WaitStep;
+export type Step = OperationStep<Writes, Effect>;
 
 /** The writes of one transaction. */
 export interface Writes {
@@ -31,28 +34,7 @@ export interface Writes {
   readonly ended?: VolumeOperation;
 }
 
-export interface ChangeStep extends Writes {
-  readonly kind: "change";
-  /** With a name, it has a result once it is committed. */
-  readonly name?: string;
-}
-
-interface Lasting {
-  /** The step goes on for as long as the planner answers with this name. */
-  readonly name: string;
-  /** For users. */
-  readonly text?: string | undefined;
-  readonly wakeInMs?: number;
-}
-
-export interface EffectStep extends Lasting {
-  readonly kind: "effect";
-  readonly effect: Effect;
-}
-
-export interface WaitStep extends Lasting {
-  readonly kind: "wait";
-}
+export type ChangeStep = Extract<Step, { kind: "change" }>;
 
 /** `order` is for a node, and the others are the methods of `BackupStorage`. */
 export type Effect = { readonly kind: "close" } | (Call & { readonly nodeId: NodeId });
@@ -66,11 +48,8 @@ export type Call =
   | { readonly kind: "expired"; readonly key: string; readonly keep: readonly string[] }
   | { readonly kind: "forget"; readonly ids: readonly string[] };
 
-/** The snapshots of the repository by key, newest first. */
-
-/** What an effect has returned or thrown. */
+/** What an effect has returned. */
 export interface Answer {
-  readonly error?: { readonly message: string; readonly isUnavailable: boolean };
   readonly listing?: Snapshots;
   readonly uploaded?: Uploaded;
   readonly failedChecks?: ReadonlyMap<string, string>;
@@ -78,26 +57,7 @@ export interface Answer {
   readonly copiedBytes?: number;
 }
 
-export interface Result extends Answer {
-  /** Of the first try. */
-  readonly startedMs: number;
-  readonly endedMs: number;
-  readonly tries: number;
-}
-
-/** What this leader has done about one subject. The next one starts without it. */
-export interface Memory {
-  /** By the names of steps. */
-  readonly results: ReadonlyMap<string, Result>;
-  readonly present?: { readonly name: string; readonly sinceMs: number } | undefined;
-}
-
-export interface Situation extends Memory {
-  readonly view: StoreView;
-  /** The monotonic clock, which the memory uses too. */
-  readonly nowMs: number;
-  /** The wall clock. */
-  readonly atMs: number;
+export interface Situation extends PlanningInput<Answer> {
   readonly newId: () => string;
   /** The operations that have something to close in the storage. */
   readonly unclosed: () => readonly string[];
@@ -155,7 +115,7 @@ export function perform(
 
 /** The errors of connections to a node do not name it. */
 export function describeError(
-  { isUnavailable, message }: NonNullable<Answer["error"]>,
+  { isUnavailable, message }: StepError,
   node: Node | undefined,
 ): string {
   return node && isUnavailable ? `on node ${nodeHostname(node)}: ${message}` : message;
@@ -168,57 +128,6 @@ export function insist(now: Situation, name: string, effect: Effect): Step {
   if (result === undefined) return step;
   const pauseMs = result.error ? backOffMs(RETRY, result.tries) : RETRY.limitMs;
   return notBefore(now, result.endedMs + pauseMs, step);
-}
-
-export function hasSucceeded({ results }: Memory, name: string): boolean {
-  return results.has(name) && results.get(name)?.error === undefined;
-}
-
-/** Undefined once the wait with this name has lasted for the time. */
-export function waitUpTo(
-  { nowMs, present }: Situation,
-  name: string,
-  limitMs: number,
-  text?: string,
-): Step | undefined {
-  const wakeInMs = limitMs - (present?.name === name ? nowMs - present.sinceMs : 0);
-  return wakeInMs > 0 ? { kind: "wait", name, text, wakeInMs } : undefined;
-}
-
-/** Plans under a limit that counts from the step named `from`. @throws FailedPreconditionError */
-export function within<Planned extends Step | undefined>(
-  now: Situation,
-  {
-    from,
-    limitMs,
-    what,
-  }: { readonly from: string; readonly limitMs: number; readonly what: string },
-  plan: () => Planned,
-): Planned {
-  const sinceMs =
-    now.results.get(from)?.startedMs ??
-    (now.present?.name === from ? now.present.sinceMs : now.nowMs);
-  const leftMs = sinceMs + limitMs - now.nowMs;
-  if (leftMs <= 0) fail(`${what} took longer than ${formatDuration(limitMs)}`);
-  const step = plan();
-  if (step === undefined || step.kind === "change") return step;
-  return { ...step, wakeInMs: Math.min(leftMs, step.wakeInMs ?? leftMs) };
-}
-
-export function firstStep<Item>(
-  items: Iterable<Item>,
-  plan: (item: Item) => Step | undefined,
-): Step | undefined {
-  for (const item of items) {
-    const step = plan(item);
-    if (step !== undefined) return step;
-  }
-  return undefined;
-}
-
-/** Refuses a request, or ends an operation. */
-export function fail(message: string): never {
-  throw new FailedPreconditionError(message);
 }
 
 function notBefore({ nowMs }: Situation, dueMs: number, step: Step): Step {

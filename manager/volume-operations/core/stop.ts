@@ -5,6 +5,7 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import type { HoldOrder } from "../../../shared/model/volume-orders.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { fail, firstStep, waitUpTo, within } from "../../operations/core/step.js";
 import { minimumObstacles } from "../../orchestration/orchestrator/core/availability.js";
 import {
   haveStopped,
@@ -13,17 +14,7 @@ import {
 } from "../../orchestration/orchestrator/core/volume-stops.js";
 import { homeOf, requireHome, untilConnected, volumeOf } from "./copies.js";
 import { copyParts, makeRoom } from "./parts.js";
-import {
-  change,
-  fail,
-  firstStep,
-  ordering,
-  perform,
-  type Run,
-  type Step,
-  waitUpTo,
-  within,
-} from "./step.js";
+import { change, ordering, perform, type Run, type Step } from "./step.js";
 
 /** Only a few backups run at once, so one that waits delays those of other services. */
 const BACKUP_WAIT_MS = 10 * MINUTE_MS;

@@ -8,7 +8,7 @@ import { recordChange } from "../../../manager/records/core/read-records.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
-import { OperationKeeper } from "../../../manager/volume-operations/operation-keeper.js";
+import { volumeOperationKeeper } from "../../../manager/volume-operations/volume-operations.js";
 import { backupLogOf } from "../../../manager/volumes/core/read-volumes.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
@@ -62,7 +62,7 @@ export class World {
         const own = { ...term, random: term.random.fork("calls") };
         const calls = new NodeCalls(this, manager.host, own);
         const storage = new SimStorage(this.repository, calls, own);
-        return [new OperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), storage })];
+        return [volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), storage })];
       };
     }
     consensus.onViolation = (property, detail) => this.report(property, detail);

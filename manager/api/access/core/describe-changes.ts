@@ -113,6 +113,7 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   if (kind === "deployment" || (kind === "release" && before && after)) return [];
   // The entries of its nodes show the progress.
   if (kind === "reboot" && before && after) return [];
+  if (kind === "operation") return cancellations(before, after);
   if (kind === "repository") {
     const [from, to] = [before, after].map((one) => ({
       Repository: one?.kind === kind ? one.facts.settings : undefined,
@@ -140,6 +141,18 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   }
   const facts = { before: before?.facts, after: after?.facts };
   return [{ objectType: kind, objectId: uid, objectName: key, ...facts }];
+}
+
+/** The objects that an operation changes have their own entries. Only its cancellation needs one. */
+function cancellations(
+  before: RecordChange["before"],
+  after: RecordChange["after"],
+): readonly ObjectChange[] {
+  if (before?.kind !== "operation" || after?.kind !== "operation") return [];
+  const { ID, IsCancelled, Kind, Subject } = after.facts.operation;
+  if (IsCancelled === before.facts.operation.IsCancelled) return [];
+  const object = { objectType: "operation", objectId: ID, objectName: `${Kind} of ${Subject}` };
+  return [{ ...object, before: {}, after: { cancel: ID } }];
 }
 
 function specOf(view: StoreView, { id, revision, frame, schedule, update }: Service): object {

@@ -66,6 +66,11 @@ const ROUTE_ROLES: RouteRoles = {
   "POST /skep/v1/services/:id/rollback": "operator",
   "POST /skep/v1/services/:id/rollback/plan": "operator",
 
+  "GET /skep/v1/operations": "viewer",
+  "GET /skep/v1/operations/:id": "viewer",
+  // Most kinds of operation need an administrator: the route checks that.
+  "POST /skep/v1/operations/:id/cancel": "operator",
+
   "GET /skep/v1/one-offs/:id": "viewer",
   "POST /skep/v1/one-offs": "operator",
   "POST /skep/v1/one-offs/:id/renew": "operator",

@@ -1,11 +1,11 @@
 /** What the records of its volumes mean for a service, above all while their node is down. */
+import { formatDuration } from "../../../../shared/core/format-duration.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { isDown } from "../../../../shared/model/node.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../shared/records/volume.js";
-import { formatDuration } from "../../../orchestration/explain/core/format-duration.js";
 import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf } from "../../../volume-operations/core/copies.js";

@@ -2,6 +2,7 @@
  * Conditions of a service that no single task shows: update and rebalance progress, and nodes that
  * are unavailable or avoided.
  */
+import { formatDuration } from "../../../../shared/core/format-duration.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type LivenessLimits, livenessLimits } from "../../../../shared/model/liveness-limits.js";
 import {
@@ -20,7 +21,6 @@ import {
 } from "../../orchestrator/core/updater/update-settings.js";
 import { avoidanceSettings } from "../../scheduler/core/failure-log.js";
 import { describePrimary } from "./describe-primary.js";
-import { formatDuration } from "./format-duration.js";
 import { describeHeldStops } from "./held-stops.js";
 import { hasFailed, rollbackCause, wasRolledBack } from "./last-failure.js";
 import type { SimulatedState } from "./simulated-state.js";

@@ -1,4 +1,5 @@
 /** Summarizes the state of a task and what it is waiting for, as a phrase that follows its name. */
+import { formatDuration } from "../../../../shared/core/format-duration.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { roleOf } from "../../../../shared/model/primary.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
@@ -11,7 +12,6 @@ import type { ServiceContext } from "../../orchestrator/core/service-context.js"
 import { slotKey, slotOf, tasksOfSlot } from "../../orchestrator/core/slot.js";
 import { describeStop } from "../../orchestrator/core/stop-slot.js";
 import { describeAbsence } from "../../orchestrator/core/volume-node.js";
-import { formatDuration } from "./format-duration.js";
 
 export function summarizeTask(
   task: Task,

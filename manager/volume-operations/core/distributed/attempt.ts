@@ -5,6 +5,7 @@ import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { fail, waitUpTo } from "../../../operations/core/step.js";
 import {
   type DistributedData,
   findDistributed,
@@ -20,7 +21,7 @@ import {
   readyMembers,
   writingMembers,
 } from "../distributed-access.js";
-import { change, fail, type Run, type Situation, type Step, waitUpTo } from "../step.js";
+import { change, type Run, type Situation, type Step } from "../step.js";
 
 /** Each can take as long as a whole dump, and the cause may be the same everywhere. */
 const FAILURES_MAX = 3;

@@ -2,12 +2,13 @@
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { isDown } from "../../../../shared/model/node.js";
 import type { LiveData, Upload } from "../../../backups/core/transfers.js";
+import { fail, waitUpTo } from "../../../operations/core/step.js";
 import { mountOf } from "../../../volumes/core/distributed.js";
 import { newMomentMs, rejectIncomplete } from "../back-up.js";
 import { end } from "../ending.js";
 import { listRepository } from "../listing.js";
 import { claimPruning, prune, pruningProblem } from "../retention.js";
-import { change, changeOnce, fail, perform, type Step, waitUpTo } from "../step.js";
+import { change, changeOnce, perform, type Step } from "../step.js";
 import { type Attempt, orElsewhere, stepName } from "./attempt.js";
 import { awaitsHolders, contentDoubt, lastBackup, presentContent } from "./content.js";
 

@@ -11,6 +11,7 @@ import { isSharedMount } from "../../../../shared/model/shared-volumes.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { fail } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { mountOf } from "../../../volumes/core/distributed.js";
 import {
@@ -20,7 +21,6 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../../volumes/core/read-volumes.js";
-import { fail } from "../step.js";
 import { contentDoubt } from "./content.js";
 
 type Request = Pick<VolumeOperation, "copy" | "discardsCurrent" | "nodeId" | "operation">;

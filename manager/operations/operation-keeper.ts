@@ -1,5 +1,5 @@
 /**
- * The leader's loop for operations on volumes. It asks the planner for each subject's next step, and
+ * The leader's loop for one kind of operation. It asks the planner for each subject's next step, and
  * carries that out. It decides nothing itself, and keeps two rules:
  *
  * - A change is planned again inside its transaction, so its conditions hold when it is committed.
@@ -7,49 +7,58 @@
  */
 import { childController } from "../../shared/async/signals.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
+import { assert } from "../../shared/errors/assert.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { newId } from "../../shared/model/ids.js";
-import type { Random } from "../../shared/ports/random.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
 import { ControlLoop } from "../loops/control-loop.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
-import type { Transaction } from "../store/store-access.js";
-import { allVolumes } from "../volumes/core/read-volumes.js";
-import { collectingDelayMs } from "../volumes/volume-keeper.js";
-import { idOfSubject, nextStep, type Subject } from "./core/planner.js";
-import type { Answer, EffectStep, Memory, Result, Step } from "./core/step.js";
-import { affectedSubjects, allSubjects, followsEveryCommit } from "./core/subjects.js";
-import { carryOut, type EffectOptions, showStep } from "./effects.js";
-import { write } from "./write-step.js";
+import type { StoreAccess, Transaction } from "../store/store-access.js";
+import type { EffectStep, PlanningInput, Result, Step, StepError } from "./core/step.js";
+import type { OperationKind } from "./operation-kind.js";
 
 /** Only a transaction takes a place. Effects and waits do not. */
 const SUBJECTS_AT_ONCE = 16;
 /** The wall clock may jump while a timer runs. */
 const WAKE_MAX_MS = MINUTE_MS;
 
-export interface OperationKeeperOptions extends EffectOptions {
-  readonly random: Random;
+export interface OperationKeeperOptions {
+  readonly store: StoreAccess;
+  readonly clock: Clock;
+  readonly logger: Logger;
 }
 
-interface Work {
-  readonly results: Map<string, Result>;
-  present?: Memory["present"];
-  /** That of the present step. */
+interface Work<Answer> {
+  readonly results: Map<string, Result<Answer>>;
+  present?: PlanningInput["present"];
+  /** The text of the present step. */
   text?: string | undefined;
   effect?:
     | { readonly name: string; readonly controller: AbortController; readonly ended: Promise<void> }
     | undefined;
 }
 
-export class OperationKeeper implements LeaderLoop {
-  readonly name = "operation keeper";
+export class OperationKeeper<
+  Writes,
+  Effect,
+  Answer,
+  Subject extends string = string,
+> implements LeaderLoop {
+  readonly name: string;
+  readonly #kind: OperationKind<Writes, Effect, Answer, Subject>;
   readonly #options: OperationKeeperOptions;
   readonly #loop: ControlLoop<Subject | "all">;
-  readonly #work = new Map<Subject, Work>();
+  readonly #work = new Map<Subject, Work<Answer>>();
   /** The subjects that any commit may concern. */
   readonly #waiting = new Set<Subject>();
   #allDelayMs: number | undefined;
 
-  constructor(options: OperationKeeperOptions) {
+  constructor(
+    kind: OperationKind<Writes, Effect, Answer, Subject>,
+    options: OperationKeeperOptions,
+  ) {
+    this.name = kind.name;
+    this.#kind = kind;
     this.#options = options;
     this.#loop = new ControlLoop({
       ...options,
@@ -66,7 +75,7 @@ export class OperationKeeper implements LeaderLoop {
     const watch = this.#options.store.watch(({ events }) => {
       this.#enqueue(this.#waiting);
       for (const event of events)
-        this.#enqueue(affectedSubjects(this.#options.store.committed, event));
+        this.#enqueue(this.#kind.affectedSubjects(this.#options.store.committed, event));
     });
     try {
       this.#loop.enqueue("all");
@@ -75,6 +84,11 @@ export class OperationKeeper implements LeaderLoop {
       watch.close();
       await Promise.all([...this.#work.values()].flatMap(({ effect }) => effect?.ended ?? []));
     }
+  }
+
+  /** Plans the subject again, because an input outside the store has changed. */
+  wake(subject: Subject): void {
+    this.#loop.enqueue(subject);
   }
 
   #enqueue(subjects: Iterable<Subject | "all">): void {
@@ -86,14 +100,14 @@ export class OperationKeeper implements LeaderLoop {
   }
 
   #enqueueAll(): void {
-    const { storage, store } = this.#options;
-    this.#allDelayMs = collectingDelayMs(allVolumes(store.committed).length);
-    this.#enqueue(allSubjects(store.committed, storage.unclosed()));
+    const view = this.#options.store.committed;
+    this.#allDelayMs = this.#kind.collectingDelayMs?.(view);
+    this.#enqueue(this.#kind.allSubjects(view));
   }
 
   async #reconcile(subject: Subject, signal: AbortSignal): Promise<void> {
     const { clock, store } = this.#options;
-    const work: Work = this.#work.get(subject) ?? { results: new Map() };
+    const work: Work<Answer> = this.#work.get(subject) ?? { results: new Map() };
     const step = this.#plan(subject, work, { view: store.committed, atMs: clock.wallMs() });
     this.#work.set(subject, work);
     this.#waiting.delete(subject);
@@ -113,10 +127,10 @@ export class OperationKeeper implements LeaderLoop {
     if (isNew) work.present = { name: step.name, sinceMs: clock.nowMs() };
     // The reason for a wait may change while it lasts.
     if (step.text !== undefined && (isNew || (step.kind === "wait" && step.text !== work.text)))
-      showStep(this.#options, idOfSubject(subject), step.text);
+      this.#kind.showText?.(step.text, subject);
     work.text = step.text;
     this.#loop.enqueueAfter(subject, Math.ceil(Math.min(step.wakeInMs ?? Infinity, WAKE_MAX_MS)));
-    if (step.kind === "wait" && followsEveryCommit(subject)) this.#waiting.add(subject);
+    if (step.kind === "wait" && this.#kind.followsEveryCommit(subject)) this.#waiting.add(subject);
     if (step.kind === "wait" || work.effect !== undefined) return;
     const controller = childController(signal);
     const ended = this.#perform(subject, work, step, controller.signal).finally(() => {
@@ -129,62 +143,72 @@ export class OperationKeeper implements LeaderLoop {
 
   #plan(
     subject: Subject,
-    { present, results }: Work,
+    { present, results }: Work<Answer>,
     { atMs, view }: Pick<Transaction, "atMs" | "view">,
-  ): Step | undefined {
-    const { clock, random, storage } = this.#options;
-    const problemOf = (key: string): string | undefined =>
-      [...(this.#work.get(`copies/${key}`)?.results.values() ?? [])].findLast(({ error }) => error)
-        ?.error?.message;
-    const readers = {
-      newId: (): string => newId(random),
-      unclosed: (): readonly string[] => storage.unclosed(),
-      problemOf,
-    };
-    return nextStep({ view, atMs, nowMs: clock.nowMs(), present, results, ...readers }, subject);
+  ): Step<Writes, Effect> | undefined {
+    const input = { view, atMs, nowMs: this.#options.clock.nowMs(), present, results };
+    return this.#kind.plan(input, subject, (other) => [
+      ...(this.#work.get(other)?.results.values() ?? []),
+    ]);
   }
 
-  async #change(subject: Subject, work: Work): Promise<void> {
+  async #change(subject: Subject, work: Work<Answer>): Promise<void> {
     const { clock, store } = this.#options;
     const startedMs = clock.nowMs();
-    const name = await store.update((tx) => {
-      const step = this.#plan(subject, work, tx);
-      if (step?.kind !== "change") return undefined;
-      write(tx, step);
-      return step.name;
-    });
-    if (name !== undefined) work.results.set(name, { startedMs, endedMs: clock.nowMs(), tries: 1 });
+    const attempt: { name?: string | undefined; thrown?: unknown } = {};
+    let outcome: { error?: StepError } = {};
+    try {
+      await store.update((tx) => {
+        const step = this.#plan(subject, work, tx);
+        if (step?.kind !== "change") return;
+        attempt.name = step.name;
+        try {
+          this.#kind.write(tx, step, subject);
+        } catch (error) {
+          attempt.thrown = error;
+          throw error;
+        }
+      });
+    } catch (error) {
+      // An error of the log, such as a lost leadership, says nothing about the change.
+      const isRefusal = error === attempt.thrown && error instanceof ClusterError;
+      if (!isRefusal || attempt.name === undefined) throw error;
+      // A planner that repeats a refused change needs the loop's back-off.
+      if (work.results.get(attempt.name)?.error !== undefined) throw error;
+      outcome = { error: { message: error.message, isUnavailable: false, isRefusal } };
+    }
+    if (attempt.name !== undefined) {
+      const result = { ...outcome, startedMs, endedMs: clock.nowMs(), tries: 1 };
+      work.results.set(attempt.name, result as Result<Answer>);
+    }
     this.#loop.enqueue(subject);
   }
 
   async #perform(
     subject: Subject,
-    { results }: Work,
-    { effect, name }: EffectStep,
+    { results }: Work<Answer>,
+    { effect, name }: EffectStep<Effect>,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, logger } = this.#options;
+    assert(this.#kind.carryOut !== undefined, "a kind that plans effects carries them out");
     const { startedMs = clock.nowMs(), tries = 0 } = results.get(name) ?? {};
-    let answer: Answer;
+    let outcome: Answer | { error: StepError };
     try {
-      answer = await carryOut(this.#options, effect, signal, idOfSubject(subject));
+      outcome = await this.#kind.carryOut(effect, signal, subject);
     } catch (error) {
-      // Only an order can be repeated from any point. A download, for example, needs an empty volume.
-      if (signal.aborted && effect.kind === "order") return;
+      if (signal.aborted && !this.#kind.failsWhenAborted?.(effect)) return;
       const isExpected = error instanceof ClusterError;
       if (!signal.aborted)
         logger[isExpected ? "warn" : "error"](
-          { subject, step: name, error },
-          "a step on volumes failed",
+          { loop: this.name, subject, step: name, error },
+          "a step of an operation failed",
         );
       const message = signal.aborted ? "it was interrupted" : (error as Error).message;
-      answer = {
-        error: {
-          message,
-          isUnavailable: signal.aborted || (isExpected && error.code === "unavailable"),
-        },
-      };
+      const isUnavailable = signal.aborted || (isExpected && error.code === "unavailable");
+      outcome = { error: { message, isUnavailable } };
     }
-    results.set(name, { ...answer, startedMs, endedMs: clock.nowMs(), tries: tries + 1 });
+    const result = { ...outcome, startedMs, endedMs: clock.nowMs(), tries: tries + 1 };
+    results.set(name, result as Result<Answer>);
   }
 }

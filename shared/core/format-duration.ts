@@ -1,5 +1,5 @@
 /** Formats durations in the notation of Docker's flags, to the second: `1m30s`. */
-import { SECOND_MS } from "../../../../shared/core/time.js";
+import { SECOND_MS } from "./time.js";
 
 const S_PER_MINUTE = 60;
 const S_PER_HOUR = 3_600;

@@ -1,0 +1,53 @@
+/** The operations of all kinds as the API shows them. Operations on volumes have records of their own. */
+import type { ClientRole } from "../../../../shared/docker-api/client-certificate.js";
+import type { Operation } from "../../../../shared/docker-api/operation.js";
+import { AmbiguousError, NotFoundError } from "../../../../shared/errors/cluster-error.js";
+import { asOperation } from "../../../../shared/model/volume-operation-view.js";
+import { findOperation } from "../../../operations/core/read-operations.js";
+import { findRecord, listRecords } from "../../../records/core/read-records.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { endedOperations } from "../../../volumes/core/ended-operations.js";
+import { allOperations } from "../../../volumes/core/read-volumes.js";
+import { showEnded, showRunning } from "../../volumes/core/show-operations.js";
+
+const OPERATOR_KINDS: readonly string[] = ["deploy", "rollback", "watch"];
+
+export function roleToCancel({ Kind }: Operation): ClientRole {
+  return OPERATOR_KINDS.includes(Kind) ? "operator" : "admin";
+}
+
+/** The newest operation is first. */
+export function listOperations(view: StoreView): Operation[] {
+  return [
+    ...listRecords(view, "operation").map((record) => record.facts.operation),
+    ...allOperations(view).map((running) => asOperation(showRunning(running), running.volumes)),
+    ...endedOperations(view).map((ended) => asOperation(showEnded(ended), ended.volumes)),
+  ].sort((a, b) => Date.parse(b.StartedAt) - Date.parse(a.StartedAt));
+}
+
+/**
+ * @param reference an id, the subject of a running operation, or the beginning of an id
+ * @throws NotFoundError, AmbiguousError
+ */
+export function resolveOperation(view: StoreView, reference: string): Operation {
+  // A client that follows an operation asks by its id after every commit, which must not cost a listing.
+  const stored = findOperation(view, reference);
+  if (stored !== undefined) return stored.operation;
+  const onVolumes = findRecord(view, "volume-operation", reference)?.facts;
+  if (onVolumes !== undefined) return asOperation(showRunning(onVolumes), onVolumes.volumes);
+
+  const all = listOperations(view);
+  const bySubject = all.filter(
+    ({ State, Subject }) => State === "running" && Subject === reference,
+  );
+  const matches =
+    bySubject.length > 0 ? bySubject : all.filter(({ ID }) => ID.startsWith(reference));
+  if (matches.length > 1) throw new AmbiguousError("operation", reference, matches.length);
+  if (matches[0] === undefined)
+    throw new NotFoundError(
+      "operation",
+      reference,
+      "To list the operations, run `skep operation ls --all`.",
+    );
+  return matches[0];
+}

@@ -1,0 +1,73 @@
+/** Lists, follows and cancels operations. Every manager answers the reads from its own copy of the state. */
+import { createHash } from "node:crypto";
+
+import type { FastifyInstance, FastifyRequest } from "fastify";
+
+import { SECOND_MS } from "../../../shared/core/time.js";
+import type { FollowedOperation } from "../../../shared/docker-api/operation.js";
+import { BACKUP_SECRETS } from "../../backups/repository.js";
+import { requestCancellation } from "../../operations/operation-records.js";
+import { findRecord } from "../../records/core/read-records.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { Transaction } from "../../store/store-access.js";
+import { firstKey } from "../../volume-operations/core/choose-node.js";
+import { cancelOperation } from "../../volume-operations/requests.js";
+import { clientOf, requireRole } from "../access/api-client.js";
+import { writerFor } from "../access/client-writer.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
+import { serve } from "../route-handler.js";
+import { listOperations, resolveOperation, roleToCancel } from "./core/list-operations.js";
+
+/** A long poll is short, because only the next request shows that this manager has lost the others. */
+const LONG_POLL_MS = 2 * SECOND_MS;
+/** The changes of this period share one answer. */
+const CHECK_PERIOD_MS = 50;
+
+export function serveOperationProgress(app: FastifyInstance, context: ApiContext): void {
+  serve(app, "GET /skep/v1/operations", async (request) => {
+    const subject = queryText(request, "subject");
+    const operations = await readCommitted(context, listOperations);
+    return operations
+      .filter(({ State }) => State === "running" || queryFlag(request, "all"))
+      .filter(({ Subject }) => subject === undefined || Subject === subject)
+      .map(({ Log: _log, ...summary }) => summary);
+  });
+
+  serve(app, "GET /skep/v1/operations/:id", async (request, reply) => {
+    const { clock, host } = context;
+    const known = queryText(request, "after");
+    const deadlineMs = clock.nowMs() + LONG_POLL_MS;
+    let shown = await readCommitted(context, (view) => withVersion(view, pathId(request)));
+    let checkedSequence: number | undefined;
+    while (shown.Version === known && clock.nowMs() < deadlineMs && !reply.raw.destroyed) {
+      await clock.sleep(CHECK_PERIOD_MS, new AbortController().signal);
+      const view = host.manager().store.committed;
+      if (view.sequence !== checkedSequence) shown = withVersion(view, shown.ID);
+      checkedSequence = view.sequence;
+    }
+    return shown;
+  });
+
+  serve(app, "POST /skep/v1/operations/:id/cancel", async (request) => {
+    await writerFor(request, context, BACKUP_SECRETS).update(
+      (tx) => cancel(tx, request, pathId(request)),
+      idempotent(request, "cancel-operation", () => undefined),
+    );
+  });
+}
+
+function withVersion(view: StoreView, reference: string): FollowedOperation {
+  const operation = resolveOperation(view, reference);
+  const version = createHash("sha256").update(JSON.stringify(operation)).digest("hex");
+  return { ...operation, Version: version };
+}
+
+/** An operation that has ended stays as it is. */
+function cancel(tx: Transaction, request: FastifyRequest, reference: string): void {
+  const operation = resolveOperation(tx.view, reference);
+  requireRole(clientOf(request), roleToCancel(operation), `cancelling a ${operation.Kind}`);
+  const onVolumes = findRecord(tx.view, "volume-operation", operation.ID)?.facts;
+  if (onVolumes === undefined) requestCancellation(tx, operation.ID);
+  else cancelOperation(tx, firstKey(onVolumes));
+}

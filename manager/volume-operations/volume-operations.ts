@@ -1,0 +1,43 @@
+/** Connects the planner of volumes, its writes and its effects to the keeper of operations. */
+import { newId } from "../../shared/model/ids.js";
+import type { Random } from "../../shared/ports/random.js";
+import type { LeaderLoop } from "../loops/leader-loops.js";
+import { OperationKeeper } from "../operations/operation-keeper.js";
+import type { OperationKind } from "../operations/operation-kind.js";
+import { allVolumes } from "../volumes/core/read-volumes.js";
+import { collectingDelayMs } from "../volumes/volume-keeper.js";
+import { idOfSubject, nextStep, type Subject } from "./core/planner.js";
+import type { Answer, Effect, Writes } from "./core/step.js";
+import { affectedSubjects, allSubjects, followsEveryCommit } from "./core/subjects.js";
+import { carryOut, type EffectOptions, showStep } from "./effects.js";
+import { write } from "./write-step.js";
+
+export function volumeOperationKeeper(
+  options: EffectOptions & { readonly random: Random },
+): LeaderLoop {
+  const { random, storage } = options;
+  const kind: OperationKind<Writes, Effect, Answer, Subject> = {
+    name: "volume operations",
+    allSubjects: (view) => allSubjects(view, storage.unclosed()),
+    affectedSubjects,
+    collectingDelayMs: (view) => collectingDelayMs(allVolumes(view).length),
+    followsEveryCommit,
+    plan: (input, subject, resultsOf) =>
+      nextStep(
+        {
+          ...input,
+          newId: () => newId(random),
+          unclosed: () => storage.unclosed(),
+          problemOf: (key) =>
+            resultsOf(`copies/${key}`).findLast(({ error }) => error)?.error?.message,
+        },
+        subject,
+      ),
+    write,
+    carryOut: (effect, signal, subject) => carryOut(options, effect, signal, idOfSubject(subject)),
+    // Only an order can be repeated from any point. A download, for example, needs an empty volume.
+    failsWhenAborted: (effect) => effect.kind !== "order",
+    showText: (text, subject) => showStep(options, idOfSubject(subject), text),
+  };
+  return new OperationKeeper(kind, options);
+}

@@ -1,0 +1,12 @@
+/** The record of an operation. Its key is the operation's id. A new leader continues from it. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { Operation } from "../docker-api/operation.js";
+
+/** Each kind of operation keeps its state in an optional field of its own. */
+export const OperationFacts = Type.Object({
+  operation: Operation,
+  /** The cluster's epoch when the operation began. */
+  epoch: Type.Number(),
+});
+export type OperationFacts = Static<typeof OperationFacts>;
