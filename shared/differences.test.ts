@@ -33,8 +33,12 @@ test.each<[string, unknown, unknown, string[]]>([
 test.each([
   [{ Env: ["A: s3/cr+et="] }, "+ Env[A: (hidden)]"],
   [{ Env: ["A:s3cret=", "A s3cret"] }, "+ Env[A: (hidden)]"],
+  [{ Env: ["A:s3cret==", "A:postgres://a:s3cret@db?ssl=1"] }, "+ Env[A: (hidden)]"],
+  [{ Env: ["Logging:Level=s3cret"] }, "+ Env[Logging:Level]"],
+  [{ Labels: { "aws:team": "s3cret" } }, "+ Labels.aws:team: (hidden)"],
+  [{ Labels: { "a:s3cret": "" } }, "+ Labels.a: (hidden)"],
   [{ Labels: { "a: s3cret": "" } }, "+ Labels.a: (hidden)"],
   [{ Mounts: [{ Labels: { "a: s3cret": "" } }] }, '+ Mounts[{"Labels":{"a":"(hidden)"}}]'],
-])("the value that %j has in a name is hidden", (after, line) => {
+])("%j shows its whole name, but no value within that name", (after, line) => {
   expect(differences({}, after)).toEqual([line]);
 });

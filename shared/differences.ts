@@ -1,6 +1,6 @@
 /** Compares two JSON values; one line per changed path: `ContainerSpec.Image: a → b`. */
 import type { Difference } from "./docker-api/stack-plan.js";
-import { placeWithoutValue } from "./hidden-values.js";
+import { withHiddenValues } from "./hidden-values.js";
 import { canonicalText } from "./model/stable-hash.js";
 
 /** A longer path is not followed, because it would be repeated for each value below it. */
@@ -28,9 +28,10 @@ export function differences(
 export function describeDifferences(all: readonly Difference[], values: SecretValues): string[] {
   const signs = new Map<string, string>();
   for (const difference of all) {
-    const line = describeDifference(difference);
-    const place = values === "hidden" ? placeWithoutValue(difference) : undefined;
-    const text = place ?? line.slice(2);
+    const line = describeDifference(
+      values === "hidden" ? withHiddenValues(difference) : difference,
+    );
+    const text = line.slice(2);
     const sign = line.charAt(0);
     const earlier = signs.get(text) ?? sign;
     signs.set(text, earlier === sign ? sign : "~");
@@ -58,6 +59,8 @@ export function findDifferences(before: unknown, after: unknown): Difference[] {
 export function describeDifference({ After, Before, ...place }: Difference): string {
   if (Before === undefined) return `+ ${shown(place, After)}`;
   if (After === undefined) return `- ${shown(place, Before)}`;
+  // Two hidden values look the same.
+  if (Before === After) return `~ ${shown(place, After)}`;
   return `~ ${shown(place)}: ${Before} → ${After}`;
 }
 

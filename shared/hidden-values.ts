@@ -12,22 +12,37 @@ const FREE_TEXT = /(?:^|\.)(?:(?:Command|Args|Healthcheck\.Test)$|LogDriver\.Opt
 const VARIABLES = /(?:^|\.)Env$/;
 /** The options of a volume's driver have the login for a share. */
 const LISTS_WITH_OPTIONS = /(?:^|\.)(?:Mounts|Networks)$/;
-/** A list entry `NAME: value`, written for `NAME=value`, has its value in its name. */
-const VALUE_IN_NAME = /[:\s].*/s;
+/** .NET separates the sections of a setting by colons, as in `Logging:LogLevel:Default`. */
+const SECTIONED_NAME = /^[\w.-]+(?::[\w.-]+)+$/;
+const HIDDEN = "(hidden)";
 
-/** @returns the place of the difference without such a value; undefined if it has none */
-export function placeWithoutValue({ Entry, Path }: Difference): string | undefined {
+export function withHiddenValues(difference: Difference): Difference {
+  const { After, Before, Entry, Path } = difference;
   const label = LABEL.exec(Path)?.[1];
   const isHidden = label === undefined ? FREE_TEXT.test(Path) : !isPublicLabel(label);
-  if (isHidden) return `${Path.replace(VALUE_IN_NAME, "")}: (hidden)`;
-  if (Entry === undefined) return undefined;
+  if (isHidden)
+    return {
+      Path: nameAlone(Path, After || Before),
+      ...(Before !== undefined && { Before: HIDDEN }),
+      ...(After !== undefined && { After: HIDDEN }),
+    };
+  if (Entry === undefined) return difference;
   if (VARIABLES.test(Path)) {
-    const name = Entry.replace(/=.*/s, "");
-    return `${Path}[${name.replace(VALUE_IN_NAME, ": (hidden)")}]`;
+    const [written = "", value] = Entry.split(/=(.*)/s);
+    const name = nameAlone(written, value);
+    return { ...difference, Entry: name === written ? name : `${name}: ${HIDDEN}` };
   }
-  if (!LISTS_WITH_OPTIONS.test(Path)) return undefined;
-  const entry = JSON.stringify(JSON.parse(Entry), withoutOptionValues);
-  return entry === Entry ? undefined : `${Path}[${entry}]`;
+  if (!LISTS_WITH_OPTIONS.test(Path)) return difference;
+  return { ...difference, Entry: JSON.stringify(JSON.parse(Entry), withoutOptionValues) };
+}
+
+/**
+ * A list entry `NAME: value` or `NAME:value`, written for `NAME=value`, has its value in its name.
+ * What looks like its value is then empty, or the padding of base64.
+ */
+function nameAlone(name: string, value = ""): string {
+  const isRealName = SECTIONED_NAME.test(name) && /[^=]/.test(value);
+  return isRealName ? name : name.replace(/[:\s].*/s, "");
 }
 
 function isPublicLabel(label: string): boolean {
@@ -41,9 +56,6 @@ function withoutOptionValues(field: string, value: unknown): unknown {
   if (!MAP_FIELDS.has(field) || value === null || Array.isArray(value)) return value;
   const entries = Object.entries(value as Readonly<Record<string, string>>);
   return Object.fromEntries(
-    entries.map(([key, text]) => [
-      key.replace(VALUE_IN_NAME, ""),
-      isPublicLabel(key) ? text : "(hidden)",
-    ]),
+    entries.map(([key, text]) => [nameAlone(key, text), isPublicLabel(key) ? text : HIDDEN]),
   );
 }

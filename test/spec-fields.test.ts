@@ -20,6 +20,7 @@ import { SecretSpec } from "../shared/docker-api/secret.js";
 import { ServiceSpec } from "../shared/docker-api/service-spec.js";
 import { SwarmInitRequest, SwarmJoinRequest, SwarmSpec } from "../shared/docker-api/swarm-spec.js";
 import { TaskSpec } from "../shared/docker-api/task-spec.js";
+import { composeKeyOf } from "../shared/model/compose-keys.js";
 import { GO_STRUCTS } from "../shared/template/core/go-types.js";
 import type { PlaceholderValues } from "../shared/template/core/placeholders.js";
 import { containerConfig } from "../worker/engine/docker/container-config.js";
@@ -222,4 +223,16 @@ describe("an operator", () => {
       hostAccessOf({ ContainerSpec: { Devices: [], Privileged: false } } as TaskSpec),
     ).toBeUndefined();
   });
+});
+
+test("every field of a service has its key of a Compose file, with its unit", () => {
+  // Skep sets these fields, or refuses them.
+  const withoutKey =
+    /\.(ForceUpdate|Platforms|Runtime|PluginSpec|NetworkAttachmentSpec|SecretID|ConfigID)\b/;
+  const amount = /(Bytes|CPUs|Delay|Interval|Monitor|Period|Timeout|Window)$/;
+  for (const { path } of fieldsOf(ServiceSpec, "")) {
+    const found = composeKeyOf(path.slice(1));
+    expect(found === undefined, path).toBe(withoutKey.test(path));
+    if (amount.test(path)) expect(found?.unit, path).toBeDefined();
+  }
 });

@@ -116,7 +116,7 @@ describe("the plan", () => {
     const keys = `ports: [{ target: 1, published: 81, mode: host }], deploy: { placement: ${placement} }`;
     await deploy(`x-route: a.test:80, ${keys}`);
     expect((await deploy(`x-route: a.test:90, ${keys}`, "deploy --plan")).stdout).toContain(
-      "no node has room for both\n  Cause: a change of its route\n",
+      "no node has room for both\n  Cause: a change of its x-route\n",
     );
   });
 
@@ -156,7 +156,7 @@ describe("a change of mode", () => {
     const there = await deploy(`${VOLUME}, ${keys}`, "deploy", policy);
     expect(there).toMatchObject({ status: 0 });
     expect(there.stdout).toContain(
-      `recreate service myshop_web\n    ~ Mode: replicated → ${mode}\n`,
+      `recreate service myshop_web\n    ~ deploy.mode: replicated → ${mode}\n`,
     );
     expect(there.stderr).not.toContain("loses");
     expect(await deploy(VOLUME, "deploy", policy)).toMatchObject({ status: 0 });

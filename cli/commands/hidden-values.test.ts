@@ -43,28 +43,27 @@ test("plans, deployments, rollbacks and histories name what changes, and show va
   const plan = await shop.deployed(COMPOSE, "--plan");
   expect(leaks(plan)).toEqual([]);
   expect(plan.stdout.match(/^ +[-+~] .*/gm)?.join("\n")).toMatchInlineSnapshot(`
-    "  ~ Labels.auth: (hidden)
-      ~ Labels.com.docker.stack.image: web:1 → web:2
-      ~ Labels.skep.backup.myshop_data.dump: (hidden)
-      ~ Labels.skep.backup.myshop_data.load: (hidden)
-      ~ TaskTemplate.ContainerSpec.Args: (hidden)
-      ~ TaskTemplate.ContainerSpec.Command: (hidden)
-      + TaskTemplate.ContainerSpec.Env[NEW]
-      - TaskTemplate.ContainerSpec.Env[OLD]
-      ~ TaskTemplate.ContainerSpec.Env[PW]
-      ~ TaskTemplate.ContainerSpec.Env[TAG]
-      ~ TaskTemplate.ContainerSpec.Env[URL]
-      ~ TaskTemplate.ContainerSpec.Healthcheck.Test: (hidden)
-      ~ TaskTemplate.ContainerSpec.Image: web:1 → web:2
-      ~ TaskTemplate.ContainerSpec.Labels.auth: (hidden)
-      ~ TaskTemplate.ContainerSpec.Labels.skep.ready.cmd: (hidden)
-      ~ TaskTemplate.ContainerSpec.Mounts[{"Type":"volume","Source":"myshop_share","Target":"/share","VolumeOptions":{"Labels":{"com.docker.stack.namespace":"myshop"},"DriverConfig":{"Options":{"device":"(hidden)","o":"(hidden)","type":"(hidden)"}}}}]
-      ~ TaskTemplate.LogDriver.Options.splunk-token: (hidden)"
+    "  ~ command: (hidden)
+      ~ deploy.labels.auth: (hidden)
+      ~ entrypoint: (hidden)
+      + environment.NEW
+      - environment.OLD
+      ~ environment.PW
+      ~ environment.TAG
+      ~ environment.URL
+      ~ healthcheck.test: (hidden)
+      ~ image: web:1 → web:2
+      ~ labels.auth: (hidden)
+      ~ logging.options.splunk-token: (hidden)
+      ~ volumes: myshop_share:/share { driver_opts.device: (hidden), driver_opts.o: (hidden), driver_opts.type: (hidden) }
+      ~ volumes.myshop_data.x-backup.dump: (hidden)
+      ~ volumes.myshop_data.x-backup.load: (hidden)
+      ~ x-ready.cmd: (hidden)"
   `);
   expect(leaks(await shop.deployed(COMPOSE, "--plan --show-values"))).toEqual(PASSWORDS);
 
   const deployed = await shop.deployed(COMPOSE);
-  expect(deployed.stdout).toContain("~ TaskTemplate.ContainerSpec.Env[PW]\n");
+  expect(deployed.stdout).toContain("~ environment.PW\n");
   expect(leaks(deployed)).toEqual([]);
   for (const line of ["rollback -p myshop --plan", "service history myshop_web"]) {
     expect(revealed(await shop.output(line), ...PASSWORDS), line).toEqual([]);

@@ -53,18 +53,16 @@ secrets: { key: { content: second } }`;
       restore config app.conf
       restore secret myshop_key
       update service myshop_db
-        ~ Labels.com.docker.stack.image: db:2 → warms-up-20s
-        + TaskTemplate.ContainerSpec.Healthcheck.Interval: 1000000000
-        + TaskTemplate.ContainerSpec.Healthcheck.StartPeriod: 3600000000000
-        + TaskTemplate.ContainerSpec.Healthcheck.Test: (hidden)
-        ~ TaskTemplate.ContainerSpec.Image: db:2 → warms-up-20s:latest
+        + healthcheck.interval: 1s
+        + healthcheck.start_period: 1h
+        + healthcheck.test: (hidden)
+        ~ image: db:2 → warms-up-20s:latest
       create service myshop_old
       update service myshop_api
-        + Labels.a: (hidden)
-        ~ Labels.com.docker.stack.image: crash → api:1
+        + deploy.labels.a: (hidden)
         ~ file /app.conf
-        ~ TaskTemplate.ContainerSpec.Image: crash:latest → api:1
         ~ file key
+        ~ image: crash:latest → api:1
       remove service myshop_cache
       leave job myshop_migrate as it is
     myshop_db will be interrupted: its only task stops before the new one starts; update_config.order: start-first avoids that

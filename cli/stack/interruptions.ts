@@ -2,34 +2,25 @@
 import { describeDifference } from "../../shared/differences.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { Difference, ServiceStep } from "../../shared/docker-api/stack-plan.js";
+import { composeKeyOf } from "../../shared/model/compose-keys.js";
 import { localVolumes } from "../../shared/model/local-volumes.js";
 import { isJob } from "../../shared/model/service.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
+import { withoutConsequences } from "./compose-differences.js";
 import { modeOf } from "./mode-change.js";
 import { fileOf } from "./service-changes.js";
 import { IMAGE_LABEL } from "./specs/stack-names.js";
 
 const IMAGE = "TaskTemplate.ContainerSpec.Image";
 
-/** These follow from other changes, or replace no task. */
-const NO_CAUSE =
-  /^(TaskTemplate\.(ForceUpdate|Placement\.Platforms)|UpdateConfig|RollbackConfig|Labels\.(?!skep\.route$))/;
-
-const FIELD_WORDS = new Map([
-  ["Args", "command"],
-  ["Command", "entrypoint"],
-  ["EndpointSpec", "ports"],
-  ["Env", "environment"],
-  ["Hosts", "extra_hosts"],
-  ["Labels.skep.route", "route"],
-  ["Mode.Replicated.Replicas", "replicas"],
-]);
+/** These replace no task. */
+const NO_CAUSE = /^(UpdateConfig|RollbackConfig|Labels\.(?!skep\.route$))/;
 
 export function interruptionLines(step: ServiceStep): string[] {
   const { Differences = [], Forced, Interruption, Plan } = step;
   if (Interruption === undefined) return [];
   const tag = movedTag(Differences);
-  const changed = Differences.filter(
+  const changed = withoutConsequences(Differences).filter(
     ({ Path }) => !NO_CAUSE.test(Path) && !(tag && Path === IMAGE),
   );
   const causes = [
@@ -62,9 +53,8 @@ function movedTag(differences: readonly Difference[]): string | undefined {
 function subjectOf(difference: Difference): string {
   const file = fileOf(difference);
   if (file !== undefined) return `file ${file}`;
-  const [field = ""] = difference.Path.replace(/^TaskTemplate\.(ContainerSpec\.)?/, "").split(".");
-  const words = field.replaceAll(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase();
-  return FIELD_WORDS.get(difference.Path) ?? FIELD_WORDS.get(field) ?? words;
+  const key = composeKeyOf(difference.Path)?.key ?? difference.Path;
+  return key.replace(/^deploy\./, "").replace(/\..*/s, "");
 }
 
 /** The manager plans a change of mode as a removal and a new service. */

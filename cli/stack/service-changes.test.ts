@@ -26,11 +26,6 @@ describe.each(["this release", "0.3.0"])("in a plan of %s", (release) => {
     };
     expect(
       changesInShort(stepOf({ ContainerSpec: before }, { ContainerSpec: after }), "hidden"),
-    ).toEqual([
-      "~ file /a",
-      "- file /b",
-      '+ file /c"d',
-      "+ TaskTemplate.ContainerSpec.Image: web@sha256:000000000000",
-    ]);
+    ).toEqual(["~ file /a", "- file /b", '+ file /c"d', "+ image: web@sha256:000000000000"]);
   });
 });

@@ -1,7 +1,9 @@
 /** Reads what the plan of a deployment changes in a service. */
 import { describeDifferences, type SecretValues } from "../../shared/differences.js";
 import type { Difference, ServiceStep } from "../../shared/docker-api/stack-plan.js";
+import { withHiddenValues } from "../../shared/hidden-values.js";
 import { earlierDifference } from "../../shared/model/earlier-releases.js";
+import { composeDifferences, FORCE_UPDATE, withoutConsequences } from "./compose-differences.js";
 
 type Step = Pick<ServiceStep, "Changes" | "Differences" | "Do">;
 
@@ -15,7 +17,7 @@ export function createsRevision(step: Step): boolean {
 }
 
 export function changesInFull(step: Step, values: SecretValues): string[] {
-  return describeDifferences(differencesOf(step), values);
+  return changeLines(differencesOf(step), values);
 }
 
 /** Digests are cut, and a file is named by its path instead of by its two references. */
@@ -26,9 +28,16 @@ export function changesInShort(step: Step, values: SecretValues): string[] {
     const { Entry: _entry, ...sides } = difference;
     return { ...sides, Path: `file ${file}` };
   });
-  return describeDifferences(all, values).map((line) =>
-    line.replaceAll(/(@sha256:\w{12})\w{52}/g, "$1"),
-  );
+  return changeLines(all, values).map((line) => line.replaceAll(/(@sha256:\w{12})\w{52}/g, "$1"));
+}
+
+function changeLines(all: readonly Difference[], values: SecretValues): string[] {
+  const causes = withoutConsequences(all);
+  if (causes.length === 0 && all.some(({ Path }) => Path === FORCE_UPDATE))
+    return ["its tasks are started again"];
+  // The field of the spec decides what is hidden, so this comes before the change of words.
+  const visible = values === "hidden" ? causes.map(withHiddenValues) : causes;
+  return describeDifferences(composeDifferences(visible), "shown");
 }
 
 function differencesOf({ Changes, Differences }: Step): readonly Difference[] {

@@ -11,6 +11,11 @@ export interface EngineFeature {
   readonly apiMinor: number;
 }
 
+export interface ContainerFeature extends EngineFeature {
+  /** The path of the option in a `ContainerSpec`. */
+  readonly field: string;
+}
+
 /** The first Docker Engine release with each minor version of the API. */
 const ENGINE_OF_API: Readonly<Record<number, string>> = {
   43: "24.0",
@@ -45,16 +50,22 @@ const MOUNT_FEATURES: readonly MountFeature[] = [
   { what: "an image mount", apiMinor: 48, isUsed: ({ Type: type }) => type === "image" },
 ];
 
+const START_INTERVAL: ContainerFeature = {
+  what: "a health check start interval",
+  field: "Healthcheck.StartInterval",
+  apiMinor: 44,
+};
+
 /** The options in use that some engines ignore, for services and single containers. */
 export function containerFeatures(
   mounts: readonly Mount[],
   health: HealthConfig | undefined,
-): readonly EngineFeature[] {
+): readonly ContainerFeature[] {
   const ofMounts = MOUNT_FEATURES.filter(({ isUsed }) => mounts.some(isUsed));
   const hasStartInterval = (health?.StartInterval ?? 0) !== 0;
   return [
-    ...ofMounts.map(({ what, apiMinor }) => ({ what, apiMinor })),
-    ...(hasStartInterval ? [{ what: "a health check start interval", apiMinor: 44 }] : []),
+    ...ofMounts.map(({ what, apiMinor }) => ({ what, field: "Mounts", apiMinor })),
+    ...(hasStartInterval ? [START_INTERVAL] : []),
   ];
 }
 

@@ -27,11 +27,10 @@ create network shop_back
 create config shop_settings
 create service shop_cache
 update service shop_db
-  ~ Labels.com.docker.stack.image: db:1 → db:2
-  ~ TaskTemplate.ContainerSpec.Image: db:1 → db:2
-  + TaskTemplate.Networks[{"Target":"shop_back","Aliases":["db"]}]
+  ~ image: db:1 → db:2
+  + networks: shop_back
 update service shop_web
-  + TaskTemplate.ForceUpdate: 1`,
+  its tasks are started again`,
   );
   expect(swarm.api.changeCount).toBe(before);
 });

@@ -23,6 +23,7 @@ import {
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
+import { inComposeWords } from "../../../shared/model/compose-keys.js";
 import { type NetworkId, newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
 import { serviceName } from "../../../shared/model/service.js";
 import { namedLabelWarnings } from "../../../shared/model/settings/check-labels.js";
@@ -277,7 +278,7 @@ class RefusedChangeError extends ClusterError {
   readonly code: ErrorCode;
 
   constructor(object: string, cause: ClusterError) {
-    super(`${object}: ${cause.message}`, { cause });
+    super(`${object}: ${inComposeWords(cause)}`, { cause });
     this.code = cause.code;
   }
 }

@@ -1,6 +1,6 @@
 /** Checks that a service with settings of canaries can have any. */
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
-import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
 import { CANARY_LABELS, canarySettings } from "../../../../shared/model/canary.js";
 import {
   localVolumes,
@@ -13,7 +13,7 @@ import { isRouted } from "../../../../shared/model/route.js";
 export function checkCanaries(spec: ServiceSpec): void {
   const { Labels: labels = {}, Mode: mode, TaskTemplate: template = {} } = spec;
   const refuse = (label: string, problem: string): never => {
-    throw new InvalidArgumentError(`invalid label ${label}: ${problem}`);
+    throw invalidServiceLabel(label, problem);
   };
   const { count } = CANARY_LABELS;
   for (const label of Object.values(CANARY_LABELS)) {

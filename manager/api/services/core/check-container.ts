@@ -13,6 +13,8 @@ import type {
 } from "../../../../shared/docker-api/container-spec.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { inField, InvalidFieldError } from "../../../../shared/errors/invalid-field.js";
+import { CONTAINER } from "../../../../shared/model/compose-keys.js";
 import { containerOptions, targetAndOptions } from "../../../../shared/model/container-options.js";
 import { parseImageReference } from "../../../../shared/model/image-reference.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
@@ -24,8 +26,8 @@ const HEALTH_TIME_MIN_NS = NS_PER_MS;
 
 /** @throws InvalidArgumentError */
 export function checkContainer(container: ContainerSpec): void {
-  checkImage(container.Image ?? "");
-  checkEnvironment(container.Env ?? []);
+  inField(`${CONTAINER}.Image`, () => checkImage(container.Image ?? ""));
+  inField(`${CONTAINER}.Env`, () => checkEnvironment(container.Env ?? []));
   const problem =
     labelsProblem("container", container.Labels) ??
     container.Mounts?.map(
@@ -33,28 +35,48 @@ export function checkContainer(container: ContainerSpec): void {
     ).find(Boolean);
   if (problem !== undefined) throw new InvalidArgumentError(problem);
   const { selinux = [], tmpfs = [] } = containerOptions(container);
-  checkRelabelled(container.Mounts ?? [], selinux);
-  checkMounts([
-    ...(container.Mounts ?? []),
-    ...tmpfs.map((one) => ({ Target: targetAndOptions(one)[0] })),
-  ]);
-  checkHealth(container.Healthcheck ?? {});
-  checkNameservers(container.DNSConfig?.Nameservers ?? []);
-  checkResolverNames("DNS search domain", container.DNSConfig?.Search ?? []);
-  checkResolverNames("DNS option", container.DNSConfig?.Options ?? []);
-  checkResolverNames(
-    "host name",
-    [container.Hostname ?? ""].filter((name) => !name.includes("{{")),
+  inField(`${CONTAINER}.Mounts`, () => checkRelabelled(container.Mounts ?? [], selinux));
+  inField(`${CONTAINER}.Mounts`, () =>
+    checkMounts([
+      ...(container.Mounts ?? []),
+      ...tmpfs.map((one) => ({ Target: targetAndOptions(one)[0] })),
+    ]),
   );
-  checkResolverNames(
-    "entry for /etc/hosts",
-    (container.Hosts ?? []).flatMap((line) => line.split(/[ \t]/)),
+  checkHealth(container.Healthcheck ?? {});
+  inField(`${CONTAINER}.DNSConfig.Nameservers`, () =>
+    checkNameservers(container.DNSConfig?.Nameservers ?? []),
+  );
+  inField(`${CONTAINER}.DNSConfig.Search`, () =>
+    checkResolverNames("DNS search domain", container.DNSConfig?.Search ?? []),
+  );
+  inField(`${CONTAINER}.DNSConfig.Options`, () =>
+    checkResolverNames("DNS option", container.DNSConfig?.Options ?? []),
+  );
+  inField(`${CONTAINER}.Hostname`, () =>
+    checkResolverNames(
+      "host name",
+      [container.Hostname ?? ""].filter((name) => !name.includes("{{")),
+    ),
+  );
+  inField(`${CONTAINER}.Hosts`, () =>
+    checkResolverNames(
+      "entry for /etc/hosts",
+      (container.Hosts ?? []).flatMap((line) => line.split(/[ \t]/)),
+    ),
   );
   if ((container.StopGracePeriod ?? 0) < 0) {
-    throw new InvalidArgumentError("ContainerSpec: stop-grace-period cannot be negative");
+    throw new InvalidFieldError(
+      `${CONTAINER}.StopGracePeriod`,
+      "ContainerSpec: stop-grace-period cannot be negative",
+      "it cannot be negative",
+    );
   }
-  checkReferences("secret", (container.Secrets ?? []).map(secretReference));
-  checkReferences("config", (container.Configs ?? []).map(configReference));
+  inField(`${CONTAINER}.Secrets`, () =>
+    checkReferences("secret", (container.Secrets ?? []).map(secretReference)),
+  );
+  inField(`${CONTAINER}.Configs`, () =>
+    checkReferences("config", (container.Configs ?? []).map(configReference)),
+  );
   checkCredentialSpec(container);
 }
 
@@ -140,13 +162,19 @@ function checkHealth(health: HealthConfig): void {
   for (const name of ["Interval", "Timeout", "StartPeriod", "StartInterval"] as const) {
     const nanoseconds = health[name] ?? 0;
     if (nanoseconds !== 0 && nanoseconds < HEALTH_TIME_MIN_NS) {
-      throw new InvalidArgumentError(
+      throw new InvalidFieldError(
+        `${CONTAINER}.Healthcheck.${name}`,
         `ContainerSpec: ${name} in HealthConfig cannot be less than 1ms`,
+        "it cannot be less than 1ms",
       );
     }
   }
   if ((health.Retries ?? 0) < 0) {
-    throw new InvalidArgumentError("ContainerSpec: Retries in HealthConfig cannot be negative");
+    throw new InvalidFieldError(
+      `${CONTAINER}.Healthcheck.Retries`,
+      "ContainerSpec: Retries in HealthConfig cannot be negative",
+      "it cannot be negative",
+    );
   }
 }
 

@@ -2,6 +2,7 @@
 import type { EndpointSpec } from "../../../../shared/docker-api/endpoint.js";
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { InvalidFieldError } from "../../../../shared/errors/invalid-field.js";
 import { addedPorts, isFixed, publishedPortKey } from "../../../../shared/model/added-ports.js";
 import { BOUND_PORTS_LABEL } from "../../../../shared/model/bound-ports.js";
 import { dataPathOf } from "../../../../shared/model/cluster.js";
@@ -63,7 +64,8 @@ export function checkPortsFree(endpoint: EndpointSpec, others: () => readonly Se
       const mode = isFixed(port) ? modes.get(publishedPortKey(port)) : undefined;
       if (mode === undefined || (mode === "host" && port.PublishMode === "host")) continue;
       const how = port.PublishMode === "host" ? "a host-published" : "an ingress";
-      throw new InvalidArgumentError(
+      throw new InvalidFieldError(
+        "EndpointSpec.Ports",
         `port '${port.PublishedPort ?? 0}' is already in use by service '${serviceName(other.frame)}' (${other.id}) as ${how} port`,
       );
     }
@@ -82,7 +84,7 @@ export function checkPortsOfSkepd(
   const added = addedPorts(frame, before);
   if (added.size === 0) return;
   const refuse = (port: string, user: string): never => {
-    throw new InvalidArgumentError(`port ${port} cannot be published: ${user}`);
+    throw new InvalidFieldError("EndpointSpec.Ports", `port ${port} cannot be published: ${user}`);
   };
   const vxlan = portKey(dataPathOf(view.cluster()).port, "udp");
   if (added.has(vxlan)) refuse(vxlan, "it carries the overlay networks");

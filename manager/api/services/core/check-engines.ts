@@ -4,9 +4,12 @@
  */
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { InvalidFieldError } from "../../../../shared/errors/invalid-field.js";
+import { CONTAINER } from "../../../../shared/model/compose-keys.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import { containerOptions } from "../../../../shared/model/container-options.js";
 import {
+  type ContainerFeature,
   containerFeatures,
   describeRequirement,
   type EngineFeature,
@@ -48,7 +51,8 @@ export function checkEngines(view: StoreView, template: TaskSpec, current: TaskS
     .slice(0, NODES_SHOWN)
     .map((node) => `${nodeHostname(node)} has ${engineVersion(node)}`);
   const more = nodes.length > NODES_SHOWN ? ` and ${nodes.length - NODES_SHOWN} more` : "";
-  throw new InvalidArgumentError(
+  throw new InvalidFieldError(
+    `${CONTAINER}.${missing.field}`,
     `ContainerSpec: ${describeRequirement(missing)}, which no node that could run the service has: ${shown.join(", ")}${more}`,
   );
 }
@@ -63,7 +67,7 @@ function checkManagers(view: StoreView): void {
   if (obstacle !== undefined) throw new InvalidArgumentError(obstacle);
 }
 
-function featuresOf({ ContainerSpec: container = {} }: TaskSpec): readonly EngineFeature[] {
+function featuresOf({ ContainerSpec: container = {} }: TaskSpec): readonly ContainerFeature[] {
   return containerFeatures(container.Mounts ?? [], container.Healthcheck);
 }
 

@@ -3,8 +3,11 @@
  * would be rejected by every node again and again.
  */
 import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
+import type { Mount } from "../../../../shared/docker-api/mount.js";
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { InvalidFieldError } from "../../../../shared/errors/invalid-field.js";
+import { CONTAINER } from "../../../../shared/model/compose-keys.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import {
   fillEnvironment,
@@ -31,23 +34,30 @@ export function checkPlaceholders(spec: ServiceSpec): void {
     { nodeId: ID as NodeId, hostname: HOSTNAME },
     PLATFORM,
   );
-  const { Env: env = [], ...container } = spec.TaskTemplate?.ContainerSpec ?? {};
+  const { Env = [], Hostname = "", Mounts = [] } = spec.TaskTemplate?.ContainerSpec ?? {};
+  checkEach("Env", Env, (entry) => fillEnvironment(entry, values));
+  checkEach("Hostname", [Hostname], (text) => fillPlaceholders(text, values));
+  checkEach("Mounts", Mounts.flatMap(templatesOf), (text) => fillPlaceholders(text, values));
+}
+
+function checkEach(
+  field: keyof ContainerSpec,
+  texts: readonly string[],
+  fill: (text: string) => unknown,
+): void {
   try {
-    for (const entry of env) fillEnvironment(entry, values);
-    for (const text of templatesOf(container)) fillPlaceholders(text, values);
-  } catch (cause) {
-    if (!(cause instanceof InvalidArgumentError)) throw cause;
-    throw new InvalidArgumentError(`ContainerSpec: ${cause.message}`, { cause });
+    for (const text of texts) fill(text);
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error;
+    throw new InvalidFieldError(`${CONTAINER}.${field}`, `ContainerSpec: ${error.message}`);
   }
 }
 
-/** All texts that are expanded, except for the environment. */
-function templatesOf({ Hostname = "", Mounts = [] }: ContainerSpec): readonly string[] {
-  const ofMounts = Mounts.flatMap(({ Source = "", Target = "", VolumeOptions: volume = {} }) => [
+function templatesOf({ Source = "", Target = "", VolumeOptions: volume = {} }: Mount): string[] {
+  return [
     Source,
     Target,
     ...Object.values(volume.Labels ?? {}),
     ...Object.values(volume.DriverConfig?.Options ?? {}),
-  ]);
-  return [Hostname, ...ofMounts];
+  ];
 }

@@ -2,6 +2,7 @@
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { InvalidFieldError } from "../../../../shared/errors/invalid-field.js";
 import { canarySettings } from "../../../../shared/model/canary.js";
 import { cronProblem } from "../../../../shared/model/cron.js";
 import {
@@ -21,7 +22,9 @@ import { addressJobProblem } from "./check-address-job.js";
 /** @throws InvalidArgumentError */
 export function checkSchedule(frame: ServiceFrame): void {
   const problem = scheduleProblem(frame);
-  if (problem !== undefined) throw new InvalidArgumentError(problem);
+  if (problem === undefined) return;
+  const isOwn = frame.Labels?.[SCHEDULE_LABELS.cron] !== undefined;
+  throw new InvalidFieldError(isOwn ? `Labels.${SCHEDULE_LABELS.cron}` : "Labels", problem);
 }
 
 function scheduleProblem(frame: ServiceFrame): string | undefined {

@@ -8,6 +8,11 @@ import type {
   UpdateConfig,
 } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import {
+  inField,
+  InvalidFieldError,
+  invalidServiceLabel,
+} from "../../../../shared/errors/invalid-field.js";
 import { BOUND_PORTS_LABEL, boundPortsProblem } from "../../../../shared/model/bound-ports.js";
 import { isJob } from "../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../shared/model/service-name.js";
@@ -31,16 +36,15 @@ export function checkService(spec: ServiceSpec): void {
   checkPlaceholders(spec);
   checkMode(spec.Mode ?? {});
   if (isJob(spec) && spec.UpdateConfig !== undefined) {
-    throw new InvalidArgumentError("Jobs may not have an update config");
+    throw new InvalidFieldError("UpdateConfig", "Jobs may not have an update config");
   }
   checkUpdate("update", spec.UpdateConfig ?? {});
   checkUpdate("rollback", spec.RollbackConfig ?? {});
-  checkEndpoint(spec.EndpointSpec ?? {});
+  inField("EndpointSpec.Ports", () => checkEndpoint(spec.EndpointSpec ?? {}));
   const invalid = labelsProblem("service", spec.Labels);
   if (invalid !== undefined) throw new InvalidArgumentError(invalid);
   const problem = boundPortsProblem(spec);
-  if (problem !== undefined)
-    throw new InvalidArgumentError(`invalid label ${BOUND_PORTS_LABEL}: ${problem}`);
+  if (problem !== undefined) throw invalidServiceLabel(BOUND_PORTS_LABEL, problem);
   checkCanaries(spec);
   checkSchedule(spec);
   checkReadiness(spec);
@@ -60,23 +64,35 @@ function checkMode(mode: ServiceMode): void {
   if (modes.length > 1) throw new MalformedRequestError("must specify only one service mode");
   const replicas = mode.Replicated?.Replicas ?? mode.ReplicatedJob?.TotalCompletions ?? 1;
   if (replicas > REPLICAS_MAX) {
-    throw new InvalidArgumentError(
+    throw new InvalidFieldError(
+      "Mode.Replicated.Replicas",
       `invalid number of replicas ${replicas}: Must be at most ${REPLICAS_MAX}`,
     );
   }
 }
 
 function checkUpdate(which: "update" | "rollback", config: UpdateConfig): void {
+  const field = which === "update" ? "UpdateConfig" : "RollbackConfig";
   if ((config.Delay ?? 0) < 0) {
-    throw new InvalidArgumentError(`TaskSpec: ${which}-delay cannot be negative`);
+    throw new InvalidFieldError(
+      `${field}.Delay`,
+      `TaskSpec: ${which}-delay cannot be negative`,
+      "it cannot be negative",
+    );
   }
   if ((config.Monitor ?? 0) < 0) {
-    throw new InvalidArgumentError(`TaskSpec: ${which}-monitor cannot be negative`);
+    throw new InvalidFieldError(
+      `${field}.Monitor`,
+      `TaskSpec: ${which}-monitor cannot be negative`,
+      "it cannot be negative",
+    );
   }
   const ratio = config.MaxFailureRatio ?? 0;
   if (ratio < 0 || ratio > 1) {
-    throw new InvalidArgumentError(
+    throw new InvalidFieldError(
+      `${field}.MaxFailureRatio`,
       `TaskSpec: ${which}-maxfailureratio cannot be less than 0 or bigger than 1: ${ratio}`,
+      `it must be from 0 to 1, not ${ratio}`,
     );
   }
 }

@@ -5,6 +5,7 @@ import {
   InvalidArgumentError,
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
+import { inField, InvalidFieldError } from "../../../../shared/errors/invalid-field.js";
 import { parseConstraints } from "../../../../shared/model/constraint.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { NANO_CPUS_PER_CPU } from "../../../../shared/model/resources.js";
@@ -19,16 +20,24 @@ const MEMORY_BYTES_MIN = 4 * 1024 * 1024;
 /** @throws InvalidArgumentError, UnimplementedError */
 export function checkTaskTemplate(template: TaskSpec): void {
   const { Limits: limits = {}, Reservations: reservations = {} } = template.Resources ?? {};
-  for (const amounts of [limits, reservations]) {
-    checkCpus(amounts.NanoCPUs ?? 0);
-    checkMemory(amounts.MemoryBytes ?? 0);
+  for (const [name, amounts] of Object.entries({ Limits: limits, Reservations: reservations })) {
+    inField(`TaskTemplate.Resources.${name}.NanoCPUs`, () => checkCpus(amounts.NanoCPUs ?? 0));
+    inField(`TaskTemplate.Resources.${name}.MemoryBytes`, () =>
+      checkMemory(amounts.MemoryBytes ?? 0),
+    );
   }
-  checkGenerics(reservations.GenericResources ?? []);
+  inField("TaskTemplate.Resources.Reservations.GenericResources", () =>
+    checkGenerics(reservations.GenericResources ?? []),
+  );
   checkRestart(template.RestartPolicy ?? {});
-  parseConstraints(template.Placement?.Constraints ?? []);
-  checkResolverNames(
-    "alias",
-    (template.Networks ?? []).flatMap(({ Aliases = [] }) => Aliases),
+  inField("TaskTemplate.Placement.Constraints", () =>
+    parseConstraints(template.Placement?.Constraints ?? []),
+  );
+  inField("TaskTemplate.Networks", () =>
+    checkResolverNames(
+      "alias",
+      (template.Networks ?? []).flatMap(({ Aliases = [] }) => Aliases),
+    ),
   );
   checkRuntime(template);
 }
@@ -65,10 +74,18 @@ function checkGenerics(generics: readonly GenericResource[]): void {
 
 function checkRestart(policy: RestartPolicy): void {
   if ((policy.Delay ?? 0) < 0) {
-    throw new InvalidArgumentError("TaskSpec: restart-delay cannot be negative");
+    throw new InvalidFieldError(
+      "TaskTemplate.RestartPolicy.Delay",
+      "TaskSpec: restart-delay cannot be negative",
+      "it cannot be negative",
+    );
   }
   if ((policy.Window ?? 0) < 0) {
-    throw new InvalidArgumentError("TaskSpec: restart-window cannot be negative");
+    throw new InvalidFieldError(
+      "TaskTemplate.RestartPolicy.Window",
+      "TaskSpec: restart-window cannot be negative",
+      "it cannot be negative",
+    );
   }
 }
 

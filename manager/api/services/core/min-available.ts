@@ -3,7 +3,7 @@ import type {
   Service as ShownService,
   ServiceFrame,
 } from "../../../../shared/docker-api/service-spec.js";
-import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { InvalidFieldError, invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
 import {
   MIN_AVAILABLE_FORMAT,
   MIN_AVAILABLE_LABEL,
@@ -30,15 +30,17 @@ export function checkMinAvailable(
   const minimum = requestedMinimum(frame);
   if (minimum === 0) return;
   if (isJob(frame) || isScheduled(frame))
-    throw new InvalidArgumentError(
-      `invalid label ${MIN_AVAILABLE_LABEL}: the tasks of a job end, so it cannot have a minimum`,
+    throw invalidServiceLabel(
+      MIN_AVAILABLE_LABEL,
+      "the tasks of a job end, so it cannot have a minimum",
     );
   checkReadableByManagers(view, MIN_AVAILABLE_FORMAT);
   const missing = (one: ServiceFrame = {}): number => requestedMinimum(one) - minAvailable(one);
   if (ignoresMinimum || missing(frame) <= missing(before)) return;
   const name = serviceName(frame);
   const override = `, or use \`skep service scale --ignore-min-available ${name}=${minAvailable(frame)}\``;
-  throw new InvalidArgumentError(
+  throw new InvalidFieldError(
+    `Labels.${MIN_AVAILABLE_LABEL}`,
     `service ${name} would have fewer replicas (${minAvailable(frame)}) than its minimum of ready tasks (${minimum}): lower the minimum${before && requestedMinimum(before) === minimum ? override : ""}`,
   );
 }
