@@ -23,6 +23,7 @@ export interface FollowOptions {
   /** What Ctrl-C and SIGTERM do to the operation. The default is `cancel`. */
   readonly onInterrupt?: "cancel" | "detach";
   readonly showsLine?: (line: LogLine) => boolean;
+  /** By default, routine rows are shown only in a terminal. */
   readonly showsRow?: (row: OperationRow) => boolean;
   /** A terminal keeps a row whose text changes, and draws the new text below it. */
   readonly keepsRows?: boolean;
@@ -134,11 +135,10 @@ class Follower {
   }
 
   #showRows(rows: readonly OperationRow[]): void {
-    const { keepsRows, showsRow = () => true } = this.#options;
-    if (keepsRows && rows[0]?.Text !== this.#last?.Rows[0]?.Text) this.#display.leave();
     const { isTerminal } = this.#context.stdout;
-    const shown = rows.filter((row) => (isTerminal || !row.IsRoutine) && showsRow(row));
-    this.#display.show(shown.map(progressRow));
+    const { keepsRows, showsRow = (row) => isTerminal || !row.IsRoutine } = this.#options;
+    if (keepsRows && rows[0]?.Text !== this.#last?.Rows[0]?.Text) this.#display.leave();
+    this.#display.show(rows.filter(showsRow).map(progressRow));
   }
 }
 
