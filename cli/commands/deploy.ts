@@ -3,6 +3,7 @@ import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { UsageError } from "../errors.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { text } from "../flags/flag.js";
+import { toggle } from "../flags/numbers.js";
 import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
 
@@ -14,6 +15,7 @@ export const deployCommand = defineCommand({
   completion: namesOf("stack"),
   flags: {
     ...DEPLOY_FLAGS,
+    "build-log": toggle("Show the logs of builds and pushes, also if they succeed"),
     "build-on": text("Build with the engine of this node, instead of your own Docker", {
       completion: namesOf("node"),
     }),

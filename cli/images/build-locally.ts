@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-import { type CommandContext, printLine } from "../context.js";
+import type { CommandContext } from "../context.js";
 import { UsageError } from "../errors.js";
 import { IGNORE_FILE, packContext, PACKED_DOCKERFILE } from "./build-context.js";
 import type { BuildRequest } from "./build-request.js";
@@ -26,10 +26,9 @@ export async function findBuilder(context: CommandContext): Promise<Builder> {
 
 interface BuildOptions {
   readonly builder: Builder;
-  readonly isQuiet: boolean;
   readonly what: string;
-  /** For one of several builds at a time: it begins each line of the output. */
-  readonly label?: string | undefined;
+  /** Gets the log. */
+  readonly onLine: (line: string) => void;
 }
 
 /** Where Docker finds the Dockerfile and the context. `-` is the input. */
@@ -73,7 +72,7 @@ async function runBuild(
   context: CommandContext,
   build: BuildRequest,
   { file, input, place }: Sources,
-  { builder, isQuiet, label, what }: BuildOptions,
+  { builder, onLine, what }: BuildOptions,
 ): Promise<void> {
   const each = (flag: string, values: readonly (string | undefined)[]): string[] =>
     values.flatMap((value) => (value === undefined ? [] : `--${flag}=${value}`));
@@ -97,9 +96,7 @@ async function runBuild(
     ...each("add-host", build.extraHosts),
     ...each("shm-size", [build.shmSize]),
     ...each("cache-from", build.cacheFrom),
-    ...[build.noCache && "--no-cache", build.pull && "--pull", isQuiet && "--quiet"].filter(
-      (flag) => flag !== false,
-    ),
+    ...[build.noCache && "--no-cache", build.pull && "--pull"].filter((flag) => flag !== false),
     ...build.buildKitFlags.map(({ flag }) => flag),
   ];
   const env = {
@@ -108,13 +105,10 @@ async function runBuild(
     DOCKER_BUILDKIT: builder === "buildx" ? "1" : await classicSetting(context),
     // An attestation has the time of the build, so the same source would give another digest.
     BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
+    // The log goes to a pipe, on which the user's setting "tty" would fail.
+    BUILDKIT_PROGRESS: "plain",
   };
-  const onLine = (line: string): void => {
-    // The last words of a cancelled build would follow the error of the one that has failed.
-    if (!context.interrupted.aborted) printLine(context.stderr, `${label ?? ""} | ${line}`);
-  };
-  const options = { what, isQuiet, input, ...(label !== undefined && { onLine }) };
-  await runProgram({ ...context, env }, ["docker", ...args, "--", place], options);
+  await runProgram({ ...context, env }, ["docker", ...args, "--", place], { what, input, onLine });
 }
 
 /**

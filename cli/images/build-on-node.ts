@@ -6,15 +6,18 @@ import type { CommandContext } from "../context.js";
 import { packContext, PACKED_DOCKERFILE } from "./build-context.js";
 import type { BuildRequest } from "./build-request.js";
 
+interface NodeBuildOptions {
+  readonly node: string;
+  readonly what: string;
+  /** Gets the log. */
+  readonly onLine: (line: string) => void;
+}
+
 /** @throws ClusterError */
 export async function buildOnNode(
   context: CommandContext,
   build: BuildRequest,
-  {
-    isQuiet,
-    node,
-    what,
-  }: { readonly node: string; readonly isQuiet: boolean; readonly what: string },
+  { node, onLine, what }: NodeBuildOptions,
 ): Promise<void> {
   const { files } = build;
   const isRemote = files === undefined;
@@ -48,7 +51,7 @@ export async function buildOnNode(
     const failure = line.errorDetail?.message ?? line.error;
     if (failure !== undefined) throw new FailedPreconditionError(`${what} has failed: ${failure}`);
     isBuilt ||= line.stream?.startsWith("Successfully built") === true;
-    if (!isQuiet) context.stderr.write(line.stream ?? "");
+    for (const text of line.stream?.match(/[^\r\n]+/g) ?? []) onLine(text);
   }
   if (!isBuilt) throw new FailedPreconditionError(`${what} has ended before the image was built`);
 }

@@ -27,7 +27,6 @@ interface RunOptions {
   /** Names the work in an error. */
   readonly what: string;
   readonly input?: string | AsyncIterable<Buffer> | undefined;
-  readonly isQuiet?: boolean;
   /** Gets its standard output. What it throws ends the program. */
   readonly onOutput?: (chunk: Buffer) => void;
   /** Gets its messages. Without it, the program writes to the user's standard error, and can draw its own progress. */
@@ -38,14 +37,10 @@ interface RunOptions {
 export function runProgram(
   { env, interrupted: signal }: Caller,
   [program, ...args]: Words,
-  { input, isQuiet, onLine, onOutput, what }: RunOptions,
+  { input, onLine, onOutput, what }: RunOptions,
 ): Promise<void> {
   const messages = onLine ? "pipe" : 2;
-  const stdio: StdioOptions = [
-    "pipe",
-    onOutput ? "pipe" : isQuiet === true ? "ignore" : messages,
-    messages,
-  ];
+  const stdio: StdioOptions = ["pipe", onOutput ? "pipe" : messages, messages];
   return new Promise((resolve, reject) => {
     const fail = (reason: string): void =>
       reject(

@@ -13,6 +13,7 @@ export const RUN_FLAGS = {
   ...FILE_FLAGS,
   ...TERMINAL_FLAGS,
   build: toggle("Take the service from the Compose file and build it, even if it is deployed"),
+  "build-log": toggle("Show the logs of builds and pushes, also if they succeed"),
   "build-on": text("Build with the engine of this node, instead of your own Docker", {
     completion: namesOf("node"),
   }),

@@ -37,7 +37,11 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
   const service = whole.services.find((one) => one.name === name);
   if (service === undefined) throw new UsageError(`the Compose file has no service ${name}`);
   if (flags["no-deps"] !== true) checkDependencies(service, wanted);
-  const options = { node: flags["build-on"], isQuiet: flags.quiet === true };
+  const options = {
+    node: flags["build-on"],
+    isQuiet: flags.quiet === true,
+    showsLog: flags["build-log"] === true,
+  };
   const images = builds.length === 0 ? undefined : await shipBuilds(context, builds, options);
   const deployer = new ServiceDeployer(context, {
     existing,

@@ -28,7 +28,10 @@ import { ofStack } from "./stack-objects.js";
 
 interface Deployment {
   readonly project: Project;
-  readonly flags: DeployFlags & { readonly "build-on"?: string | undefined };
+  readonly flags: DeployFlags & {
+    readonly "build-on"?: string | undefined;
+    readonly "build-log"?: boolean;
+  };
   readonly report: DeployReport;
 }
 
@@ -80,7 +83,11 @@ async function provideImages(
   if (builds.length === 0) return new Map();
   const { lastBuilds, shipBuilds } = await import("./builds/ship-builds.js");
   if (flags.plan === true) return await lastBuilds(context, builds);
-  const options = { node: flags["build-on"], isQuiet: flags.quiet === true };
+  const options = {
+    node: flags["build-on"],
+    isQuiet: flags.quiet === true,
+    showsLog: flags["build-log"] === true,
+  };
   return await shipBuilds(context, builds, options);
 }
 

@@ -9,19 +9,23 @@ import { isRemoteContext } from "../../images/build-request.js";
 import { confirmImage } from "../../images/former-image.js";
 import { inspectImage } from "../../images/programs.js";
 import { pushImage } from "../../images/push-image.js";
-import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
+import { BuildProgress, type OutputOptions } from "./build-progress.js";
 import { type BuildStep, isSameBuild } from "./build-steps.js";
 
 /** More would mostly compete for memory. */
 const BUILDS_AT_ONCE = 4;
 
-export interface RunOptions {
+export interface RunOptions extends OutputOptions {
   readonly builder: Builder;
   /** Undefined for the user's own Docker. */
   readonly node: string | undefined;
   /** That of this machine. */
   readonly platform: string;
-  readonly isQuiet: boolean;
+}
+
+interface BuildOptions extends RunOptions {
+  readonly progress: BuildProgress;
+  readonly isAlone: boolean;
 }
 
 /** @param steps each after those of its bases @throws ClusterError after the other builds have ended */
@@ -34,11 +38,16 @@ export async function runBuilds(
   // The classic builder pulls a base image for each platform under the same name.
   const limit = options.builder === "buildx" ? Math.min(BUILDS_AT_ONCE, distinct.length) : 1;
   const builds = new Limiter(limit);
+  const progress = new BuildProgress(context, options);
   const begun: Promise<void>[] = [];
   const loops = distinct.map((step) => (interrupted: AbortSignal) => {
     const same = steps.filter((other) => isSameBuild(step, other));
     const run = (): Promise<void> =>
-      build({ ...context, interrupted }, step, same, { ...options, isAlone: limit === 1 });
+      build({ ...context, interrupted }, step, same, {
+        ...options,
+        progress,
+        isAlone: limit === 1,
+      });
     // Only the builder knows the bases of a Dockerfile behind a URL.
     const mayHaveBases = step.request.hasBases || isRemoteContext(step.request.context);
     const bases = Promise.all(mayHaveBases ? begun : []);
@@ -46,7 +55,11 @@ export async function runBuilds(
     begun.push(done);
     return done;
   });
-  await runConcurrently(context.interrupted, loops);
+  try {
+    await runConcurrently(context.interrupted, loops);
+  } finally {
+    if (!context.interrupted.aborted) progress.printFailedLog();
+  }
 }
 
 /** @param same the steps that get their image from this build */
@@ -54,7 +67,7 @@ async function build(
   context: CommandContext,
   { name, request }: BuildStep,
   same: readonly BuildStep[],
-  { builder, isAlone, isQuiet, node, platform }: RunOptions & { readonly isAlone: boolean },
+  { builder, isAlone, node, platform, progress }: BuildOptions,
 ): Promise<void> {
   const subject = `${same.map((one) => one.build.service).join(", ")} for ${request.platform}`;
   // The developer's own names must not get an image that this machine cannot run.
@@ -63,14 +76,14 @@ async function build(
     `${STORE_HOST}/${one.name}`,
     ...(isOwn ? one.request.tags : []),
   ]);
-  const [tagged, what] = [{ ...request, tags }, `the build of ${subject}`];
-  const label = isAlone ? undefined : name.replace(/^.*\/|:latest/g, "");
-  printLine(context.stdout, `Building ${subject}`);
-  if (node === undefined) await buildLocally(context, tagged, { builder, isQuiet, what, label });
-  else
-    await context.client.repeatAfterLoss(() =>
-      buildOnNode(context, tagged, { node, isQuiet, what }),
-    );
+  const tagged = { ...request, tags };
+  const what = `the build of ${subject}`;
+  const prefix = isAlone ? "" : `${name.replace(/^.*\/|:latest/g, "")} | `;
+  await progress.build(`Building ${subject}`, prefix, (onLine) =>
+    node === undefined
+      ? buildLocally(context, tagged, { builder, what, onLine })
+      : context.client.repeatAfterLoss(() => buildOnNode(context, tagged, { node, what, onLine })),
+  );
 }
 
 /**
@@ -81,7 +94,7 @@ async function build(
 export async function pushBuilds(
   context: CommandContext,
   steps: readonly BuildStep[],
-  { isQuiet, node }: RunOptions,
+  { node, ...output }: RunOptions,
 ): Promise<Map<BuildStep, string>> {
   const { client, stdout } = context;
   const confirm = ({ name }: BuildStep): Promise<string | undefined> =>
@@ -90,17 +103,18 @@ export async function pushBuilds(
   const digests = new Map<BuildStep, string>();
   for (const [at, step] of steps.entries()) {
     const { name } = step;
-    const [image, known] = [`${STORE_HOST}/${name}`, unchanged[at]];
-    printLine(
-      stdout,
-      known === undefined ? `Pushing ${image}` : `The cluster already has ${image}`,
+    const image = `${STORE_HOST}/${name}`;
+    const known = unchanged[at];
+    if (known !== undefined) {
+      printLine(stdout, `The cluster already has ${image}`);
+      digests.set(step, known);
+      continue;
+    }
+    const relatives = steps.filter((other) => other !== step).map((other) => other.name);
+    const digest = await new BuildProgress(context, output).push(`Pushing ${image}`, (display) =>
+      pushImage(context, { image, name, node, display, relatives }),
     );
-    const display = isQuiet ? NO_DISPLAY : createDisplay(stdout);
-    const relatives = steps.flatMap((other) => (other === step ? [] : other.name));
-    digests.set(
-      step,
-      known ?? (await pushImage(context, { image, name, node, display, relatives })),
-    );
+    digests.set(step, digest);
   }
   return digests;
 }

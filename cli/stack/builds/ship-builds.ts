@@ -9,6 +9,7 @@ import { UsageError } from "../../errors.js";
 import { findBuilder } from "../../images/build-locally.js";
 import { putIndex } from "../../images/manifests.js";
 import { requireImageStore } from "../../images/push-image.js";
+import type { OutputOptions } from "./build-progress.js";
 import { type BuildStep, buildSteps, type Platforms } from "./build-steps.js";
 import type { PlannedBuild } from "./plan-builds.js";
 import { mayKeepImage, reusableImage, SOURCES, sourcesDigest } from "./reuse.js";
@@ -17,10 +18,9 @@ import { pushBuilds, runBuilds } from "./run-builds.js";
 /** The image that services get, by the name that they have so far. */
 export type BuiltImages = ReadonlyMap<string, string>;
 
-export interface ShipOptions {
+export interface ShipOptions extends OutputOptions {
   /** Undefined for the user's own Docker. */
   readonly node: string | undefined;
-  readonly isQuiet: boolean;
 }
 
 /** @throws ClusterError */
@@ -63,7 +63,7 @@ export async function shipBuilds(
 async function buildAndPush(
   context: CommandContext,
   builds: readonly PlannedBuild[],
-  { isQuiet, node }: ShipOptions,
+  { node, ...output }: ShipOptions,
 ): Promise<Map<string, Map<string, string>>> {
   if (builds.length === 0) return new Map();
   const [builder, steps] = await Promise.all([
@@ -71,7 +71,7 @@ async function buildAndPush(
     stepsFor(context, builds),
   ]);
   if (builder === "classic") requireClassic(steps, node);
-  const options = { builder, node, isQuiet, platform: platformOf(machine()) };
+  const options = { ...output, builder, node, platform: platformOf(machine()) };
   await runBuilds(context, steps, options);
   const pushed = new Map(builds.map(({ name }) => [name, new Map<string, string>()]));
   const digests = await pushBuilds(

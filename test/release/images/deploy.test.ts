@@ -92,7 +92,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       expect(code, output + stderr).toBe(0);
       expect(stderr).not.toContain("DOCKER_BUILDKIT");
       expect(output).toMatch(
-        /^Building web for linux.*: Pushed\n.*Plan:\n.*create service site_web/s,
+        /^Building web for linux\S+\nPushing \S+\nPlan:\n.*create service site_web/s,
       );
       expect(output).toMatch(
         /site_web is published on [\d.]+:8080, [\d.]+:8080 \(tcp\)\nStack site can/,
@@ -122,7 +122,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
 
     test("sends only the layer that has changed, and can roll back without the hosts' copies", async () => {
       write("page.txt", "two");
-      expect((await deploy(on("host1"))).match(/: Pushed/g)).toHaveLength(1);
+      expect((await deploy(on("host1"), "--build-log")).match(/: Pushed/g)).toHaveLength(1);
       await expectOnAll("cat /site/page.txt", "two");
       expect(await inspect(".Spec.TaskTemplate.ContainerSpec.Labels")).toContain(
         `${git("rev-parse HEAD")}-dirty`,
@@ -157,7 +157,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
         write("page.txt", "together");
         await deploy(on(engine, withBuildx));
         write("page.txt", "apart");
-        expect((await deploy(developer)).match(/^\w{12}: Pushed/gm)).toHaveLength(1);
+        expect((await deploy(developer, "--build-log")).match(/^\w{12}: Pushed/gm)).toHaveLength(1);
         await expectOnAll("cat /site/page.txt", "apart");
         expect(await deploy(developer)).toMatch(/cluster already has .*Keeping service site_web/s);
       },
@@ -171,6 +171,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       write("both.yaml", JSON.stringify({ name: "both", services }));
       const { code, stderr } = await on("host2", withBuildx).run([
         "deploy",
+        "--build-log",
         "-c",
         join(folder, "both.yaml"),
       ]);
