@@ -243,6 +243,16 @@ test("a failed dump quotes no password of its task or its command", async () => 
   expect(await dump()).toContain("status 1: dump ${DB_PASSWORD} --pass=(hidden) -");
 });
 
+test("a failed load quotes no password of its task or its command", async () => {
+  await update([DATA], { "skep.backup.data.load": "load hunter4 --pass=hunter5 -" });
+  await runTask(DB);
+  const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
+  const target = { content: "dump", taskId: `of-${DB}` as TaskId } as const;
+  await expect(storage.overwrite(JOB, { key: "data", snapshot, target })).rejects.toThrow(
+    "loading the dump failed with status 1: load ${DB_PASSWORD} --pass=(hidden) -",
+  );
+});
+
 test.each([1, 2])("a failed check quotes no password from stream %i", async (stream) => {
   failureStream = stream;
   await update([DATA], { "skep.backup.data.check": "run hunter4 --pass=hunter5 -" });

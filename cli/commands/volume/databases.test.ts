@@ -147,3 +147,13 @@ describe("the node of a volume", () => {
     ]);
   });
 });
+
+test("`service explain` names the nodes that have the volume of another member", async () => {
+  await using swarm = await SimulatedSwarm.start();
+  await swarm.skep(`${DB} -d --replicas 4 --label skep.volumes.replicated=true db`);
+  await swarm.clock.advance(5_000);
+  const { stdout } = await swarm.skep("service explain db");
+  expect(stdout).toContain("volume of another member on 3 nodes");
+  for (const node of ["manager1", "n1", "n2"])
+    expect(stdout).toMatch(new RegExp(`${node}\\b.*has volume "data" of another member`));
+});

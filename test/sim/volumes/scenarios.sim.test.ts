@@ -236,6 +236,18 @@ describe.each(["members", "slots"] as const)("a member of %s that has lost its v
     }));
 });
 
+test("a lost member stays off the volume of the other, whose host is the only one left", () =>
+  play("members", async ({ home, user, world }) => {
+    const free = world.hosts.filter(({ copies }) => copies.length === 0);
+    for (const host of free) await user.setAvailability(host, "drain");
+    home.destroy();
+    await world.advance(OUTAGE_MS);
+    await user.removeFormerNodes();
+    await world.advance(OUTAGE_MS);
+    expect(world.violation).toBeUndefined();
+    expect(servicesThatWait(world)).toEqual([expect.stringContaining("volume of another member")]);
+  }));
+
 describe("a backup", () => {
   test("lets the services start again without a manager", () =>
     play("db", async ({ home, user, world }) => {

@@ -75,7 +75,7 @@ export const WORKLOADS = {
   members: {
     owner: "slot",
     distributed: "members@replicated",
-    services: [service("members", { members: REPLICATED }, APART)],
+    services: [service("members", { members: REPLICATED }, TWO)],
   },
   slots: {
     owner: "slot",

@@ -1,4 +1,7 @@
-/** A member that has lost its volume starts empty beside a kept copy if another member has the data, and only then. */
+/**
+ * Each member has a volume of its own. A member that has lost it starts empty beside a kept copy if
+ * another member has the data, and only then.
+ */
 import { allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
 import type { Container, Copy } from "../facts.js";
 import { type WorkloadName, workloadNameOf, workloadOf } from "../workloads.js";
@@ -33,6 +36,9 @@ export function checkMembers(world: World, name: WorkloadName): void {
     const { copies, service, slot } = container;
     const [copy] = copies;
     if (!isOwn(container) || copy === undefined) return;
+    const users = world.host(copy.host).running(copy);
+    if (users.some((other) => isOwn(other) && other.slot !== slot))
+      world.report("no two members run on one volume", `${copy.name} on ${copy.host}`);
     if (!originals.has(slot)) {
       originals.set(slot, copy);
       fill(copies);
