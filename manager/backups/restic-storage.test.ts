@@ -260,3 +260,9 @@ test.each([1, 2])("a failed check quotes no password from stream %i", async (str
   const failures = await storage.verify(JOB, [{ key: "data", into: "scratch", snapshot }]);
   expect(failures.get("data")).toContain("status 1: run ${DB_PASSWORD} --pass=(hidden) -");
 });
+
+test("a load that fails without a health check names the remedy", async () => {
+  const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
+  const failures = await storage.verify(JOB, [{ key: "data", into: "scratch", snapshot }]);
+  expect(failures.get("data")).toMatch(/^loading the dump failed.*give the service a health check/);
+});

@@ -4,6 +4,7 @@ import { variablesToMask } from "../../shared/model/mask-variables.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { StandIn } from "./core/policy-commands.js";
 import { shellCommand } from "./core/shell-command.js";
+import { ADD_START_CHECK, hasStartCheck } from "./core/start-check.js";
 import { CommandFailedError, run } from "./helper-commands.js";
 import { createHelper, HelperFailedError, removeHelpers, untilRunning } from "./helper-services.js";
 import type { Work } from "./work.js";
@@ -37,6 +38,8 @@ export async function runStandIn(
       });
     } catch (error) {
       if (!(error instanceof CommandFailedError || error instanceof HelperFailedError)) throw error;
+      if (kind === "load" && error instanceof CommandFailedError && !hasStartCheck(template))
+        error.message += `; if the server had not started yet, ${ADD_START_CHECK}`;
       onFailure(key, error);
     }
   }

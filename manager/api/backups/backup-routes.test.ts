@@ -155,3 +155,19 @@ test("a volume has one operation at a time, which can be cancelled", async () =>
   expect(await operate("data/restore")).toContain("accepted");
   expect((await api.get("/skep/v1/audit")).text).toMatch(/"backup".*"restore"/);
 });
+
+test("a load command gets a warning unless a check says when the server has started", async () => {
+  const policy = { "skep.backup.data.dump": "dump", "skep.backup.data.load": "load" };
+  const createWith = (name: string, more: object) => {
+    const Mounts = [{ Type: "volume", Source: "data", Target: "/d" }];
+    return create(name, policy, "data", {
+      TaskTemplate: { ContainerSpec: { Image: "db", Mounts, ...more } },
+    });
+  };
+  const warned = /^accepted .*give the service a health check/;
+  const silent = /^accepted (?!.*health check)/;
+  expect(await createWith("a", {})).toMatch(warned);
+  expect(await createWith("b", { Healthcheck: { Test: ["NONE"] } })).toMatch(warned);
+  expect(await createWith("c", { Healthcheck: { Test: ["CMD", "ping"] } })).toMatch(silent);
+  expect(await createWith("d", { Labels: { "skep.ready.cmd": "ping" } })).toMatch(silent);
+});

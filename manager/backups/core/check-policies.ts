@@ -30,6 +30,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { sourcesOf } from "../../volumes/core/mounts.js";
 import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
 import { distributedProblem } from "./check-distributed.js";
+import { ADD_START_CHECK, hasStartCheck } from "./start-check.js";
 
 /** Each policy is compared with those of all other services, and is a record of the state. */
 const POLICIES_MAX = 256;
@@ -144,6 +145,7 @@ export function backupWarnings(view: StoreView, service: Service): string[] {
     ...(repositoryFacts(view).settings === undefined
       ? [`no backups are taken: ${NO_REPOSITORY}.`]
       : []),
+    ...earlyLoadWarnings(view, service, volumes),
     ...disputes.slice(0, WARNINGS_MAX),
     ...left
       .slice(0, WARNINGS_MAX)
@@ -151,6 +153,18 @@ export function backupWarnings(view: StoreView, service: Service): string[] {
         (name) =>
           `it cannot start on another node by itself, because volume "${name}" has no recover_after.`,
       ),
+  ];
+}
+
+function earlyLoadWarnings(
+  view: StoreView,
+  { frame, id, revision }: Service,
+  volumes: readonly string[],
+): string[] {
+  const loaded = volumes.find((name) => backupPolicyOf(frame.Labels, name)?.load !== undefined);
+  if (loaded === undefined || hasStartCheck(view.revision(id, revision)?.template)) return [];
+  return [
+    `a restore of volume "${loaded}" fails if its load command runs before the server has started: ${ADD_START_CHECK}.`,
   ];
 }
 
