@@ -74,7 +74,12 @@ export async function startCaddy() {
   const folder = await temporaryFolder();
   const address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
   const pools: Pools = { main: ["127.0.0.1"], canary: ["127.0.0.1"] };
-  const resolver = await startResolver(pools);
+  /** The names of other versions. As in the router's DNS, an unknown one has the broadcast address. */
+  const names = new Map<string, readonly string[]>();
+  const resolver = await startResolver((name) => {
+    if (name.startsWith("other.")) return names.get(name) ?? ["255.255.255.255"];
+    return pools[name.startsWith("canary.") ? "canary" : "main"];
+  });
   const admin = join(folder, ADMIN_SOCKET);
   const env = { HOME: folder, CADDY_ADMIN: `unix/${admin}` };
   const child = spawn(await provideCaddy(), ["run"], { env, cwd: folder });
@@ -89,6 +94,7 @@ export async function startCaddy() {
     address,
     admin,
     folder,
+    names,
     pools,
     ports: PORTS,
     log: () => log,
@@ -139,13 +145,11 @@ async function ask(address: string, url: string, { body, headers, ...options }: 
 
 type Pools = Record<RoutedTask["pool"], readonly string[]>;
 
-async function startResolver(pools: Pools): Promise<string> {
+async function startResolver(addressesOf: (name: string) => readonly string[]): Promise<string> {
   const socket = createSocket("udp4", (query, { address, port }) => {
     const { id, questions = [] } = decode(query);
     const answers = questions.flatMap(({ name }) =>
-      pools[name.startsWith("canary.") ? "canary" : "main"].map(
-        (data) => ({ type: "A", name, data }) as const,
-      ),
+      addressesOf(name).map((data) => ({ type: "A", name, data }) as const),
     );
     const flags = AUTHORITATIVE_ANSWER;
     socket.send(encode({ type: "response", id, flags, questions, answers }), port, address);

@@ -8,7 +8,7 @@ import { testLogger } from "../../test/setup/bug-watch.js";
 import { RequestDrain } from "./request-drain.js";
 
 /** A router with the tasks `a` and `b`, whose addresses are their names. */
-async function router(busyAddresses: () => Promise<string[]>) {
+async function router(busyAddresses: () => Promise<string[]>, revisionOfB = 1) {
   const [clock, ended] = [new ManualClock(), new AbortController()];
   const confirmed: string[] = [];
   let endpoints: Endpoint[] = [];
@@ -31,7 +31,11 @@ async function router(busyAddresses: () => Promise<string[]>) {
       names: [],
       addresses: [id],
       state: serving.includes(id) ? "serving" : "silent",
-      routed: { serviceId: "web" as ServiceId, revision: 1, pool: "main" },
+      routed: {
+        serviceId: "web" as ServiceId,
+        revision: id === "b" ? revisionOfB : 1,
+        pool: "main",
+      },
     }));
     drain.follow((busy) => confirmed.push(`serving [${serving}], busy [${busy.join("")}]`));
     await clock.advance(forMs);
@@ -63,4 +67,12 @@ test("a Caddy that does not answer holds up no stop", async () => {
   const { confirmed, serve } = await router(() => Promise.reject(new UnavailableError("ended")));
   await serve("b", 350);
   expect(confirmed).toEqual(["serving [b], busy []"]);
+});
+
+test("the last task of a replaced version stays for the assets of its pages", async () => {
+  const { clock, confirmed, serve } = await router(() => Promise.resolve([]), 2);
+  await serve("b", 1_999);
+  expect(confirmed).toEqual(["serving [b], busy [a]"]);
+  await clock.advance(200);
+  expect(confirmed.at(-1)).toBe("serving [b], busy []");
 });

@@ -24,6 +24,8 @@ type Confirm = (busy: readonly TaskId[]) => void;
 /** For the DNS server to read its new state, and for requests that have just chosen their task. */
 const MARGIN_MS = 100;
 const POLL_MS = 200;
+/** For a browser to request the assets of the last page that a version has served. */
+const ASSETS_MS = 2_000;
 
 export class RequestDrain {
   readonly #options: RequestDrainOptions;
@@ -31,6 +33,8 @@ export class RequestDrain {
   /** The tasks to which requests go, and the time from which none goes to a former one. */
   #reached: ReadonlySet<TaskId> = new Set();
   #leftMs = 0;
+  /** Until when the last tasks of a replaced version count as busy. */
+  readonly #assetsUntilMs = new Map<TaskId, number>();
   /** Network states that are not confirmed yet, oldest first. */
   #waiting: { readonly confirm: Confirm; readonly dueMs: number }[] = [];
 
@@ -48,6 +52,7 @@ export class RequestDrain {
     const reached = new Set(serving.map(({ taskId }) => taskId));
     if (caddies().length > 0 && [...this.#reached].some((taskId) => !reached.has(taskId)))
       this.#leftMs = clock.nowMs() + REFRESH_MS + MARGIN_MS;
+    if (caddies().length > 0) this.#keepForAssets(serving);
     this.#reached = reached;
     this.#waiting.push({ confirm, dueMs: this.#leftMs });
     this.#wakeup.wake();
@@ -74,8 +79,20 @@ export class RequestDrain {
     }
   }
 
+  #keepForAssets(serving: readonly Endpoint[]): void {
+    const nowMs = this.#options.clock.nowMs();
+    for (const [taskId, untilMs] of this.#assetsUntilMs)
+      if (untilMs <= nowMs) this.#assetsUntilMs.delete(taskId);
+    for (const { routed, state, taskId } of this.#routed()) {
+      if (state === "serving" || routed?.pool !== "main" || !this.#reached.has(taskId)) continue;
+      const siblings = serving.filter((other) => other.routed?.serviceId === routed.serviceId);
+      const isReplaced = siblings.every((other) => (other.routed?.revision ?? 0) > routed.revision);
+      if (siblings.length > 0 && isReplaced) this.#assetsUntilMs.set(taskId, nowMs + ASSETS_MS);
+    }
+  }
+
   async #busyTasks(): Promise<TaskId[]> {
-    const { caddies, logger } = this.#options;
+    const { caddies, clock, logger } = this.#options;
     const left = this.#routed().filter(({ state }) => state !== "serving");
     if (left.length === 0) return [];
     const asked = caddies().map((caddy) =>
@@ -86,9 +103,13 @@ export class RequestDrain {
       }),
     );
     const busy = new Set((await Promise.all(asked)).flat());
-    return left.flatMap(({ addresses, taskId }) =>
-      addresses.some((one) => busy.has(one)) ? taskId : [],
-    );
+    const servesAssets = (taskId: TaskId): boolean =>
+      clock.nowMs() < (this.#assetsUntilMs.get(taskId) ?? 0);
+    return left
+      .filter(
+        ({ addresses, taskId }) => servesAssets(taskId) || addresses.some((one) => busy.has(one)),
+      )
+      .map(({ taskId }) => taskId);
   }
 
   #routed(): Endpoint[] {

@@ -58,9 +58,12 @@ export const CHOSEN_POOL = "{http.vars.pool}";
 
 type Canary = NonNullable<ServedRoute["canary"]>;
 
-/** Browsers name the purpose of a request. Without a cookie, the version of the asset's page is unknown. */
+/** Browsers name the purpose of a request in `Sec-Fetch-Dest`. */
+export const ASSET_DESTINATIONS = ["script", "style", "image", "font", "worker", "manifest"];
+
+/** Without a cookie, the version of the asset's page is unknown. */
 export const ASSET_WITHOUT_COOKIE: Json = {
-  header: { "Sec-Fetch-Dest": ["script", "style", "image", "font", "worker", "manifest"] },
+  header: { "Sec-Fetch-Dest": ASSET_DESTINATIONS },
   vars: { "{http.regexp.visitor.pool}": [""] },
 };
 

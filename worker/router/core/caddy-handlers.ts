@@ -10,6 +10,7 @@ import {
   type RouteWithCookie,
   splitsVisitors,
 } from "./caddy-affinity.js";
+import { otherVersionRoute, tryOtherVersion } from "./caddy-assets.js";
 import { logRoute } from "./caddy-logging.js";
 import { proxy, retry, retryRoute, type Upstreams } from "./caddy-proxy.js";
 import { answer, type Json, redirect } from "./caddy-responses.js";
@@ -42,7 +43,7 @@ export function namedRoutes(routes: readonly RouteWithCookie[]): Json {
     const { canary, target } = route;
     if (target.kind !== "tasks") return [];
     const own = retryRoute(upstreamsOf(route, target));
-    if (canary === undefined) return [own];
+    if (canary === undefined) return [own, otherVersionRoute(upstreamsOf(route, target))];
     const choice = { handle: [choosePool(route, canary)] };
     return [own, retryRoute(canariesOf(route, target)), [choiceName(route), choice]];
   });
@@ -82,19 +83,23 @@ function toTasks(route: RouteWithCookie, target: Tasks): Json[] {
   const { canary, replicaCookie } = route;
   const upstreams = upstreamsOf(route, target);
   const sticky = replicaCookie === undefined ? [] : [PROTECT_REPLICA_COOKIE];
-  if (canary === undefined) return [...sticky, proxy(upstreams)];
+  if (canary === undefined)
+    return [...sticky, proxy(upstreams, onNotFound(tryOtherVersion(upstreams)))];
   // An asset that the stable tasks lack may belong to a page of the canaries.
   const routes = [
     { match: [ASSET_WITHOUT_COOKIE], handle: retry(canariesOf(route, target)) },
     { handle: [{ handler: "copy_response" }] },
   ];
-  const handle_response = [{ match: { status_code: [404] }, routes }];
   return [
     { handler: "log_append", key: "task", value: "{http.reverse_proxy.upstream.host}" },
     { handler: "invoke", name: choiceName(route) },
     ...sticky,
-    proxy(upstreams, splitsVisitors(canary) ? { handle_response } : {}),
+    proxy(upstreams, splitsVisitors(canary) ? onNotFound(routes) : {}),
   ];
+}
+
+function onNotFound(routes: readonly Json[]): Json {
+  return { handle_response: [{ match: { status_code: [404] }, routes }] };
 }
 
 function choiceName({ scheme, serviceId }: ServedRoute): string {

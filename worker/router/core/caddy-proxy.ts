@@ -32,7 +32,7 @@ const failedWith = (pattern: string): Json => ({
 const UNSENT = failedWith("^dial |^no upstreams available$");
 const REFUSED = failedWith("^dial .*connection refused$");
 /** A body can be read only once. */
-const REPEATABLE = {
+export const REPEATABLE = {
   method: ["GET", "HEAD"],
   header: { "Transfer-Encoding": null },
   vars: { "{http.request.header.Content-Length}": ["", "0"] },
@@ -56,9 +56,8 @@ export function proxy(upstreams: Upstreams, more: Json = {}): Json {
 
 /** Calls the route of `retryRoute`. */
 export function retry(upstreams: Upstreams): Json[] {
-  const ports = Object.fromEntries(upstreams.ports.map((port, at) => [`port${at}`, port]));
   return [
-    { handler: "vars", tasks: upstreams.name, ...ports },
+    { handler: "vars", tasks: upstreams.name, ...portVariables(upstreams) },
     { handler: "invoke", name: retryName(upstreams) },
   ];
 }
@@ -66,7 +65,7 @@ export function retry(upstreams: Upstreams): Json[] {
 /** The later attempts. Similar routes share them, because proxies take most of the time of a reload. */
 export function retryRoute(like: Upstreams): [name: string, route: Json] {
   const { cookie } = like;
-  const ports = like.ports.map((_, at) => `{http.vars.port${at}}`);
+  const ports = variablePorts(like);
   const attempts = (limits: Json): Json => ({
     ...reverseProxy({ ...like, name: "{http.vars.tasks}", ports }, { enabled: false }),
     // `retry_match` chooses the requests that are repeated although they were sent: none.
@@ -96,6 +95,15 @@ export function retryRoute(like: Upstreams): [name: string, route: Json] {
   return [retryName(like), { handle: [{ handler: "subroute", routes }] }];
 }
 
+/** Passes the ports to a shared route, which reads them with `variablePorts`. */
+export function portVariables({ ports }: Upstreams): Json {
+  return Object.fromEntries(ports.map((port, at) => [`port${at}`, port]));
+}
+
+export function variablePorts({ ports }: Upstreams): string[] {
+  return ports.map((_, at) => `{http.vars.port${at}}`);
+}
+
 function retryName({ cookie = "any", ports, protocol }: Upstreams): string {
   return `retry ${protocol} ${ports.length} ${cookie}`;
 }
@@ -117,12 +125,16 @@ function withoutCookie(name: string): Json {
   return { handler: "headers", request: { replace: { Cookie } } };
 }
 
-function reverseProxy({ name, ports, protocol }: Upstreams, keep_alive: Json): Json {
+export function reverseProxy(
+  { name, ports, protocol }: Upstreams,
+  keep_alive: Json,
+  refreshMs = REFRESH_MS,
+): Json {
   const sources = ports.map((port) => ({
     source: "a",
     name: `${name}.`,
     port,
-    refresh: `${REFRESH_MS}ms`,
+    refresh: `${refreshMs}ms`,
     resolver: { addresses: [ROUTER_RESOLVER] },
     versions: { ipv4: true, ipv6: false },
   }));

@@ -4,10 +4,10 @@ import type { NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { NameIndex } from "./dns-answers.js";
 import { withRouterNames } from "./router-names.js";
 
-const task = (address: string, pool: string, state = "serving") => ({
+const task = (address: string, pool: string, state = "serving", revision = 1) => ({
   addresses: [address, "fd00::1"],
   state,
-  routed: { serviceId: "web", revision: 1, pool },
+  routed: { serviceId: "web", revision, pool },
 });
 
 function resolve(name: string, endpoints: object[], from = "127.0.0.1"): unknown {
@@ -31,4 +31,16 @@ test("the router finds the tasks that serve, and canaries only by their own name
 test("other tasks stand in for missing canaries, and canaries for none", () => {
   expect(resolve("canary.web.routes", [task("10.0.0.1", "main")])).toEqual(["10.0.0.1"]);
   expect(resolve("main.web.routes", [task("10.0.0.3", "canary")])).toEqual(["255.255.255.255"]);
+});
+
+test("the other version of a task is one that serves, or a former one that still runs", () => {
+  const otherOf = (other: object) =>
+    resolve("other.10.0.0.1.routes", [task("10.0.0.1", "main", "serving", 2), other]);
+  expect(otherOf(task("10.0.0.2", "main", "serving", 3))).toEqual(["10.0.0.2"]);
+  expect(otherOf(task("10.0.0.2", "main", "silent", 1))).toEqual(["10.0.0.2"]);
+  const none = ["255.255.255.255"];
+  expect(otherOf(task("10.0.0.2", "main", "serving", 2))).toEqual(none);
+  expect(otherOf(task("10.0.0.2", "main", "silent", 3))).toEqual(none);
+  expect(otherOf(task("10.0.0.2", "canary", "serving", 3))).toEqual(none);
+  expect(otherOf({ ...task("10.0.0.2", "main", "silent", 1), node: "down" })).toEqual(none);
 });

@@ -1,0 +1,61 @@
+/**
+ * During an update, a page of one version names fingerprinted assets that the other version lacks. So a
+ * 404 for an asset is repeated at a task of another version. DNS knows whether there is one, so an update
+ * needs no reload.
+ */
+import { otherVersionName } from "../../network/dns/core/router-names.js";
+import { ASSET_DESTINATIONS } from "./caddy-affinity.js";
+import {
+  portVariables,
+  REPEATABLE,
+  reverseProxy,
+  type Upstreams,
+  variablePorts,
+} from "./caddy-proxy.js";
+import type { Json } from "./caddy-responses.js";
+
+/** Browsers name the purpose of a request only over HTTPS, and a CDN may not pass it on. */
+const ASSET_PATH = "(?i)\\.(m?js|css|map|wasm|woff2?|[ot]tf|svg|png|jpe?g|gif|webp|avif)$";
+/** The first page of a new version must not meet a cached answer that there is no other version. */
+const REFRESH_MS = 1;
+/** Some tasks of the former version may have just stopped. */
+const RETRIES = 8;
+
+const KEEP_RESPONSE: Json = { handle: [{ handler: "copy_response" }] };
+
+/** The routes for a response with the status 404. They call the route of `otherVersionRoute`. */
+export function tryOtherVersion(upstreams: Upstreams): Json[] {
+  const tasks = otherVersionName("{http.reverse_proxy.upstream.host}");
+  const handle = [
+    { handler: "vars", other_tasks: tasks, ...portVariables(upstreams) },
+    { handler: "invoke", name: routeName(upstreams) },
+  ];
+  return [{ handle }];
+}
+
+/** The visitor gets the first response unless the other version has the asset. Similar routes share this one. */
+export function otherVersionRoute(like: Upstreams): [name: string, route: Json] {
+  const upstreams = { ...like, name: "{http.vars.other_tasks}", ports: variablePorts(like) };
+  const attempt = {
+    ...reverseProxy(upstreams, { enabled: false }, REFRESH_MS),
+    load_balancing: { retries: RETRIES, selection_policy: { policy: "round_robin" } },
+    handle_response: [
+      { match: { status_code: [4, 5] }, routes: [{ handle: [{ handler: "error" }] }] },
+    ],
+  };
+  const isAsset = [
+    { ...REPEATABLE, header: { ...REPEATABLE.header, "Sec-Fetch-Dest": ASSET_DESTINATIONS } },
+    { ...REPEATABLE, path_regexp: { pattern: ASSET_PATH } },
+  ];
+  const tried = {
+    handler: "subroute",
+    routes: [{ handle: [attempt] }],
+    errors: { routes: [KEEP_RESPONSE] },
+  };
+  const routes = [{ match: isAsset, handle: [tried] }, KEEP_RESPONSE];
+  return [routeName(like), { handle: [{ handler: "subroute", routes }] }];
+}
+
+function routeName({ ports, protocol }: Upstreams): string {
+  return `other version ${protocol} ${ports.length}`;
+}
