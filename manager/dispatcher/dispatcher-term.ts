@@ -13,6 +13,8 @@ import type { Fence } from "../../shared/model/fence.js";
 import { newId, type NodeId } from "../../shared/model/ids.js";
 import { livenessLimits } from "../../shared/model/liveness-limits.js";
 import { effectiveRole, type Node } from "../../shared/model/node.js";
+import { isRouted } from "../../shared/model/route.js";
+import { ROUTE_ANSWERS_FORMAT } from "../../shared/model/route-answers.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
@@ -21,6 +23,7 @@ import { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { Leadership } from "../raft/replicated-log.js";
 import { recordChange } from "../records/core/read-records.js";
 import { RoutePublisher, type RoutePublisherOptions } from "../routes/route-publisher.js";
+import { becameReadable } from "../store/core/manager-formats.js";
 import type { StoreView } from "../store/core/view.js";
 import type { CommittedBatch, StoreAccess } from "../store/store-access.js";
 import { holdsByNode } from "../volumes/core/stops.js";
@@ -288,6 +291,8 @@ export class DispatcherTerm {
         if (event.after === undefined && event.before !== undefined)
           this.#nodeRemoved(event.before.id);
         if (event.after !== undefined) this.#sendChangedRole(event.before, event.after);
+        if (becameReadable(this.#options.store.committed, event.before, ROUTE_ANSWERS_FORMAT))
+          this.#resendRoutedTasks();
         continue;
       }
       if (event.type === "cluster" && hasOtherRoots(event)) this.#sendRoots();
@@ -302,6 +307,17 @@ export class DispatcherTerm {
     if (before === undefined || effectiveRole(before) === effectiveRole(after)) return;
     const connection = this.#connections.get(after.id);
     if (connection !== undefined) this.#sendRole(connection);
+  }
+
+  /** Their agents then report the answers again that the managers could not store so far. */
+  #resendRoutedTasks(): void {
+    const view = this.#options.store.committed;
+    const routed = view.services().filter(({ frame }) => isRouted(frame));
+    for (const { desired, id, nodeId, status } of routed.flatMap((one) =>
+      view.tasksOfService(one.id),
+    ))
+      if (nodeId !== undefined && desired === "running" && status.state === "running")
+        this.#connections.get(nodeId)?.taskChanged(id);
   }
 
   #sendHolds(): void {

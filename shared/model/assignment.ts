@@ -10,7 +10,7 @@ import type { ServiceId, TaskId } from "./ids.js";
 import type { NodeNetworks } from "./node-networks.js";
 import type { Patch } from "./patch.js";
 import type { RegistryCredential } from "./registry-credential.js";
-import type { RoutePorts } from "./route-ports.js";
+import type { Forwarding, RoutePorts } from "./route-ports.js";
 import type { Config, Secret } from "./secret.js";
 import type { Task } from "./task.js";
 
@@ -23,6 +23,7 @@ export interface TaskTemplate {
   readonly template: TaskSpec;
   readonly hostPorts?: readonly EndpointPortConfig[];
   readonly routePorts?: RoutePorts;
+  readonly readyForwarding?: Forwarding;
 }
 
 /** The data that tasks read as files. */

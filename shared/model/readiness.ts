@@ -1,8 +1,8 @@
 /** What a task must pass to be ready: the ports of its routes, and the check that its labels give. */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
-import { routeAddress, routesOf } from "./route.js";
-import { distinctPorts, type RoutePorts } from "./route-ports.js";
+import { type Route, routeAddress, routesOf } from "./route.js";
+import { distinctPorts, type Forwarding, type RoutePorts } from "./route-ports.js";
 import { READY } from "./settings/table/ready.js";
 
 /** The releases that read this format of the state also know readiness. */
@@ -27,6 +27,7 @@ export type PortProbe =
       readonly path: string;
       /** Frameworks refuse host names that they do not know, so this is that of a route. */
       readonly hostHeader: string;
+      readonly forwarding?: Forwarding;
       /** The lowest status that fails. Default: 400. */
       readonly failsFrom?: number;
     };
@@ -47,6 +48,7 @@ export interface ReadinessCheck extends Check {
 export function readinessCheck(
   { ContainerSpec }: TaskSpec,
   routePorts: RoutePorts = {},
+  forwarding?: Forwarding,
 ): ReadinessCheck | undefined {
   const routed = distinctPorts(routePorts);
   const { cmd, path, port = routed[0], ...timing } = READY.read(ContainerSpec?.Labels);
@@ -57,7 +59,13 @@ export function readinessCheck(
     probes.unshift(
       path === undefined
         ? { kind: "tcp", port }
-        : { kind: "http", port, path, hostHeader: hostsOf(routePorts, port)[0] ?? "localhost" },
+        : {
+            kind: "http",
+            port,
+            path,
+            hostHeader: hostsOf(routePorts, port)[0] ?? "localhost",
+            ...(forwarding && { forwarding }),
+          },
     );
   if (cmd !== undefined) probes.push({ kind: "command", command: cmd });
   if (probes.length === 0) return undefined;
@@ -67,11 +75,14 @@ export function readinessCheck(
 
 /**
  * Without a deadline, only what looks like a mistake becomes overdue. Some programs open a port for
- * metrics or debugging before their main one, so that case gets more time.
+ * metrics or debugging before their main one, so that case gets more time. So does a program
+ * that says that it is unavailable, because it may be warming up.
  */
 export const OVERDUE_AFTER_MS: Partial<Record<string, number>> = {
   "other-address": 15_000,
   "other-port": 60_000,
+  "server-error": 30_000,
+  unavailable: 60_000,
 };
 
 /** A change may repair a task that was not ready before it. The task gets its deadline again, and one more check. */
@@ -89,4 +100,24 @@ export function hostsOf(routePorts: RoutePorts, port: number): string[] {
   return Object.keys(routePorts)
     .filter((address) => routePorts[address] === port && !address.startsWith("*"))
     .map((address) => address.replace(/\/.*/, ""));
+}
+
+export function forwardingOf({ path, target, tls }: Route): Forwarding {
+  const isStripped = target.kind === "tasks" && target.prefix === "stripped" && path !== "";
+  return { scheme: tls.kind === "off" ? "http" : "https", ...(isStripped && { prefix: path }) };
+}
+
+/** Undefined without a readiness path, or if no route leads to its port. */
+export function readyForwardingOf(
+  { ContainerSpec }: TaskSpec,
+  frame: ServiceFrame,
+): Forwarding | undefined {
+  const { path, port = distinctPorts(routePortsOf(frame))[0] } = READY.read(ContainerSpec?.Labels);
+  if (path === undefined) return undefined;
+  const routes = routesOf(frame).filter(
+    ({ target }) => target.kind === "tasks" && target.port === port,
+  );
+  // The check sends the first full name as `Host`.
+  const route = routes.find(({ host }) => !host.startsWith("*")) ?? routes[0];
+  return route && forwardingOf(route);
 }

@@ -6,7 +6,7 @@ import type { EndpointPortConfig } from "../docker-api/endpoint.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import { comparableSpec } from "./comparable-spec.js";
 import type { ServiceId } from "./ids.js";
-import type { RoutePorts } from "./route-ports.js";
+import type { Forwarding, RoutePorts } from "./route-ports.js";
 import { formatHash, stableHash } from "./stable-hash.js";
 
 export interface HostPortConfig extends EndpointPortConfig {
@@ -31,6 +31,11 @@ export interface Revision {
   readonly routePorts?: RoutePorts;
   /** The ports that were last routed to the revisions without `routePorts`, whose tasks may still run. */
   readonly earlierRoutePorts?: RoutePorts;
+  /**
+   * The forwarded headers of its readiness path. Revisions up to release 0.4.0 send none, because their
+   * tasks may pass the check only without them. It is not part of the hash, so an upgrade replaces no task.
+   */
+  readonly readyForwarding?: Forwarding;
   /**
    * `User-Agent` of the client that created it; absent if the cluster did or the client sent none.
    */

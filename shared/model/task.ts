@@ -5,6 +5,7 @@
 import { earlierIsHeldBack, earlierIsNotReady } from "./earlier-releases.js";
 import type { NodeId, ServiceId, TaskId } from "./ids.js";
 import type { NetworkAddresses } from "./network.js";
+import type { RouteAnswer } from "./route-answers.js";
 import { type DesiredState, observedRank, type ObservedState } from "./task-state.js";
 
 export interface Task {
@@ -50,6 +51,8 @@ export interface Task {
   readonly holdId?: string;
   /** `NAME=VALUE`, in addition to the variables of its revision. Only the tasks of address jobs have any. */
   readonly environment?: readonly string[];
+  /** What the version before answered. The task becomes ready only once it answers these routes too. */
+  readonly expectedAnswers?: readonly RouteAnswer[];
 }
 
 /** The scheduler has assigned the task to a node, and the node may have received it. */
@@ -95,6 +98,8 @@ export interface TaskStatus {
   readonly notReady?: NotReady;
   /** The result of its primary check. Several tasks may claim the role: `primaryOf` picks one. */
   readonly role?: TaskRole;
+  /** The first answer of each route that was no server error. Only running tasks report them. */
+  readonly answers?: readonly RouteAnswer[];
 }
 
 export const ROLE_CLAIMS = ["primary", "standby", "unresponsive"] as const;
@@ -115,7 +120,9 @@ export interface NotReady {
     | "no-answer"
     | "not-listening"
     | "other-address"
-    | "other-port";
+    | "other-port"
+    | "server-error"
+    | "unavailable";
   /** It has lasted so long that an update to this task fails. */
   readonly isOverdue: boolean;
 }

@@ -136,7 +136,12 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     UpdateProgress: 7,
   },
   // A manager that reads format 10 carries out operations.
-  {},
+  {
+    Revision: 12,
+    RouteAnswer: 2,
+    Task: 19,
+    TaskStatus: 10,
+  },
 ];
 
 /** The newest format that this release reads and writes. */

@@ -3,8 +3,10 @@ import type { TaskStatus } from "../model/task.js";
 import { objectConverter, type ObjectRules } from "./object-codec.js";
 
 export const TASK_RULES: ObjectRules = {
-  "skep.state.v1.Task": { optionalLists: ["restartsAtMs", "addresses", "generics", "environment"] },
-  "skep.state.v1.TaskStatus": { optionalLists: ["ports"] },
+  "skep.state.v1.Task": {
+    optionalLists: ["restartsAtMs", "addresses", "generics", "environment", "expectedAnswers"],
+  },
+  "skep.state.v1.TaskStatus": { optionalLists: ["ports", "answers"] },
   "skep.state.v1.GenericShare": { optionalLists: ["names"] },
   "skep.state.v1.ContainerStatus": {
     fields: { isUnhealthy: { property: "isUnhealthy", read: trueOrAbsent, write: trueOrAbsent } },

@@ -4,10 +4,12 @@
  * `missing` cannot be pulled, and all others run until they are stopped. With a health check,
  * `warms-up-20s` passes it from its 20th second, `sick` never, and all others from the first check.
  */
+import { SentTemplates } from "../../manager/dispatcher/core/assignments.js";
 import { volumeNamesOn } from "../../manager/orchestration/scheduler/core/slot-volumes.js";
 import type { StoreAccess, Transaction } from "../../manager/store/store-access.js";
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import { ProposalDroppedError } from "../../shared/errors/cluster-error.js";
+import type { TaskTemplate } from "../../shared/model/assignment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import { hasReadinessSettings } from "../../shared/model/readiness.js";
 import { serviceName } from "../../shared/model/service.js";
@@ -16,7 +18,7 @@ import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import { nextStep as stepOfAgent } from "../../worker/agent/core/task-machine.js";
 import { CheckedContainer } from "./checked-container.js";
-import { ProbedContainers } from "./probed-containers.js";
+import { ProbedContainers, statusOfImage } from "./probed-containers.js";
 
 /** Time from assigned to ready, and from ready to running. */
 const STEP_MS = 50;
@@ -102,8 +104,9 @@ export class SimulatedHosts {
   #nextStep(task: Task): NextStep | undefined {
     const [ContainerSpec, { state }] = [this.#specOf(task), task.status];
     const isUp = task.desired === "running" && ["ready", "starting", "running"].includes(state);
-    if (isUp && hasReadinessSettings({ ContainerSpec })) {
-      this.probes.start(task, { ContainerSpec }, warmUpMs(ContainerSpec.Image ?? ""), () =>
+    const speaksHttp = statusOfImage(ContainerSpec.Image) !== undefined;
+    if (isUp && (speaksHttp || hasReadinessSettings({ ContainerSpec }))) {
+      this.probes.start(task, this.#templateOf(task), warmUpMs(ContainerSpec.Image ?? ""), () =>
         this.#reconsider(task.id),
       );
       const change = this.probes.nextReport(task);
@@ -172,6 +175,14 @@ export class SimulatedHosts {
     const { description, id: nodeId, status } = node;
     if (names.some((name) => !Object.hasOwn(known, name)))
       tx.apply({ kind: "observe-node", nodeId, status, description: { ...description, Volumes } });
+  }
+
+  /** Only the containers that answer HTTP requests are checked at their routes. */
+  #templateOf(task: Task): TaskTemplate {
+    const template = { ContainerSpec: this.#specOf(task) };
+    if (statusOfImage(template.ContainerSpec.Image) === undefined)
+      return { ...task, serviceName: "", serviceLabels: {}, template };
+    return new SentTemplates().missing(this.#store.committed, [task])[0] as TaskTemplate;
   }
 
   #specOf({ serviceId, revision }: Task): ContainerSpec {

@@ -12,6 +12,8 @@ export interface ContainerBehaviour {
   readonly unhealthyAfterMs?: number;
   /** The periods after its start in which it fails a readiness check. */
   readonly unready?: readonly { readonly fromMs: number; readonly untilMs: number }[];
+  /** What it answers to HTTP requests. Default: 200. */
+  readonly httpStatus?: number;
   /** Time until the process exits by itself; absent: never. */
   readonly endsAfterMs?: number;
   readonly exitCode: number;

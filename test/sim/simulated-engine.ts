@@ -100,6 +100,9 @@ export class SimulatedEngine implements Engine {
   /** What a container answers at `/primary`. */
   isPrimary: (taskId: TaskId) => boolean = () => false;
 
+  /** What a container answers at its other paths. A test replaces this to play an outage. */
+  httpStatusOf = (taskId: TaskId): number => this.#lifeOf(taskId).httpStatus ?? 200;
+
   readonly prober =
     ({ taskId }: ProbedTask): Prober =>
     async (probe, _timeoutMs, signal) => {
@@ -108,6 +111,9 @@ export class SimulatedEngine implements Engine {
         return this.isPrimary(taskId) ? undefined : { reason: "http-status", detail: "standby" };
       if (this.unreadyForMs(taskId) !== undefined)
         return { reason: "command", detail: "simulated" };
+      const status = this.httpStatusOf(taskId);
+      if (probe.kind === "http" && status >= (probe.failsFrom ?? 400))
+        return { reason: "http-status", detail: `it answers ${status}`, status };
       this.everReady.add(taskId);
       return undefined;
     };

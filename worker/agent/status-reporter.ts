@@ -4,6 +4,7 @@
  * is the current one.
  */
 import type { TaskId } from "../../shared/model/ids.js";
+import { isSameAnswers } from "../../shared/model/route-answers.js";
 import type { TaskStatus } from "../../shared/model/task.js";
 import { observedRank } from "../../shared/model/task-state.js";
 import type { TaskStatusUpdate } from "../../shared/rpc/dispatcher-messages.js";
@@ -38,7 +39,7 @@ export class StatusReporter {
 
   /**
    * Merges the status that a manager has stored. If the local one is newer, it is reported again.
-   * Readiness and the role change within one state, and only this node knows them.
+   * Readiness, the role and the answers change within one state, and only this node knows them.
    */
   merge(taskId: TaskId, status: TaskStatus): void {
     const known = this.#current.get(taskId);
@@ -48,7 +49,8 @@ export class StatusReporter {
     } else if (
       observedRank(known.state) > observedRank(status.state) ||
       known.notReady?.reason !== status.notReady?.reason ||
-      known.role?.claim !== status.role?.claim
+      known.role?.claim !== status.role?.claim ||
+      !isSameAnswers(known.answers, status.answers)
     ) {
       this.#pending.add(taskId);
     }

@@ -190,7 +190,7 @@ export class TaskRunner {
   }
 
   #nextStep(observed: TaskObservation): Step {
-    const { state, container, error, role } = this.#ports.status(this.taskId);
+    const { answers, state, container, error, role } = this.#ports.status(this.taskId);
     return nextStep({
       desired: this.#desired,
       reported: state,
@@ -200,6 +200,8 @@ export class TaskRunner {
       readiness: this.#checks?.readiness(),
       role: this.#checks?.role(),
       reportedRole: role,
+      answers: this.#checks?.answers(),
+      reportedAnswers: answers,
       launches: this.#ports.launches(this.#desired === "gone" ? undefined : this.#assignment),
     });
   }

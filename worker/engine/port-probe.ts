@@ -1,11 +1,12 @@
 /** Probes a port of a task from its host, as a router reaches it. The image needs no program for that. */
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
-import { get, type IncomingMessage } from "node:http";
+import { get, type IncomingMessage, type OutgoingHttpHeaders } from "node:http";
 import { connect, SocketAddress } from "node:net";
 import { endianness } from "node:os";
 
 import { onAbort } from "../../shared/async/signals.js";
+import { MIB } from "../../shared/core/bytes.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { PortProbe } from "../../shared/model/readiness.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -59,14 +60,21 @@ async function attempt(
   try {
     await once(socket, "connect");
     if (probe.kind === "tcp") return undefined;
-    const headers = { host: probe.hostHeader, "user-agent": "skep-ready", accept: "*/*" };
+    const headers = headersOf(probe, socket.localAddress);
     const { statusCode = 0 } = await new Promise<IncomingMessage>((resolve, reject) => {
-      get({ createConnection: () => socket, path: probe.path, headers }, resolve)
+      get(
+        { createConnection: () => socket, path: probe.path, headers, maxHeaderSize: MIB },
+        resolve,
+      )
         .on("upgrade", resolve)
         .on("error", reject);
     });
     if (statusCode < (probe.failsFrom ?? 400)) return undefined;
-    return { reason: "http-status", detail: `${what} answers with status ${statusCode}` };
+    return {
+      reason: "http-status",
+      detail: `${what} answers with status ${statusCode}`,
+      status: statusCode,
+    };
   } catch (error) {
     signal.throwIfAborted();
     const { code, message } = error as NodeJS.ErrnoException;
@@ -78,6 +86,23 @@ async function attempt(
     unlisten();
     socket.destroy();
   }
+}
+
+/** With `forwarding`, these are the headers that Caddy would send for a visitor on this host. */
+function headersOf(
+  { forwarding, hostHeader }: Extract<PortProbe, { kind: "http" }>,
+  client = HOST_ADDRESS,
+): OutgoingHttpHeaders {
+  const headers = { host: hostHeader, "user-agent": "skep-ready", accept: "*/*" };
+  if (forwarding === undefined) return headers;
+  return {
+    ...headers,
+    "x-forwarded-for": client,
+    "x-forwarded-host": hostHeader,
+    "x-forwarded-proto": forwarding.scheme,
+    "x-real-ip": client,
+    ...(forwarding.prefix !== undefined && { "x-forwarded-prefix": forwarding.prefix }),
+  };
 }
 
 async function listenersOf(pid: number): Promise<Listener[]> {

@@ -106,5 +106,6 @@ function templateOf(revision: Revision, frame: Service["frame"] | undefined): Ta
     template: revision.template,
     ...(revision.hostPorts && { hostPorts: revision.hostPorts }),
     ...(revision.routePorts && { routePorts: revision.routePorts }),
+    ...(revision.readyForwarding && { readyForwarding: revision.readyForwarding }),
   };
 }

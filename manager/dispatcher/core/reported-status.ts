@@ -4,6 +4,7 @@
  */
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import { rankedRole } from "../../../shared/model/primary.js";
+import { ASKED_ROUTES_MAX } from "../../../shared/model/route-answers.js";
 import { ROLE_CLAIMS, type Task, type TaskStatus } from "../../../shared/model/task.js";
 import { isTerminal, mayFollow, observedRank } from "../../../shared/model/task-state.js";
 import { sameStatus } from "../../store/core/apply/same-status.js";
@@ -20,6 +21,8 @@ export interface ReportedStatus {
  * long.
  */
 const TEXT_LIMIT_CHARACTERS = 2_000;
+/** All answers of a status together get as much room as its error. */
+const ADDRESS_LIMIT_CHARACTERS = TEXT_LIMIT_CHARACTERS / ASKED_ROUTES_MAX;
 
 export type ReportClass =
   | "store"
@@ -42,12 +45,19 @@ export function classifyReport(report: ReportedStatus, task: Task | undefined): 
   return mayFollow(state, current) ? "store" : "stale";
 }
 
-/** Ranks the reported role. The time of a status is that of its state, so a new role alone does not change it. */
+/** Ranks the reported role. The time of a status is that of its state, so a new role or answer does not change it. */
 export function statusToStore(view: StoreView, task: Task, reported: TaskStatus): TaskStatus {
-  if (reported.role === undefined) return reported;
-  const role = rankedRole(view, task, reported.role);
-  const { atMs } = sameStatus({ ...task.status, role }, reported) ? task.status : reported;
-  return { ...reported, atMs, role };
+  if (reported.role === undefined && reported.answers === undefined) return reported;
+  const { answers: sent = [], role, ...rest } = reported;
+  const answers = sent
+    .filter(({ address }) => address.length <= ADDRESS_LIMIT_CHARACTERS)
+    .slice(0, ASKED_ROUTES_MAX);
+  const findings = {
+    ...(role && { role: rankedRole(view, task, role) }),
+    ...(answers.length > 0 && { answers }),
+  };
+  const { atMs } = sameStatus({ ...task.status, ...findings }, reported) ? task.status : reported;
+  return { ...rest, ...findings, atMs };
 }
 
 /** Truncates the texts to what the store can hold for every task. */

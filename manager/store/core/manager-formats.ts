@@ -7,6 +7,13 @@ export function isReadableByManagers(view: StoreView, format: number): boolean {
   return olderManagers(view, format).length === 0;
 }
 
+/** Whether the change of a node has upgraded, demoted or removed the last manager that could not read the format. */
+export function becameReadable(view: StoreView, before: Node | undefined, format: number): boolean {
+  return (
+    before !== undefined && isOlderManager(before, format) && isReadableByManagers(view, format)
+  );
+}
+
 /** @throws FailedPreconditionError naming the managers that cannot read the format. */
 export function checkReadableByManagers(view: StoreView, format: number): void {
   const older = olderManagers(view, format);
@@ -21,5 +28,9 @@ export function checkReadableByManagers(view: StoreView, format: number): void {
 }
 
 function olderManagers(view: StoreView, format: number): Node[] {
-  return view.nodes().filter((node) => node.manager !== undefined && readableFormat(node) < format);
+  return view.nodes().filter((node) => isOlderManager(node, format));
+}
+
+function isOlderManager(node: Node, format: number): boolean {
+  return node.manager !== undefined && readableFormat(node) < format;
 }

@@ -3,6 +3,7 @@
  * formats express both in the message, so neither may raise the format: that would fail beside an
  * earlier manager, and the backups of a cluster without secrets would begin to need a key.
  */
+import { ROUTE_ANSWERS_FORMAT } from "../../../shared/model/route-answers.js";
 import type { Change } from "./change.js";
 import type { Head } from "./head.js";
 import { isReadableByManagers } from "./manager-formats.js";
@@ -11,7 +12,23 @@ const FORMAT = 9;
 
 /** Leaves these fields out unless the state already has their format, and every manager reads it. */
 export function fitToFormat(change: Change, head: Head): Change {
-  // These fields may raise the format, but an agent's report must not be refused because of them.
+  // These fields may raise the format, but a report or a new task must not be refused because of them.
+  if (
+    change.kind === "observe-task" &&
+    change.status.answers &&
+    !isReadableByManagers(head, ROUTE_ANSWERS_FORMAT)
+  ) {
+    const { answers: _reportedAgainLater, ...status } = change.status;
+    return fitToFormat({ ...change, status }, head);
+  }
+  if (
+    change.kind === "create-task" &&
+    change.task.expectedAnswers &&
+    !isReadableByManagers(head, ROUTE_ANSWERS_FORMAT)
+  ) {
+    const { expectedAnswers: _notCompared, ...task } = change.task;
+    return fitToFormat({ ...change, task }, head);
+  }
   if (
     change.kind === "observe-task" &&
     (change.status.notReady ?? change.status.role) &&

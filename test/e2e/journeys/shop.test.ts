@@ -25,6 +25,9 @@ import { LAST_RELEASE, releaseMissing, releaseSkepd } from "../release-package.j
 /** The first run on a machine makes the images, and builds the last release. */
 const SET_UP_TIMEOUT_MS = patienceMs(15 * 60_000);
 
+/** It passes the health check of the shop's image, and fails every other request. */
+const BROKEN_SERVER = `http.createServer(({ url }, answer) => answer.writeHead(url === "/health" ? 200 : 500).end()).listen(3000)`;
+
 const obstacle = archivesObstacle() ?? condaObstacle(RESTIC) ?? releaseMissing(LAST_RELEASE);
 
 describeWithLab("the shop", () => {
@@ -111,6 +114,22 @@ describeWithLab("the shop", () => {
       });
       expect(failed).toEqual([]);
       expect((await whole()).running.toSorted()).toEqual(running.toSorted());
+    });
+
+    test("gives no order to a version that answers 500", async () => {
+      const broken = [
+        `--args=node -e '${BROKEN_SERVER}'`,
+        "--stop-signal=SIGKILL",
+        "--ready-deadline=2s",
+      ];
+      const update = ["service", "update", "--quiet", ...broken, "shop_web"];
+      const failed = await underOrders(async () => {
+        const { stderr, stdout } = await cluster.skepOn("host1").run(update);
+        expect(stdout + stderr).toContain(
+          "GET https://shop.test/ answers 500, and the version before answered 404",
+        );
+      });
+      expect(failed).toEqual([]);
     });
 
     test("gets the newer router when its administrator follows the warning", async () => {

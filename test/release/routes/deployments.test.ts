@@ -198,7 +198,7 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
     test("a deployment fails if the application answers 503", LONG, async () => {
       await deployFails(
         { version: "6", startSeconds: 0, status: "503 Service Unavailable" },
-        /shop.test does not work on host1, host2, host3: the router answers 503, and the task at \S+ answers 503/,
+        /GET https:\/\/shop.test\/ answers 503, and the version before answered 200/,
       );
     });
   });

@@ -134,6 +134,7 @@ describeIf("routes", condaObstacle(CADDY), () => {
         ...canary,
         "--env-add=VERSION=3",
         "--env-add=STATUS=500",
+        "--ready-compare=off",
         "rt-web",
       );
       const way = { flags: ["--header", "X-Try: yes"] };

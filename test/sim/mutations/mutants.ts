@@ -10,6 +10,7 @@ import { MANAGERS_MUTANTS } from "./managers-mutants.js";
 import { MINIMUM_MUTANTS } from "./minimum-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
+import { VERSION_MUTANTS } from "./version-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";
 
 export const MUTANTS: readonly Mutant[] = [
@@ -19,6 +20,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_MUTANTS,
   ...IMAGE_MUTANTS,
   ...AGENT_MUTANTS,
+  ...VERSION_MUTANTS,
   ...CLUSTER_MUTANTS,
   ...MANAGERS_MUTANTS,
   ...NETWORK_MUTANTS,

@@ -21,6 +21,7 @@ const IMAGES = {
     unhealthyAfterMs: 400 + random.below(8_000),
     stopMs: random.below(3_000),
   }),
+  "answers-500": () => ({ httpStatus: 500 }),
   missing: () => ({ image: "missing" as const }),
 } as const satisfies Record<string, Behaviour>;
 

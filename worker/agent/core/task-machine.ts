@@ -12,6 +12,7 @@
  */
 import { assertNever } from "../../../shared/errors/assert.js";
 import { isSameRole } from "../../../shared/model/primary.js";
+import { isSameAnswers, type RouteAnswer } from "../../../shared/model/route-answers.js";
 import {
   type ContainerStatus,
   nonZeroExit,
@@ -50,6 +51,9 @@ export interface TaskSituation {
   /** The latest result of its primary check, and the one in the last report. */
   readonly role?: TaskRole | undefined;
   readonly reportedRole?: TaskRole | undefined;
+  /** What its routes have answered, and what the last report said of that. */
+  readonly answers?: readonly RouteAnswer[] | undefined;
+  readonly reportedAnswers?: readonly RouteAnswer[] | undefined;
   /**
    * `hold`: no complete assignment has arrived since the agent started, or the task waits for a hold
    * on its volumes. `resume`: that hold has lapsed, so the task starts without a manager's order.
@@ -66,6 +70,7 @@ export interface StatusChange {
   readonly ports?: readonly PublishedPort[];
   readonly notReady?: NotReady;
   readonly role?: TaskRole;
+  readonly answers?: readonly RouteAnswer[];
 }
 
 export type Step =
@@ -194,10 +199,13 @@ function whileStarting({ observed, reported }: TaskSituation): Step {
 function whileHealthy(situation: TaskSituation): Step {
   const { isReportedUnhealthy, observed, readiness = "ready", reported, reportedError } = situation;
   if (readiness === "unknown") return whileStarting(situation);
-  const { reportedRole, role } = situation;
+  const { answers, reportedAnswers, reportedRole, role } = situation;
   const error = readiness === "ready" ? undefined : readiness.error;
-  const isReported = reportedError === error && isSameRole(role, reportedRole);
-  const facts = { ...containerOf(observed), ...(role && { role }) };
+  const isReported =
+    reportedError === error &&
+    isSameRole(role, reportedRole) &&
+    isSameAnswers(answers, reportedAnswers);
+  const facts = { ...containerOf(observed), ...(role && { role }), ...(answers && { answers }) };
   if (readiness === "ready") {
     if (reported === "running" && !isReportedUnhealthy && isReported) return WAIT;
     return report({ state: "running", message: "started", ...facts });

@@ -6,6 +6,8 @@ import type { NotReady } from "../../../shared/model/task.js";
 export interface ProbeFailure {
   readonly reason: NotReady["reason"];
   readonly detail: string;
+  /** The HTTP status, if the task has answered. */
+  readonly status?: number;
   /** A command has not given an exit status. */
   readonly isUnfinished?: true;
 }

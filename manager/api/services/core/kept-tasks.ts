@@ -9,6 +9,7 @@ import {
   type Probe,
   READINESS_FORMAT,
   readinessCheck,
+  readyForwardingOf,
   routePortsOf,
 } from "../../../../shared/model/readiness.js";
 import {
@@ -17,6 +18,7 @@ import {
   revisionHash,
 } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
+import { ROUTE_ANSWERS_FORMAT } from "../../../../shared/model/route-answers.js";
 import { distinctPorts, type RoutePorts } from "../../../../shared/model/route-ports.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isJob } from "../../../../shared/model/service.js";
@@ -30,6 +32,20 @@ import { changesOnlyCommit, withCommitOf } from "./kept-commit.js";
 /** @param next a revision without ports, for the service with this `frame` */
 export function fitToTasks(view: StoreView, next: Revision, frame: ServiceFrame): Revision {
   if (isJob(frame) || isScheduled(frame)) return next;
+  return withForwarding(view, fitPorts(view, next, frame), frame);
+}
+
+/** A return to a revision of an earlier release keeps the check that its tasks have passed. */
+function withForwarding(view: StoreView, revision: Revision, frame: ServiceFrame): Revision {
+  const readyForwarding = readyForwardingOf(revision.template, frame);
+  if (!readyForwarding || !isReadableByManagers(view, ROUTE_ANSWERS_FORMAT)) return revision;
+  const isEarlier = view
+    .revisions(revision.serviceId)
+    .some((one) => !one.readyForwarding && hasSameContainer(one, revision));
+  return isEarlier ? revision : { ...revision, readyForwarding };
+}
+
+function fitPorts(view: StoreView, next: Revision, frame: ServiceFrame): Revision {
   const isProbed = isRouted(frame) && isReadableByManagers(view, READINESS_FORMAT);
   const wanted = isProbed ? routePortsOf(frame) : undefined;
   const service = view.service(next.serviceId);
@@ -66,6 +82,7 @@ function keepsCheck(
   tasks: readonly Task[],
 ): boolean {
   if (routePorts === undefined) return true;
+  if (tasks.some((task) => waitsForRemovedRoute(task, wanted))) return false;
   const probesOf = (ports: RoutePorts): readonly Probe[] =>
     readinessCheck(template, ports)?.probes ?? [];
   const probes = probesOf(routePorts);
@@ -74,6 +91,15 @@ function keepsCheck(
     (probe) => probe.kind === "http" && !hostsOf(wanted, probe.port).includes(probe.hostHeader),
   );
   return !sendsFormerName && tasks.some(isReady) && !tasks.some(failsCheck);
+}
+
+function waitsForRemovedRoute(
+  { expectedAnswers = [], ranAtMs }: Task,
+  wanted: RoutePorts,
+): boolean {
+  return (
+    ranAtMs === undefined && expectedAnswers.some(({ address }) => !Object.hasOwn(wanted, address))
+  );
 }
 
 /** A task that is only slow to start does not count. */

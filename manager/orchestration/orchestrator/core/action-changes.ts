@@ -22,6 +22,7 @@ import { needsAddresses } from "../../allocator/core/allocate.js";
 import { absenceChanges } from "./absent-tasks.js";
 import type { Action, NewTask } from "./action.js";
 import { addressEnvironment } from "./address-environment.js";
+import { expectedAnswersOf } from "./expected-answers.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
 import { restoreRevision } from "./updater/restore-revision.js";
 import { planServiceCredential } from "./updater/service-credential.js";
@@ -46,7 +47,7 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
       const old = view.task(action.taskId);
       if (old === undefined || !shouldRun(old.desired)) return [];
       if (!nodeExists(view, action.successor.move?.to ?? action.successor.slot)) return [];
-      const created = create(view, { ...action.successor, run: old.run }, context);
+      const created = create(view, { ...action.successor, run: old.run }, context, old);
       if (action.order === "stop-first") return [stop(old, "shutdown"), created];
       return activeTasks(view, serviceId, { slot: slotKey(old), run: old.run }).length === 1
         ? [created]
@@ -184,9 +185,16 @@ function create(
   view: StoreView,
   task: NewTask,
   { serviceId, atMs, newTaskId }: CommandContext,
+  predecessor?: Task,
 ): Change {
   const { earlierMs, counts } = task.restarts;
   const restartsAtMs = counts === "now" ? [...earlierMs, atMs] : earlierMs;
+  const expectedAnswers = expectedAnswersOf(
+    view,
+    view.service(serviceId),
+    task.revision,
+    predecessor,
+  );
   return {
     kind: "create-task",
     task: {
@@ -200,6 +208,7 @@ function create(
       status: initialStatus(view, serviceId, task.revision, atMs),
       ...placementOf(view, { serviceId, atMs }, task),
       ...(restartsAtMs.length === 0 ? {} : { restartsAtMs }),
+      ...(expectedAnswers && { expectedAnswers }),
       ...(task.run !== undefined && { run: task.run, ...addressEnvironment(view, serviceId) }),
     },
   };

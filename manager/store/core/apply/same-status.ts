@@ -1,5 +1,6 @@
 /** Detects repeated status reports: agents resend all statuses after every reconnect. */
 import { isSameRole } from "../../../../shared/model/primary.js";
+import { isSameAnswers } from "../../../../shared/model/route-answers.js";
 import type { PublishedPort, TaskStatus } from "../../../../shared/model/task.js";
 
 /** Ignores the time of the observation. */
@@ -11,6 +12,7 @@ export function sameStatus(a: TaskStatus, b: TaskStatus): boolean {
     a.notReady?.reason === b.notReady?.reason &&
     a.notReady?.isOverdue === b.notReady?.isOverdue &&
     isSameRole(a.role, b.role) &&
+    isSameAnswers(a.answers, b.answers) &&
     sameContainer(a, b) &&
     samePorts(a.ports ?? [], b.ports ?? [])
   );

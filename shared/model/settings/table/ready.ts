@@ -8,6 +8,7 @@ import {
   jsonList,
   matching,
   numeric,
+  oneOf,
   type Syntax,
 } from "../syntax.js";
 
@@ -84,6 +85,13 @@ export const READY = group(
       summary: "Failed checks in a row after which a task is no longer ready",
       syntax: RETRIES,
       default: "3",
+      role: "operator",
+    },
+    compare: {
+      summary:
+        "A new version is ready only once it answers the routes that the version before answered",
+      syntax: oneOf("on", "off"),
+      default: "on",
       role: "operator",
     },
     deadline: {

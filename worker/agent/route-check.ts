@@ -1,0 +1,87 @@
+/**
+ * Requests the routes of one task, as a router would. Before the task is ready, its answers are compared
+ * with those of the version before. Afterwards they are recorded for the next version. A route that has
+ * answered is not requested again, so a later outage of a database changes nothing here.
+ */
+import { backOffMs } from "../../shared/core/back-off.js";
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import { ASKED_ROUTES_MAX, type RouteAnswer } from "../../shared/model/route-answers.js";
+import type { Task, TaskStatus } from "../../shared/model/task.js";
+import type { ProbeFailure } from "../engine/core/probe-failure.js";
+import type { Prober } from "../engine/engine.js";
+import { classifyStatus, formerStatus, type RouteRequest } from "./core/route-requests.js";
+
+/** A first page often fills caches or compiles templates, and takes much longer than a check. */
+const ANSWER_LIMIT_MS = 30 * SECOND_MS;
+/** A route may never answer, and each request may then add an error to the application's log. */
+const WHILE_UNANSWERED = { firstMs: SECOND_MS, limitMs: 15 * MINUTE_MS };
+
+export class RouteCheck {
+  answers: readonly RouteAnswer[] | undefined;
+  readonly #prober: Prober;
+  readonly #requests: readonly RouteRequest[];
+  readonly #expected: readonly RouteAnswer[];
+  #rounds = 0;
+
+  /** @param reported stays valid after a restart of the agent */
+  constructor(prober: Prober, requests: readonly RouteRequest[], task: Task, reported: TaskStatus) {
+    this.#prober = prober;
+    this.#requests = requests;
+    this.#expected = task.expectedAnswers ?? [];
+    this.answers = reported.answers;
+  }
+
+  /**
+   * @param own the failure of the task's readiness check
+   * @returns why the task is not ready, if it is not
+   */
+  async compare(
+    own: ProbeFailure | undefined,
+    signal: AbortSignal,
+  ): Promise<ProbeFailure | undefined> {
+    if (own === undefined) return await this.#firstRegression(signal);
+    if (own.status === undefined || classifyStatus(own.status) !== "server-error") return own;
+    // An update waits for a readiness path without a limit, but not if the routes show the same error.
+    const regression = await this.#firstRegression(signal);
+    return regression?.reason === "server-error" ? regression : own;
+  }
+
+  /** @returns the time until the next call, or undefined if all routes have answered */
+  async record(signal: AbortSignal): Promise<number | undefined> {
+    for (const request of this.#unanswered()) await this.#ask(request, signal);
+    if (this.#unanswered().length === 0) return undefined;
+    return backOffMs(WHILE_UNANSWERED, ++this.#rounds);
+  }
+
+  async #firstRegression(signal: AbortSignal): Promise<ProbeFailure | undefined> {
+    for (const request of this.#unanswered()) {
+      const before = formerStatus(request, this.#requests, this.#expected);
+      if (before === undefined) continue;
+      const failure = await this.#ask(request, signal);
+      if (failure !== undefined)
+        return {
+          ...failure,
+          detail: `${failure.detail}, and the version before answered ${before}`,
+        };
+    }
+    return undefined;
+  }
+
+  async #ask(
+    { address, probe, url }: RouteRequest,
+    signal: AbortSignal,
+  ): Promise<ProbeFailure | undefined> {
+    const result = await this.#prober(probe, ANSWER_LIMIT_MS, signal);
+    if (result?.status === undefined) return result;
+    const { status } = result;
+    const outcome = classifyStatus(status);
+    if (outcome !== "answered") return { reason: outcome, detail: `GET ${url} answers ${status}` };
+    this.answers = [...(this.answers ?? []), { address, status }].slice(-ASKED_ROUTES_MAX);
+    return undefined;
+  }
+
+  #unanswered(): RouteRequest[] {
+    const answered = new Set(this.answers?.map(({ address }) => address));
+    return this.#requests.filter(({ address }) => !answered.has(address));
+  }
+}
