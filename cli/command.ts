@@ -4,6 +4,7 @@ import { UsageError } from "./errors.js";
 import type { CompletionSource } from "./flags/completion-sources.js";
 import type { FlagSet, FlagValues } from "./flags/flag.js";
 import { type FlagPosition, parseLine } from "./flags/parse-line.js";
+import { withFullNames } from "./stack/short-names.js";
 
 export interface ArgumentCount {
   readonly min: number;
@@ -23,6 +24,7 @@ export interface CommandDefinition<F extends FlagSet> {
   /** Shown by `--help` after the command's path: `[OPTIONS] SERVICE`. */
   readonly synopsis: string;
   readonly arguments: ArgumentCount;
+  /** It also says which arguments may be the short names of a project. */
   readonly completion?: CompletionSource;
   readonly flags: F;
   readonly flagPosition?: FlagPosition;
@@ -76,7 +78,7 @@ export function defineCommand<F extends FlagSet>(definition: CommandDefinition<F
       const line = parseLine(words, grammar);
       if (line.help) return "help";
       checkArguments(line.args, definition.arguments, commandPath);
-      await definition.run(context, line);
+      await definition.run(context, await withFullNames(context, definition, line));
       return "done";
     },
   };

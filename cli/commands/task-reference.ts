@@ -1,7 +1,6 @@
 /** Commands that take a task also take the name of a service, or its short name in the current project. */
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
-import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
@@ -11,6 +10,7 @@ import { uint } from "../flags/numbers.js";
 import { unless } from "../optional-answer.js";
 import { deployedStack, selectNamed } from "../stack/deployed-services.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { impliedStack } from "../stack/short-names.js";
 import { scopedName } from "../stack/specs/stack-names.js";
 import { ofStack } from "../stack/stack-objects.js";
 
@@ -48,14 +48,7 @@ async function impliedService(
   reference: string,
 ): Promise<Service | undefined> {
   const { client, stderr } = context;
-  const { findCurrentStack } = await import("../stack/current-stack.js");
-  let stack: string | undefined;
-  try {
-    stack = findCurrentStack(context, {});
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    printLine(stderr, `The project of this directory is ignored: ${error.message}`);
-  }
+  const stack = await impliedStack(context);
   if (stack === undefined) return undefined;
   const own = scopedName(stack, name);
   const service = await serviceNamed(client, own);

@@ -20,7 +20,15 @@ export type NamedObject = (typeof NAMED_OBJECTS)[number];
 
 export type CompletionSource =
   | { readonly kind: "words"; readonly words: readonly string[] }
-  | { readonly kind: "names"; readonly of: NamedObject; readonly suffix?: string }
+  | {
+      readonly kind: "names";
+      readonly of: NamedObject;
+      readonly suffix?: string;
+      /** The command also takes a task in this place. */
+      readonly orTask?: true;
+      /** The command creates an object of this name, so the name is never short for another. */
+      readonly mayBeNew?: true;
+    }
   /** The short names of the current project's services; `otherwise` applies if none matches. */
   | { readonly kind: "project"; readonly suffix?: string; readonly otherwise?: CompletionSource }
   /** Names of the caller's environment variables. */
@@ -36,6 +44,7 @@ export type CompletionSource =
   | { readonly kind: "none" };
 
 export const PROJECT_SERVICES = { kind: "project" } as const;
+export const SERVICE_OR_TASK = { kind: "names", of: "service", orTask: true } as const;
 
 export function words(...choices: readonly string[]): CompletionSource {
   return { kind: "words", words: choices };

@@ -12,7 +12,7 @@ import { defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { BadValueError, PartialFailureError } from "../../errors.js";
-import { namesOf } from "../../flags/completion-sources.js";
+import { SERVICE_OR_TASK } from "../../flags/completion-sources.js";
 import { unless } from "../../optional-answer.js";
 import { runningTasks } from "../task-reference.js";
 import { describePath, findTarget, type TracedNetwork, type TraceTarget } from "./trace-path.js";
@@ -31,7 +31,7 @@ export const traceCommand = defineCommand({
   summary: "Trace the path from a task to a service, and test the connection",
   synopsis: "TASK|SERVICE NAME:PORT",
   arguments: { min: 2, max: 2 },
-  completion: namesOf("service"),
+  completion: { kind: "positions", sources: [SERVICE_OR_TASK] },
   flags: {},
   async run({ client, stdout }, { args: [reference = "", to = ""] }) {
     const { host, port } = targetOf(to);

@@ -5,7 +5,7 @@ import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { type CommandContext, isStillRead } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, forSkep, PartialFailureError, UsageError } from "../../errors.js";
-import { namesOf } from "../../flags/completion-sources.js";
+import { SERVICE_OR_TASK } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { unixTime } from "../../flags/unix-time.js";
@@ -40,7 +40,7 @@ export const logsCommand = defineCommand({
   summary: "Fetch the logs of a service or task",
   synopsis: "[OPTIONS] SERVICE|TASK",
   arguments: ONE_ARGUMENT,
-  completion: namesOf("service"),
+  completion: SERVICE_OR_TASK,
   flags: LOG_FLAGS,
   async run(context, { flags, args: [reference = ""] }) {
     await printLogs(context, await findTarget(context.client, reference), flags);

@@ -31,7 +31,7 @@ export const UPDATE_COMMAND_FLAGS = {
       completion: namesOf("config"),
     },
   ),
-  "config-rm": list("Remove a configuration file"),
+  "config-rm": list("Remove a configuration file", { completion: namesOf("config") }),
   "constraint-add": list("Add or update a placement constraint"),
   "constraint-rm": list("Remove a constraint"),
   "container-label-add": repeatable("list", "Add or update a container label", parseLabel),
@@ -77,7 +77,7 @@ export const UPDATE_COMMAND_FLAGS = {
   "secret-add": repeatable("secret", "Add or update a secret on a service", parseFileReference, {
     completion: namesOf("secret"),
   }),
-  "secret-rm": list("Remove a secret"),
+  "secret-rm": list("Remove a secret", { completion: namesOf("secret") }),
   "sysctl-add": list("Add or update a Sysctl option"),
   "sysctl-rm": list("Remove a Sysctl option"),
   "ulimit-add": repeatable("ulimit", "Add or update a ulimit option (default [])", parseUlimit),

@@ -21,7 +21,10 @@ export const restoreCommand = defineCommand({
   summary: "Create a volume with the content of a backup",
   synopsis: "[OPTIONS] VOLUME FILE|-",
   arguments: VOLUME_AND_FILE,
-  completion: { kind: "positions", sources: [{ kind: "none" }, { kind: "files" }] },
+  completion: {
+    kind: "positions",
+    sources: [{ kind: "names", of: "volume", mayBeNew: true }, { kind: "files" }],
+  },
   flags: FLAGS,
   async run(context, { flags, args: [name = "", file = ""] }) {
     const { client, stderr, stdout } = context;

@@ -1,0 +1,144 @@
+/**
+ * Within a project, `web` stands for `shop_web` in every command. The sources of completion say which
+ * arguments and flags name an object. An object that the name means outside the project takes precedence.
+ */
+import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
+import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { type CommandContext, printLine } from "../context.js";
+import type { Client } from "../daemon/client.js";
+import { DaemonResponseError } from "../errors.js";
+import type { FileReference } from "../flags/attachments.js";
+import type { CompletionSource, NamedObject } from "../flags/completion-sources.js";
+import type { FlagSet, FlagValues } from "../flags/flag.js";
+import { unless } from "../optional-answer.js";
+import { scopedName } from "./specs/stack-names.js";
+
+/** Whether a command finds an object by this reference. */
+type Lookup = (client: Client, reference: string) => Promise<boolean>;
+
+/** The kinds of objects whose names begin with the name of their stack. */
+const LOOKUPS: Partial<Record<NamedObject, Lookup>> = {
+  backup: isVolume,
+  config: (client, id) => isFound(client.request("GET /configs/:id", { id })),
+  network: (client, id) => isFound(client.request("GET /networks/:id", { id })),
+  secret: (client, id) => isFound(client.request("GET /secrets/:id", { id })),
+  service: (client, id) => isFound(client.request("GET /services/:id", { id })),
+  task: isTask,
+  volume: isVolume,
+};
+
+/** The values of the flags that name objects. */
+type NamingValue = string | FileReference | NetworkAttachmentConfig | NamingValue[];
+
+interface Line<F extends FlagSet> {
+  readonly flags: FlagValues<F>;
+  readonly args: readonly string[];
+}
+
+/** Prints each full name that it puts in, so that no command changes an object without naming it. */
+export async function withFullNames<F extends FlagSet>(
+  context: CommandContext,
+  command: { readonly completion?: CompletionSource; readonly flags: F },
+  line: Line<F>,
+): Promise<Line<F>> {
+  const { completion } = command;
+  let stack: Promise<string | undefined> | undefined;
+  const resolve = async (source: CompletionSource | undefined, word: string): Promise<string> => {
+    if (source?.kind !== "names" || LOOKUPS[source.of] === undefined) return word;
+    stack ??= impliedStack(context);
+    const name = await stack;
+    return name === undefined ? word : await fullName(context, name, source, word);
+  };
+  const args: string[] = [];
+  for (const [index, word] of line.args.entries())
+    args.push(
+      await resolve(
+        completion?.kind === "positions" ? completion.sources[index] : completion,
+        word,
+      ),
+    );
+  const flags: Record<string, unknown> = { ...line.flags };
+  for (const [name, value] of Object.entries(flags)) {
+    const source = command.flags[name]?.completion;
+    if (source?.kind === "names" && source.of in LOOKUPS)
+      flags[name] = await mapNames(value as NamingValue, (word) => resolve(source, word));
+  }
+  return { args, flags: flags as FlagValues<F> };
+}
+
+/** The stack of the current directory, for a command that also works without a project. */
+export async function impliedStack(context: CommandContext): Promise<string | undefined> {
+  const { findCurrentStack } = await import("./current-stack.js");
+  try {
+    return findCurrentStack(context, {});
+  } catch (error) {
+    const isDirectoryGone = (error as NodeJS.ErrnoException).syscall === "uv_cwd";
+    if (isDirectoryGone) return undefined;
+    if (!(error instanceof ClusterError)) throw error;
+    printLine(context.stderr, `The project of this directory is ignored: ${error.message}`);
+    return undefined;
+  }
+}
+
+async function fullName(
+  { client, stderr }: CommandContext,
+  stack: string,
+  source: Extract<CompletionSource, { kind: "names" }>,
+  word: string,
+): Promise<string> {
+  const exists = async (reference: string): Promise<boolean> =>
+    (await LOOKUPS[source.of]?.(client, reference)) === true ||
+    (source.orTask === true && (await isTask(client, reference)));
+  const [given = ""] = source.suffix === undefined ? [word] : word.split(source.suffix);
+  const full = scopedName(stack, given);
+  // After a refusal, the command's own request reports the cause.
+  if ((await unless("refused", exists(full))) !== true) return word;
+  if (source.mayBeNew === true || (await exists(given))) {
+    printLine(
+      stderr,
+      `Using ${given}, which is not of this project: for ${full}, write the full name`,
+    );
+    return word;
+  }
+  printLine(stderr, `Using ${full} of this project`);
+  return scopedName(stack, word);
+}
+
+async function mapNames(
+  value: NamingValue,
+  resolve: (name: string) => Promise<string>,
+): Promise<NamingValue> {
+  if (typeof value === "string") return await resolve(value);
+  if (Array.isArray(value)) return await Promise.all(value.map((item) => mapNames(item, resolve)));
+  if ("name" in value) return { ...value, name: await resolve(value.name) };
+  return { ...value, Target: await resolve(value.Target ?? "") };
+}
+
+async function isFound(answer: Promise<unknown>): Promise<boolean> {
+  try {
+    return (await unless("missing", answer)) !== undefined;
+  } catch (error) {
+    // A name such as `db` may be the beginning of several ids.
+    if (error instanceof DaemonResponseError && error.daemonCode === "ambiguous") return false;
+    throw error;
+  }
+}
+
+/** This route also knows the names of slots, such as `web.2`. */
+function isTask(client: Client, id: string): Promise<boolean> {
+  return isFound(client.request("GET /skep/v1/tasks/:id/explain", { id }));
+}
+
+/** A lost volume may have only backups. `data@2` is the volume of one replica. */
+async function isVolume(client: Client, reference: string): Promise<boolean> {
+  const [copies, backups] = await Promise.all([
+    client.request("GET /skep/v1/volumes", { query: { all: true } }),
+    unless("missing", client.request("GET /skep/v1/backups")),
+  ]);
+  const names = [
+    ...copies.flatMap(({ Name, Key = Name }) => [Name, Key]),
+    ...(backups?.Volumes ?? []).map(({ Name }) => Name),
+  ];
+  const [wanted] = reference.split("@");
+  return names.some((name) => name.split("@")[0] === wanted);
+}
