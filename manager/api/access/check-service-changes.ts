@@ -24,17 +24,19 @@ interface ClientWithRole {
  * Also refuses changes that leave the tasks as they were: a new image or command would run with the
  * same access.
  * @param view the state after the changes
+ * @param unread see `checkServiceRoutes`
  * @throws PermissionDeniedError
  */
 export function checkServiceChanges(
   view: StoreView,
   changes: readonly StoreEvent[],
   client: ClientWithRole,
+  unread: ReadonlySet<string> = new Set(),
 ): void {
   for (const { after, before, type } of changes) {
     if (type !== "service") continue;
     if (after === undefined) checkNotHelper(before, client);
-    else checkServiceChange(view, after, before, client);
+    else checkServiceChange(view, after, before, client, unread);
   }
 }
 

@@ -16,21 +16,24 @@ import { sharedVolumes } from "../../../../shared/model/shared-volumes.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { withoutRoutesOfKept } from "./kept-services.js";
 import { rollbackOrder } from "./rollback-order.js";
 
 const COMMANDS = ["dump", "load", "check"];
 
-/** The specs of the services that a rollback restores. */
+/** The specs of the services that a rollback restores. @param keeps see `rollbackOrder` */
 export function specsToRestore(
   view: StoreView,
   target: Release,
   specsOf: (view: StoreView, release: Release) => readonly ServiceSpec[],
+  keeps: readonly string[] = [],
 ): ServiceSpec[] {
   const released = specsOf(view, target);
-  const { jobs, restored } = rollbackOrder(view, target, released);
-  const specs = released.filter((spec) => restored.has(serviceName(spec)));
+  const { jobs, restored } = rollbackOrder(view, target, released, keeps);
+  const returning = released.filter((spec) => restored.has(serviceName(spec)));
+  const specs = withoutRoutesOfKept(view, returning, keeps);
   const present = servicesOf(view, target.Stack).map(({ frame }) => frame);
-  const left = present.filter((frame) => jobs.includes(serviceName(frame)));
+  const left = present.filter((frame) => [...jobs, ...keeps].includes(serviceName(frame)));
   const later = releasesOf(view, target.Stack)
     .filter(({ IsTooLarge, Number }) => Number > target.Number && IsTooLarge !== true)
     .map((release) => ({ isWhole: !hasFailed(release), specs: specsOf(view, release) }));

@@ -16,17 +16,22 @@ export interface RollbackOrder {
   readonly jobs: readonly string[];
 }
 
-/** @param specs those of the target */
+/**
+ * @param specs the specs of the target
+ * @param keeps the names of the services that are neither restored nor removed
+ */
 export function rollbackOrder(
   view: StoreView,
   target: Release,
   specs: readonly ServiceSpec[],
+  keeps: readonly string[],
 ): RollbackOrder {
   const released = new Map(specs.map((spec) => [serviceName(spec), lifetimeOf(spec)]));
   const jobs = new Set(target.Services.filter(({ RunsOnce }) => RunsOnce).map(({ Name }) => Name));
   const removed: Service[] = [];
   for (const service of servicesOf(view, target.Stack)) {
     const name = serviceName(service.frame);
+    if (keeps.includes(name)) continue;
     const lifetime = released.get(name);
     if (runsOnce(view, service)) {
       // A server whose broken version exits with 0 is no migration. A release that has worked shows which it is.
@@ -50,7 +55,9 @@ export function rollbackOrder(
     order.set(Name, [...new Map(needed.map((one) => [JSON.stringify(one), one])).values()]);
   }
   for (const name of released.keys()) if (!order.has(name)) order.set(name, []);
-  const restored = new Map([...order].filter(([name]) => released.has(name) && !jobs.has(name)));
+  const restored = new Map(
+    [...order].filter(([name]) => released.has(name) && !jobs.has(name) && !keeps.includes(name)),
+  );
   for (const { frame } of removed) jobs.delete(serviceName(frame));
   return { restored, removed, jobs: [...jobs].sort() };
 }
