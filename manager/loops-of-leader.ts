@@ -8,20 +8,20 @@ import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
 import { MembershipReconciler } from "./consensus/membership/membership-reconciler.js";
 import { NodeReplacer } from "./consensus/node-replacement/node-replacer.js";
+import type { DeploymentOptions } from "./deployments/deployments.js";
+import { releaseLoops } from "./deployments/release-loops.js";
 import type { ImageStore } from "./images/image-store.js";
 import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
 import { RecordMigrator } from "./records/record-migrator.js";
-import { LeaseKeeper } from "./releases/lease-keeper.js";
 import { AddressJobKeeper } from "./routes/address-jobs/address-job-keeper.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
 import {
   type DnsOrdersOptions,
   LEGO_COMMAND_LIMIT_MS,
 } from "./routes/certificates/dns/dns-orders.js";
-import type { RouterObservations } from "./routes/route-publisher.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
 import { volumeOperationKeeper } from "./volume-operations/volume-operations.js";
@@ -40,10 +40,10 @@ export function loopsOfLeader(
     random,
   }: Pick<ConsensusOptions, "clock" | "logger" | "measurements" | "random">,
   { log, managers, store }: Consensus,
-  manager: Pick<NodeAccess, "tunnels" | "volumes"> & {
-    readonly images: ImageStore;
-    readonly routers: RouterObservations | undefined;
-  },
+  manager: DeploymentOptions["manager"] &
+    Pick<NodeAccess, "tunnels" | "volumes"> & {
+      readonly images: ImageStore;
+    },
   shared: readonly LeaderLoop[],
 ): LeaderLoop[] {
   const { images, tunnels, volumes } = manager;
@@ -58,7 +58,7 @@ export function loopsOfLeader(
     }),
     new NodeReplacer({ store, managers, clock, logger }),
     new RecordMigrator({ store, clock, logger }),
-    new LeaseKeeper({ store, clock, logger }),
+    ...releaseLoops({ store, manager, clock, random: random.fork("deployments"), logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
     new RouterKeeper({ store, clock, random: random.fork("router"), logger }),
     new AddressJobKeeper({

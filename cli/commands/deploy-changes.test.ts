@@ -53,7 +53,7 @@ describe("the same content keeps the tasks", () => {
     folder.write("site", "1");
     const { status, stdout } = await deploy(keys, "deploy");
     expect([status, await taskIds()]).toEqual([0, before]);
-    expect(stdout).toContain("keep service myshop_web");
+    expect(stdout).not.toContain("update service");
     expect((await deploy(keys)).stdout).toContain("nothing has changed");
   });
 
@@ -235,7 +235,7 @@ describe("the name of a service in place of the stack's", () => {
     expect([status, stderr]).toEqual([1, expect.stringContaining(`run: skep ${first}\n`)]);
     expect(swarm.api.store.committed.services()).toHaveLength(1);
     const second = await runAdvice(stderr, "deploy -p", (line) => deploy("", line));
-    expect(second.stdout).toContain(`Creating service ${name}_web`);
+    expect(second.stdout).toContain(`create service ${name}_web`);
     expect(await deploy("", `deploy -d ${name}`)).toMatchObject({ status: 0, stderr: "" });
   });
 

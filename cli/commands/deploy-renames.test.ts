@@ -41,8 +41,8 @@ describe.each(["data:/data", "/srv/data:/data"])("a database that writes to %s",
 
   test("never runs twice when deployed just after its removal", async () => {
     await shop.output("service rm myshop_db");
-    const { stderr, stdout } = await shop.deployed(file({ db }));
-    expect(stdout).toContain("Waiting until the removed tasks");
+    const { stderr, stdout } = await shop.deploy(file({ db }), "", { columns: 200 });
+    expect(stdout).toContain("waiting: until the removed tasks");
     expect(stderr).not.toContain("Waiting");
     expect([names(), most]).toEqual([["myshop_db"], 1]);
   });

@@ -4,6 +4,7 @@ import type { Task } from "../../shared/docker-api/task.js";
 import { boundPorts } from "../../shared/model/bound-ports.js";
 import { ONE_OFF_LABEL } from "../../shared/model/one-off.js";
 import { nextRunText, utcTime } from "../../shared/model/schedule-text.js";
+import { shortName } from "../../shared/model/stack.js";
 import { ANY_ARGUMENTS, defineCommand } from "../command.js";
 import { printLine } from "../context.js";
 import { PROJECT_SERVICES } from "../flags/completion-sources.js";
@@ -11,7 +12,7 @@ import { filterQuery } from "../flags/filter.js";
 import { toggle } from "../flags/numbers.js";
 import { createNameResolver, IDS_AS_NAMES, type NameResolver } from "../output/name-resolver.js";
 import { printTasks, TASK_LIST_FLAGS } from "../output/task-list.js";
-import { deployedStack, selectNamed, shortName } from "../stack/deployed-services.js";
+import { deployedStack, selectNamed } from "../stack/deployed-services.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
 import { resolveSelf } from "./node/self.js";
 

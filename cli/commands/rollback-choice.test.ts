@@ -15,8 +15,10 @@ test("goes back past rollbacks that differ only in the migration that they left"
   const file = (tag: number, job: string): string =>
     `${web(`web:${tag}`, needs)}  migrate: { image: ${job}, command: "${tag}", restart: "no" }`;
   for (const tag of [1, 2]) await shop.deployed(file(tag, "once"));
-  for (const tag of [3, 4, 5])
-    expect((await shop.deploy(file(tag, "crash"), "--rollback")).stderr).toContain("rolled back");
+  for (const tag of [3, 4, 5]) {
+    await shop.deploy(file(tag, "crash"), "--rollback=false");
+    await shop.output("rollback -p myshop");
+  }
   await shop.output("rollback -p myshop");
   expect(await shop.image()).toBe("web:1");
   expect((await shop.swarm.skep("rollback -p myshop")).stderr).toContain("no earlier release");
@@ -31,7 +33,7 @@ const plan = (): Promise<string> => shop.output("rollback -p myshop --plan");
 
 test("a change by hand does not turn a failed release into one that has worked", async () => {
   await shop.deployed(web("web:1"));
-  await shop.deploy(web("web:2", "x-route: shop.test:80"));
+  await shop.deploy(web("web:2", "x-route: shop.test:80"), "--rollback=false");
   await changeByHand("web");
   // A refused deployment stores the found stack, and the next one finds the same.
   await shop.deploy(`${web("web", "secrets: [key]")}secrets: { key: { external: true } }`);

@@ -1,6 +1,7 @@
 // `skep rollback` and `skep deploy --rollback` in a simulated swarm.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
+import { listRecords } from "../../manager/records/core/read-records.js";
 import { comparableSpec } from "../../shared/model/comparable-spec.js";
 import { ReleasedProject, web } from "../../test/setup/released-project.js";
 
@@ -43,7 +44,7 @@ services:
     depends_on: { migrate: { condition: service_completed_successfully } }
   cache: { image: cache }
 secrets: { key: { content: second } }`;
-  const failed = await shop.deploy(broken, "--prune");
+  const failed = await shop.deploy(broken, "--prune --rollback=false");
   expect(failed.status).toBe(1);
   expect(failed.stderr).toContain("To undo it, run: skep rollback -p myshop 1\n");
   const migration = await shop.service("migrate");
@@ -71,9 +72,12 @@ secrets: { key: { content: second } }`;
   `);
   expect(shop.swarm.api.changeCount).toBe(changeCount);
 
-  const output = await shop.output("rollback -p myshop");
+  const { stdout: output } = await shop.swarm.skep("rollback -p myshop", { columns: 200 });
   expect(output).toContain("api: waits for db (healthy)\n");
-  expect(output).toMatch(/api: 2 out of 2 tasks, stable\n.*Removing service myshop_cache/s);
+  const { Log } = listRecords(shop.state, "operation").find(
+    ({ facts }) => facts.operation.Kind === "rollback",
+  )!.facts.operation;
+  expect(Log.at(-1)).toEqual({ Text: "Removing service myshop_cache" });
   expect(await specsOf("db", "api", "old")).toEqual(before);
   expect(await shop.service("migrate")).toEqual(migration);
   expect(shop.state.secretByName("myshop_key")?.data).toBe(btoa("first"));
@@ -149,7 +153,10 @@ describe("without a number", () => {
   });
 
   test("goes no further than a service that has rolled back by itself", async () => {
-    await shop.deploy(web("crash", "deploy: { update_config: { failure_action: rollback } }"));
+    await shop.deploy(
+      web("crash", "deploy: { update_config: { failure_action: rollback } }"),
+      "--rollback=false",
+    );
     expect(await rolledBack()).toBe("web:2");
   });
 
@@ -281,7 +288,9 @@ describe("`deploy --rollback` undoes only its own change", () => {
   test("after a detached release that has not worked yet, also past a failure", async () => {
     await shop.deployed(web("web:1"));
     await shop.deployed(web("web:2"), "--detach");
-    expect((await shop.deploy(web("missing"))).stderr).toContain("skep rollback -p myshop 2\n");
+    expect((await shop.deploy(web("missing"), "--rollback=false")).stderr).toContain(
+      "skep rollback -p myshop 2\n",
+    );
     await shop.deploy(web("crash"), "--rollback");
     expect(await shop.image()).toBe("web:2");
   });

@@ -1,15 +1,10 @@
 // The commands for routes and routers, and the waits for routes, against a fake daemon.
 import { describe, expect, test } from "vitest";
 
-import type {
-  RouteList,
-  RouteProbe,
-  RouterStatus,
-  RouteStatus,
-} from "../../shared/docker-api/routes.js";
+import type { RouteList, RouterStatus, RouteStatus } from "../../shared/docker-api/routes.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/router.js";
 import { ROUTER_LABELS } from "../../shared/model/settings/table/router.js";
-import { ErrorResponse, FakeDaemon, type RequestHandler } from "../../test/setup/fake-daemon.js";
+import { FakeDaemon, type RequestHandler } from "../../test/setup/fake-daemon.js";
 import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
 import { SleepingClock } from "../../test/setup/sleeping-clock.js";
 
@@ -187,62 +182,6 @@ describe("the wait for routes", () => {
   ])("fails if a manager of %s says that Caddy refuses the route", async (_, status) => {
     const run = await skep(`${CREATE} web`, [{ ...READY, Routes: [route("failing", status)] }]);
     expect(run).toMatchObject({ status: 1, stderr: `https://shop.test: ${status.Problems[1]}\n` });
-  });
-});
-
-describe("the end of a deployment", () => {
-  const OK: RouteProbe = { Outcome: "answered", Status: 404 };
-  const FAILED: RouteProbe = { Outcome: "failed", Problem: "the router answers 502" };
-  const UNTRIED: RouteProbe = { Outcome: "untried", Problem: "it is away" };
-  const FAILURE = "https://shop.test does not work on a: the router answers 502\n";
-  const WARNING = "WARNING: https://shop.test";
-
-  /** @param probes the answers of the router, of which the last one repeats */
-  function deploy(lists: RouteList[], probes: object[], Replicas = 1): Promise<Run> {
-    let [isCreated, tries] = [false, 0];
-    const Services = [{ Do: "create", Changes: [], Plan: { Name: "shop_web" } }];
-    const spec = { Labels: { "skep.route": "shop.test:80" }, Mode: { Replicated: { Replicas } } };
-    return skep("stack deploy --resolve-image never -c /app/compose.yml shop", lists, {
-      "GET /services": () => (isCreated ? [service(spec)] : []),
-      "GET /networks": () => [{ Name: "shop_default" }],
-      "GET /secrets": () => [],
-      "GET /configs": () => [],
-      "GET /skep/v1/nodes/id-a/route-probe": () => probes[tries++] ?? probes.at(-1),
-      "POST /skep/v1/stacks/plan": () => ({ Services, Secrets: [], Configs: [], Warnings: [] }),
-      "POST /services/create": () => {
-        isCreated = true;
-        return { ID: "s1" };
-      },
-      ...(Replicas === 0 && { "GET /tasks": () => [] }),
-    });
-  }
-
-  test.each([
-    ["answers", [OK], 0, ""],
-    ["answers after a while", [FAILED, FAILED, OK], 0, ""],
-    ["does not answer", [FAILED], 1, FAILURE],
-    ["fails, and then cannot be tried", [FAILED, UNTRIED], 1, FAILURE],
-    ["answers 500", [{ ...OK, Status: 500 }], 0, `${WARNING} answers with the status 500\n`],
-    [
-      "an earlier release cannot try",
-      [new ErrorResponse(404, "page not found")],
-      0,
-      `${WARNING} was not tried on a: the manager has an earlier release of Skep\n`,
-    ],
-  ])("with a route that %s", async (_name, probes, status, stderr) => {
-    const run = await deploy([STARTING, READY], probes);
-    expect(run).toMatchObject({ status, polls: 2, stderr: expect.stringContaining(stderr) });
-    expect(run.stderr.includes("shop.test")).toBe(stderr !== "");
-    expect(run.stdout).toContain("shop_web is routed at https://shop.test\n");
-  });
-
-  test("fails without a router", async () => {
-    const run = await deploy([{ Routes: [route("failing")], Routers: [] }], [OK]);
-    expect(run).toMatchObject({ status: 1, stderr: expect.stringContaining("no router is ready") });
-  });
-
-  test("does not try a service that was scaled to zero", async () => {
-    expect(await deploy([READY], [FAILED], 0)).toMatchObject({ status: 0 });
   });
 });
 

@@ -1,10 +1,11 @@
 /** `skep route`: the HTTPS addresses of services. */
 import type { RouteStatus } from "../../shared/docker-api/routes.js";
+import { routerProblems } from "../../shared/rollout/core/route-waits.js";
 import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
 import { printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { toggle } from "../flags/numbers.js";
-import { listRoutes, printRouterWarnings, routerProblems } from "../operations/routes.js";
+import { listRoutes, printRouterWarnings } from "../operations/routes.js";
 import { compareNaturally, humanDuration } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";

@@ -1,9 +1,9 @@
 /** The short names of a project's services, for completion. */
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { shortName } from "../../shared/model/stack.js";
 import { printable } from "../../shared/printable-text.js";
 import type { CommandContext } from "../context.js";
 import { entryOf } from "../stack/core/yaml-tree.js";
-import { shortName } from "../stack/deployed-services.js";
 import { readProject } from "../stack/read-project.js";
 import { namesFromDaemon } from "./names.js";
 

@@ -6,15 +6,15 @@ import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
 import { planBuilds } from "../stack/builds/plan-builds.js";
 import { shipBuilds } from "../stack/builds/ship-builds.js";
-import { createNetworks, deployFiles, missingNetworks } from "../stack/deploy-objects.js";
 import { findNamed } from "../stack/deployed-services.js";
 import { withGeneratedSecrets } from "../stack/generated-secrets.js";
-import { planStack } from "../stack/plan-stack.js";
+import { ImageResolver } from "../stack/image-resolver.js";
 import type { Project } from "../stack/project.js";
 import { readProject } from "../stack/read-project.js";
 import { resolveServices } from "../stack/resolve-services.js";
-import { ServiceDeployer } from "../stack/service-deployer.js";
 import { type StackService, type StackSpec, stackSpec } from "../stack/specs/stack-spec.js";
+import { missingNetworks, withoutData } from "../stack/wanted-release.js";
+import { createNetworks, deployFiles } from "./create-objects.js";
 import type { RunFlags } from "./run-flags.js";
 
 interface Wanted {
@@ -43,7 +43,7 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
     showsLog: flags["build-log"] === true,
   };
   const images = builds.length === 0 ? undefined : await shipBuilds(context, builds, options);
-  const deployer = new ServiceDeployer(context, {
+  const resolver = new ImageResolver(context, {
     existing,
     localImages,
     unbuilt: [],
@@ -51,11 +51,11 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
     registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
   });
   const objects = objectsOf(await withGeneratedSecrets(context.client, whole), service);
-  await provideObjects(context, objects, deployer);
+  await provideObjects(context, objects);
   const [{ spec } = service] = await resolveServices(idsIn(context.client), [service]);
   const { Image = "", ...container } = spec.TaskTemplate?.ContainerSpec ?? {};
   const ContainerSpec = { ...container, Image: images?.get(Image) ?? Image };
-  return await deployer.complete({
+  return await resolver.withDigest({
     ...spec,
     TaskTemplate: { ...spec.TaskTemplate, ContainerSpec },
   });
@@ -101,14 +101,16 @@ function objectsOf(stack: StackSpec, { configs, secrets, spec }: StackService): 
   };
 }
 
-async function provideObjects(
-  context: CommandContext,
-  stack: StackSpec,
-  deployer: ServiceDeployer,
-): Promise<void> {
+async function provideObjects(context: CommandContext, stack: StackSpec): Promise<void> {
   const { client, stderr } = context;
   const networks = await missingNetworks(client, stack.name, stack.networks);
-  const plan = await planStack(client, { stack, unused: [], moves: [], networks }, deployer);
+  const plan = await client.request("POST /skep/v1/stacks/plan", {
+    body: {
+      Networks: networks,
+      Secrets: stack.secrets.map(withoutData),
+      Configs: stack.configs.map(withoutData),
+    },
+  });
   // A rotation would restart the services that use the file.
   const isOwn = ({ Others }: FileStep): boolean => Others.length === 0;
   for (const { Name, Others } of [...plan.Secrets, ...plan.Configs].filter((one) => !isOwn(one)))

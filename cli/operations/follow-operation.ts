@@ -8,12 +8,12 @@ import type {
 } from "../../shared/docker-api/operation.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { printable } from "../../shared/printable-text.js";
+import type { ProgressRow } from "../../shared/rollout/core/rows.js";
 import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import { humanSize } from "../output/human.js";
-import type { ProgressRow } from "../output/progress/core/rows.js";
 import { createDisplay, type ProgressDisplay } from "../output/progress/display.js";
 
 /** After Ctrl-C, the user should wait neither for a silent manager nor for a long step. */

@@ -1,33 +1,29 @@
 /** Reads the routes of the cluster, and waits for those of services. */
-import { MINUTE_MS } from "../../shared/core/time.js";
 import type { FloatingAddressStatus, RouteList } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { SwarmSpec } from "../../shared/docker-api/swarm-spec.js";
-import { earlierRefusals } from "../../shared/model/earlier-releases.js";
 import { routesOf } from "../../shared/model/route.js";
 import { FORMER_ROUTER_IMAGE } from "../../shared/model/router.js";
 import { chosenRouterImage } from "../../shared/model/settings/table/router.js";
 import { printable } from "../../shared/printable-text.js";
+import {
+  areRoutesSettled,
+  routeFailures,
+  routerProblems,
+  ROUTES_WAIT_MS,
+  routesOfServices,
+} from "../../shared/rollout/core/route-waits.js";
 import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { PartialFailureError, UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import { Poller } from "../output/progress/poller.js";
 
-/** Enough to pull the router's image and to order a certificate. */
-const WAIT_MS = MINUTE_MS;
-
 /** @throws UsageError if the daemon is of a release without routes */
 export async function listRoutes(client: Client): Promise<RouteList> {
   const list = await unless("missing", client.request("GET /skep/v1/routes"));
   if (list === undefined) throw new UsageError("this manager has no routes yet: update its skepd");
   return list;
-}
-
-export function routerProblems({ Routers }: RouteList): string[] {
-  return Routers.flatMap(({ Hostname, Problem }) =>
-    Problem ? printable(`router on ${Hostname}: ${Problem}`) : [],
-  );
 }
 
 export function printRouterWarnings(
@@ -78,55 +74,51 @@ export async function waitForRoutes(
   context: CommandContext,
   wait: RouteWait,
 ): Promise<RouteList | undefined> {
-  const { interrupted, stderr, stdout } = context;
+  const { interrupted } = context;
   if (wait.specs.every((spec) => routesOf(spec).length === 0)) return undefined;
   const list = await settledRoutes(context, wait).catch((error: unknown) => {
     if (!interrupted.aborted) throw error;
   });
   if (list === undefined) return undefined;
-  if (hasRouter(list, "failing") && !hasRouter(list, "ready"))
-    throw new PartialFailureError(["no router is ready", ...routerProblems(list)]);
-  const refused = list.Routes.flatMap(({ Problems, Refusals, URL }) =>
-    (Refusals ?? earlierRefusals(Problems)).map((one) => printable(`${URL}: ${one}`)),
-  );
-  if (refused.length > 0) throw new PartialFailureError(refused);
+  const failures = routeFailures(list);
+  if (failures.length > 0)
+    throw new PartialFailureError(failures.map((failure) => printable(failure)));
+  reportRoutes(context, list, wait);
+  return list;
+}
+
+/** Prints the warnings, and ends with the URLs. */
+export function reportRoutes(
+  context: CommandContext,
+  list: RouteList,
+  { isQuiet }: Pick<RouteWait, "isQuiet">,
+): void {
+  const { stderr, stdout } = context;
   const failing = list.FloatingAddresses?.filter(({ State }) => State === "failing");
   const warnings = [...routerProblems(list), ...floatingProblems(failing)];
-  for (const { Certificate, Problems, ServiceName, State, URL } of list.Routes) {
+  for (const { Certificate, Problems, State, URL } of list.Routes) {
     // The command has printed this warning before its wait.
     const problems = Problems.filter((one) => one !== Certificate.ChainWarning);
-    if (!wait.isQuiet) printLine(stdout, `${ServiceName} is routed at ${URL}`);
     const subject = State === "ready" ? URL : `${URL} is ${State}`;
     if (State !== "ready" || problems.length > 0)
       warnings.push(printable(`${subject}: ${problems.join("; ") || "see `skep route ls`"}`));
   }
   for (const warning of warnings) printLine(stderr, `WARNING: ${warning}`);
   printRouterWarnings(context, list);
-  return list;
+  if (isQuiet) return;
+  for (const { ServiceName, URL } of list.Routes)
+    printLine(stdout, `${ServiceName} is routed at ${URL}`);
 }
 
 async function settledRoutes(context: CommandContext, wait: RouteWait): Promise<RouteList> {
   const { client, clock, stdout } = context;
   const poller = new Poller(context);
-  const deadlineMs = clock.nowMs() + WAIT_MS;
+  const deadlineMs = clock.nowMs() + ROUTES_WAIT_MS;
   for (let isAnnounced = wait.isQuiet; ; isAnnounced = true) {
-    const all = await listRoutes(client);
-    const Routes = all.Routes.filter(({ ServiceID, ServiceName }) =>
-      wait.services.some((one) => one === ServiceID || one === ServiceName),
-    );
-    const list = { ...all, Routes };
-    if (isSettled(list) || clock.nowMs() >= deadlineMs) return list;
+    const list = routesOfServices(await listRoutes(client), wait.services);
+    if (areRoutesSettled(list) || clock.nowMs() >= deadlineMs) return list;
     if (!isAnnounced) printLine(stdout, "Waiting for routers and certificates");
     poller.adjustInterval("same");
     await poller.wait();
   }
-}
-
-function isSettled(list: RouteList): boolean {
-  if (!hasRouter(list, "ready") && list.Routers.length > 0) return !hasRouter(list, "pending");
-  return list.Routes.every(({ State }) => State !== "pending");
-}
-
-function hasRouter({ Routers }: RouteList, state: "failing" | "pending" | "ready"): boolean {
-  return Routers.some(({ State }) => State === state);
 }

@@ -1,14 +1,10 @@
 /** Why the tasks of a service do not run: how the last one ended, its last output, and its health. */
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import { logFrames } from "../../shared/docker-api/stream-frame.js";
+import { formatLastLines, LAST_LINES_COUNT } from "../../shared/last-lines.js";
 import { failedCheck } from "../../shared/model/container-health.js";
-import { maskVariables, variablesToMask } from "../../shared/model/mask-variables.js";
-import { printable, withoutColours } from "../../shared/printable-text.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
-
-const LOG_LINES = 10;
-const LINE_CHARACTERS_MAX = 400;
 
 /**
  * Indented, to follow a line about the service. Empty if nothing is known: a failed request must not
@@ -27,7 +23,6 @@ export async function failureDetails(client: Client, serviceId: string): Promise
   return lines.map((line) => `  ${line}`);
 }
 
-/** Pipelines keep this output, so it has the names of the task's variables in place of their values. */
 export async function failureLines(
   client: Client,
   explained: ServiceExplanation,
@@ -37,19 +32,13 @@ export async function failureLines(
   const task = await unless("failed", client.request("GET /tasks/:id", { id: failure.ID }));
   const spec = task?.Spec.ContainerSpec;
   const hasTerminal = spec?.TTY ?? false;
-  // A variable may repeat the name of the stack or the service.
-  const variables = variablesToMask(spec).filter(
-    (entry) => !explained.Name.includes(entry.replace(/^[^=]*=/, "")),
-  );
   const log = task && (await unless("failed", readLog(client, failure.ID, { hasTerminal })));
-  const lines = maskVariables(withoutColours(log ?? ""), variables)
-    .replaceAll("\t", "  ")
-    .split(/\r?\n/)
-    .filter((line) => line.trim() !== "");
-  return [
-    printable(maskVariables(failure.Words, variables)),
-    ...lines.map((line) => `  | ${printable(line.slice(0, LINE_CHARACTERS_MAX))}`),
-  ];
+  return formatLastLines({
+    service: explained.Name,
+    container: spec,
+    cause: failure.Words,
+    log: log ?? "",
+  });
 }
 
 async function failingCheck(
@@ -72,7 +61,7 @@ async function readLog(
   taskId: string,
   { hasTerminal }: { readonly hasTerminal: boolean },
 ): Promise<string> {
-  const query = { stdout: true, stderr: true, tail: LOG_LINES };
+  const query = { stdout: true, stderr: true, tail: LAST_LINES_COUNT };
   const { content } = await client.download("GET /tasks/:id/logs", { id: taskId, query });
   const chunks: Buffer[] = [];
   if (hasTerminal) for await (const chunk of content) chunks.push(chunk);

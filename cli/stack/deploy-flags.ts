@@ -1,5 +1,6 @@
 /** The flags of `skep deploy` and `skep stack deploy`. */
-import { MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
+import { NS_PER_MS } from "../../shared/core/time.js";
+import { PROGRESS_TIMEOUT_MS } from "../../shared/model/release.js";
 import { BadValueError } from "../errors.js";
 import { positiveDuration } from "../flags/amounts.js";
 import { words } from "../flags/completion-sources.js";
@@ -27,8 +28,11 @@ export const DEPLOY_FLAGS = {
     parseResolution,
     { completion: words(...IMAGE_RESOLUTIONS) },
   ),
-  rollback: toggle("Return the stack to its last working release if the deployment fails"),
+  rollback: toggle(
+    "Undo the release if it fails (default for `skep deploy`; --rollback=false keeps it)",
+  ),
   timeout: positiveDuration("Fail after this time without progress (default 10m)"),
+  watch: toggle("Wait until the cluster has watched the release, and fail if the release does"),
   "with-registry-auth": toggle("Send registry authentication details to Swarm agents"),
 } satisfies FlagSet;
 
@@ -40,7 +44,6 @@ function parseResolution(input: string): ImageResolution {
 
 export type DeployFlags = FlagValues<typeof DEPLOY_FLAGS>;
 
-/** The default is as long as Kubernetes waits for the progress of a deployment. */
 export function timeoutMsOf({ timeout }: Pick<DeployFlags, "timeout">): number {
-  return timeout === undefined ? 10 * MINUTE_MS : timeout / NS_PER_MS;
+  return timeout === undefined ? PROGRESS_TIMEOUT_MS : timeout / NS_PER_MS;
 }

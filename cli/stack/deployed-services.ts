@@ -1,5 +1,6 @@
 /** Finds the deployed services of a stack by the short names that its Compose file gives them. */
 import type { Service } from "../../shared/docker-api/service-spec.js";
+import { shortName } from "../../shared/model/stack.js";
 import type { CommandContext } from "../context.js";
 import { UsageError } from "../errors.js";
 import type { ProjectFlags } from "./project-flags.js";
@@ -26,11 +27,6 @@ export async function deployedStack(
   throw new UsageError(
     `stack ${name} is not deployed: run \`skep deploy\`, or name one of \`skep stack ls\` with -p`,
   );
-}
-
-export function shortName(stack: string, name = ""): string {
-  const prefix = scopedName(stack, "");
-  return name.startsWith(prefix) ? name.slice(prefix.length) : name;
 }
 
 /** The full name is accepted too. */

@@ -1,64 +1,110 @@
 /** What the two commands print around a deployment. */
 import type { DeploymentResult } from "../../shared/docker-api/release.js";
+import type { RouteList } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
+import { routesOf } from "../../shared/model/route.js";
+import { isAddressJob } from "../../shared/model/schedule.js";
+import { serviceName } from "../../shared/model/service.js";
+import { routesOfServices } from "../../shared/rollout/core/route-waits.js";
 import { type CommandContext, printLine } from "../context.js";
 import { secretValuesOf } from "../flags/show-values.js";
+import { reportAddressJobs } from "../operations/address-jobs.js";
+import type { FollowOptions } from "../operations/follow-operation.js";
+import { listRoutes, reportRoutes, type RouteWait, warnOfChains } from "../operations/routes.js";
+import { unless } from "../optional-answer.js";
+import { printAddresses, printRoutes } from "./addresses.js";
 import type { DeployFlags } from "./deploy-flags.js";
-import { finishDeployment } from "./finish-deployment.js";
-import { type StackChanges, stackPlanSummary } from "./plan-stack.js";
+import { neededHostsLine } from "./needed-hosts.js";
+import { type PlannedDeployment, stackPlanSummary } from "./plan-stack.js";
 import { resultLine } from "./releases/history-view.js";
 
-type Flags = Pick<DeployFlags, "detach" | "quiet" | "show-values">;
+type Flags = Pick<DeployFlags, "quiet" | "show-values"> & Partial<Pick<DeployFlags, "detach">>;
+
+interface DeployedStack {
+  readonly stack: string;
+  readonly specs: readonly ServiceSpec[];
+  readonly result: DeploymentResult;
+}
 
 export interface DeployReport {
-  /** Also for `--plan`. */
+  /** `--plan` prints them too. */
   warnings(plan: StackPlan): readonly string[];
-  planned(changes: StackChanges, plan: StackPlan): void;
-  /** @throws PartialFailureError if the routes do not work */
-  deployed(stack: string, specs: readonly ServiceSpec[]): Promise<void>;
-  released(result: DeploymentResult): void;
+  planned(planned: PlannedDeployment): void;
+  readonly progress: FollowOptions;
+  deployed(deployed: DeployedStack): Promise<void>;
 }
 
 /** Addresses and URLs are a result and not progress, so `--quiet` prints them too. */
 export function fullReport(context: CommandContext, flags: Flags): DeployReport {
+  const { client, stdout } = context;
   return {
     warnings: ({ Warnings }) => Warnings,
-    planned(changes, plan) {
-      if (flags.quiet !== true)
-        context.stdout.write(stackPlanSummary(changes, plan, secretValuesOf(flags)));
+    planned(planned) {
+      if (flags.quiet !== true) stdout.write(stackPlanSummary(planned, secretValuesOf(flags)));
     },
-    deployed: (stack, specs) =>
-      finishDeployment(context, {
-        stack,
-        specs,
-        isDetached: flags.detach === true,
-        output: "summary",
-      }),
-    released(result) {
-      printLine(context.stdout, resultLine(result));
+    progress: {
+      // The plan has named each change.
+      showsLine: ({ IsWarning }) => IsWarning === true,
+      ...(flags.quiet === true && { showsRow: () => false }),
+    },
+    async deployed({ result, specs, stack }) {
+      await warnOfChains(context, specs);
+      const routes = await awaitedRoutes(context, flags, specs);
+      // The deployment has succeeded also without this advice.
+      if (flags.detach !== true) {
+        const line = await unless(
+          "failed",
+          neededHostsLine(client, stack, specs, routes?.Routes.length ? routes : undefined),
+        );
+        if (line !== undefined) printLine(stdout, line);
+      }
+      printLine(stdout, resultLine(result));
       printHolds(context, flags, result);
+      await printAddresses(context, stack);
+      if (routes === undefined) printRoutes(context, specs);
+      else reportAwaited(context, routes, { isQuiet: false });
     },
   };
 }
 
 /** Programs read the standard output of `stack deploy`, so it stays close to Docker's. */
 export function dockerReport(context: CommandContext, flags: Flags): DeployReport {
+  const isQuiet = flags.quiet === true;
   return {
     warnings: ({ Services, Warnings }) => [
       ...Warnings,
       ...Services.flatMap(({ Losses = [] }) => Losses),
     ],
     planned: () => undefined,
-    deployed: (stack, specs) =>
-      finishDeployment(context, {
-        stack,
-        specs,
-        isDetached: flags.detach === true,
-        output: flags.quiet === true ? "quiet" : "routes",
-      }),
-    released: (result) => printHolds(context, flags, result),
+    progress: { showsRow: () => !isQuiet },
+    async deployed({ result, specs }) {
+      await warnOfChains(context, specs);
+      const routes = await awaitedRoutes(context, flags, specs);
+      if (routes !== undefined) reportAwaited(context, routes, { isQuiet });
+      printHolds(context, flags, result);
+    },
   };
+}
+
+/** The routes and address jobs for which the deployment has waited. */
+async function awaitedRoutes(
+  { client }: CommandContext,
+  flags: Flags,
+  specs: readonly ServiceSpec[],
+): Promise<RouteList | undefined> {
+  const awaited = specs.filter((spec) => routesOf(spec).length > 0 || isAddressJob(spec));
+  if (flags.detach === true || awaited.length === 0) return undefined;
+  return routesOfServices(await listRoutes(client), awaited.map(serviceName));
+}
+
+function reportAwaited(
+  context: CommandContext,
+  routes: RouteList,
+  output: Pick<RouteWait, "isQuiet">,
+): void {
+  reportAddressJobs(context, routes, output);
+  if (routes.Routes.length > 0) reportRoutes(context, routes, output);
 }
 
 /** Without `--quiet`, the progress has said so. */

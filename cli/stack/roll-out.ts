@@ -1,20 +1,11 @@
-/**
- * Deploys the services of a stack, each when those that it depends on are ready, and waits until
- * all tasks run.
- */
+/** Changes several services at once, as a restart does, and shows their progress until all tasks run. */
 import { goDuration, NS_PER_MS } from "../../shared/core/time.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import { minAvailable } from "../../shared/model/availability.js";
 import type { Observation } from "../../shared/rollout/core/count-tasks.js";
-import {
-  awaitingRepairs,
-  justDeployed,
-  nextStep,
-  observed,
-  progressMade,
-  type ServiceState,
-  withoutCrashing,
-} from "../../shared/rollout/core/rollout.js";
+import type { Dependent } from "../../shared/rollout/core/dependency.js";
+import { nextStep, progressMade } from "../../shared/rollout/core/next-step.js";
+import { justDeployed, observedAll, type ServiceState } from "../../shared/rollout/core/rollout.js";
 import type { ProgressRow } from "../../shared/rollout/core/rows.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
@@ -23,21 +14,15 @@ import { filterQuery } from "../flags/filter.js";
 import { failureDetails } from "../output/failure-details.js";
 import { createDisplay, NO_DISPLAY, type ProgressDisplay } from "../output/progress/display.js";
 import { Poller } from "../output/progress/poller.js";
-import { UNAVAILABLE_ROW } from "../output/progress/wait-for-service.js";
-import type { ServiceRequest } from "./specs/stack-spec.js";
 import { stackQuery } from "./stack-objects.js";
 
 export interface DeployedService {
   readonly id: string;
   /** Undefined for a new service. */
   readonly before: Service | undefined;
-  /** Nothing was written. */
-  readonly isKept?: boolean;
 }
 
-export type Ordered = Omit<ServiceRequest, "spec">;
-
-export interface RolloutOptions<T extends Ordered> {
+interface RolloutOptions<T extends Dependent> {
   /** Undefined if the services belong to several stacks, or to none. */
   readonly stack: string | undefined;
   readonly services: readonly T[];
@@ -48,7 +33,7 @@ export interface RolloutOptions<T extends Ordered> {
 }
 
 /** @throws PartialFailureError with the reason of each service that does not run; the reason of Ctrl-C */
-export async function rollOut<T extends Ordered>(
+export async function rollOut<T extends Dependent>(
   context: CommandContext,
   options: RolloutOptions<T>,
 ): Promise<void> {
@@ -69,7 +54,7 @@ export async function rollOut<T extends Ordered>(
   }
 }
 
-class Rollout<T extends Ordered> {
+class Rollout<T extends Dependent> {
   readonly #context: CommandContext;
   readonly #options: RolloutOptions<T>;
   readonly #display: ProgressDisplay;
@@ -95,13 +80,13 @@ class Rollout<T extends Ordered> {
 
   async run(): Promise<void> {
     const { services } = this.#options;
+    for (const service of services) {
+      const { before, id } = await this.#options.deploy(service);
+      this.#ids.set(service.name, id);
+      this.#states.set(service.name, justDeployed(before));
+    }
     for (;;) {
-      const { next, verdict, rows } = nextStep(services, this.#states);
-      if (next.length > 0) {
-        // Otherwise the managers need a moment to create tasks.
-        if ((await this.#deploy(next)) === "kept") await this.#observe();
-        continue;
-      }
+      const { verdict, rows } = nextStep(services, this.#states);
       this.#show(rows);
       if (verdict === "converged") return;
       if (verdict === "failed") throw await this.#failure([]);
@@ -115,18 +100,6 @@ class Rollout<T extends Ordered> {
     }
   }
 
-  async #deploy(services: readonly T[]): Promise<"kept" | "changed"> {
-    this.#display.leave();
-    let result: "kept" | "changed" = "kept";
-    for (const service of services) {
-      const { id, before, isKept = false } = await this.#options.deploy(service);
-      this.#ids.set(service.name, id);
-      this.#states.set(service.name, justDeployed(before, service));
-      if (!isKept) result = "changed";
-    }
-    return result;
-  }
-
   #show(rows: readonly ProgressRow[]): void {
     const changed = JSON.stringify(rows) !== JSON.stringify(this.#rows);
     this.#poller.adjustInterval(changed ? "changed" : "same");
@@ -138,20 +111,14 @@ class Rollout<T extends Ordered> {
     const { client, clock } = this.#context;
     const { stack } = this.#options;
     const ids = [...this.#ids.values()];
-    const found = await this.#poller.observe(() => observeServices(client, stack, ids));
-    if (found === undefined) {
-      this.#display.show([...this.#rows, UNAVAILABLE_ROW]);
-      return;
-    }
-    for (const [name, state] of this.#states) {
-      const observation = found.get(this.#ids.get(name) ?? "");
-      const next: ServiceState =
-        observation === undefined
-          ? { kind: "failed", reason: "the service was removed" }
-          : observed(state, observation, clock.nowMs(), client.daemonTimeMs);
-      this.#states.set(name, next);
-    }
-    for (const [name, state] of withoutCrashing(awaitingRepairs(this.#states)))
+    const found = await observeServices(client, stack, ids);
+    const observe = (name: string): Observation | undefined => found.get(this.#ids.get(name) ?? "");
+    for (const [name, state] of observedAll(
+      this.#states,
+      observe,
+      clock.nowMs(),
+      client.daemonTimeMs,
+    ))
       this.#states.set(name, state);
   }
 

@@ -101,10 +101,8 @@ test("`skep deploy --detach` lists the URLs", async () => {
   );
 });
 
-test("`skep deploy` starts first once all managers are upgraded, which replaces no task", async () => {
-  const deployUnder = async (StateFormat: number) => {
-    await swarm.report("manager1", { Release: { StateFormat } });
-    await skepDeploy(web("x-route: a.test:80"));
+test("`skep deploy` starts first where `stack deploy` did not, which replaces no task", async () => {
+  const orders = () => {
     const { frame, revision } = swarm.api.store.committed.serviceByName("shop_web")!;
     return [
       revision,
@@ -113,8 +111,10 @@ test("`skep deploy` starts first once all managers are upgraded, which replaces 
       frame.UpdateConfig?.Parallelism,
     ];
   };
-  expect(await deployUnder(8)).toEqual([1, "stop-first", "stop-first", 1]);
-  expect(await deployUnder(9)).toEqual([1, "start-first", "start-first", 1]);
+  await swarm.deploy(web("x-route: a.test:80"), "--detach");
+  expect(orders()).toEqual([1, "stop-first", "stop-first", 1]);
+  await skepDeploy(web("x-route: a.test:80"));
+  expect(orders()).toEqual([1, "start-first", "start-first", 1]);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
 import { differences, findDifferences } from "../../shared/differences.js";
-import { changesInShort, createsRevision } from "./service-changes.js";
+import { changesInShort } from "./service-changes.js";
 
 describe.each(["this release", "0.3.0"])("in a plan of %s", (release) => {
   function stepOf(before: object, after: object) {
@@ -10,12 +10,6 @@ describe.each(["this release", "0.3.0"])("in a plan of %s", (release) => {
       ? { Do: "update" as const, Changes: differences(...specs) }
       : { Do: "update" as const, Changes: [], Differences: findDifferences(...specs) };
   }
-
-  test("a change of only the placement gets no new commit, which would replace the tasks", () => {
-    const Placement = { MaxReplicas: 2 };
-    expect(createsRevision(stepOf({}, { Placement }))).toBe(false);
-    expect(createsRevision(stepOf({}, { Placement, ContainerSpec: { Image: "b" } }))).toBe(true);
-  });
 
   test("files are named by their paths, and digests are cut", () => {
     const file = (Name: string, ConfigName: string) => ({ File: { Name }, ConfigName });

@@ -9,13 +9,6 @@ type Step = Pick<ServiceStep, "Changes" | "Differences" | "Do">;
 
 const FILE_LISTS = ["TaskTemplate.ContainerSpec.Configs", "TaskTemplate.ContainerSpec.Secrets"];
 
-/** The placement does not count: with the label of a new commit, its change would replace tasks that can stay. */
-export function createsRevision(step: Step): boolean {
-  const isOfTask = ({ Path }: Difference): boolean =>
-    Path.startsWith("TaskTemplate.") && !Path.startsWith("TaskTemplate.Placement.");
-  return step.Do === "create" || differencesOf(step).some(isOfTask);
-}
-
 export function changesInFull(step: Step, values: SecretValues): string[] {
   return changeLines(differencesOf(step), values);
 }

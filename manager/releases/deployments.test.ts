@@ -21,7 +21,7 @@ import {
 } from "./deployments.js";
 import { LeaseKeeper } from "./lease-keeper.js";
 
-const by = { User: "ci", Role: "operator", Address: "", Agent: "" };
+const by = { User: "ci", Role: "operator", Address: "", Agent: "" } as const;
 
 /** The real store and keeper, beside a model that has only the holder, its deadline and the outcomes. */
 class World {

@@ -2,6 +2,7 @@
  * Begins, renews and ends the deployments of stacks. A stack has at most one lease, and the command that
  * removes it stores the release. Each function can be repeated after its answer was lost.
  */
+import type { OperationUser } from "../../shared/docker-api/operation.js";
 import type {
   DeploymentBegin,
   DeploymentEnd,
@@ -14,6 +15,8 @@ import { canaryRevision } from "../../shared/model/canary.js";
 import { hasFailed } from "../../shared/model/release.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { StoredRecord } from "../../shared/records/record.js";
+import { runningOperations } from "../operations/core/read-operations.js";
+import { requestCancellation } from "../operations/operation-records.js";
 import { findRecord, listRecords } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
 import { forgetFinishedMoves } from "../routes/route-owners.js";
@@ -37,6 +40,7 @@ import {
   type StackContent,
   stackContent,
 } from "./core/stack-content.js";
+import { removeParts } from "./deployment-parts.js";
 import { releasedSpecs, SOURCE_BYTES_MAX, storeRelease } from "./release-records.js";
 
 /** The message of a failure can have many lines. */
@@ -47,7 +51,7 @@ type Lease = StoredRecord<"deployment">;
 export interface Deployer {
   readonly stack: string;
   readonly id: string;
-  readonly by: NonNullable<Release["By"]>;
+  readonly by: OperationUser;
 }
 
 class LeaseLostError extends FailedPreconditionError {
@@ -62,7 +66,7 @@ class LeaseLostError extends FailedPreconditionError {
 export function beginDeployment(
   tx: Transaction,
   deployer: Deployer,
-  { Rollback, Source }: DeploymentBegin,
+  { OnlyPrepares, Rollback, Source, UndoOf }: DeploymentBegin & Pick<Release, "UndoOf">,
 ): DeploymentLease {
   const { by, id, stack } = deployer;
   const running = findRecord(tx.view, "deployment", stack);
@@ -88,12 +92,20 @@ export function beginDeployment(
     By: by,
     ...(source && { Source: source }),
     ...(target && { RollbackOf: target.Number }),
+    ...(UndoOf !== undefined && { UndoOf }),
   };
-  createRecord(tx, { kind: "deployment", key: stack, facts: { id, release, digest, renewals: 0 } });
+  const facts = {
+    id,
+    release,
+    digest,
+    renewals: 0,
+    ...(OnlyPrepares === true && { onlyPrepares: true }),
+  };
+  createRecord(tx, { kind: "deployment", key: stack, facts });
   return { IsGranted: true, Release: release };
 }
 
-function outdatedVolumesOf({ atMs, view }: Transaction, target: Release): string[] {
+export function outdatedVolumesOf({ atMs, view }: Transaction, target: Release): string[] {
   return outdatedVolumesOfRelease(view, target, releasedSpecs(view, target), atMs);
 }
 
@@ -169,6 +181,11 @@ export function endDeployment(
 ): DeploymentResult {
   const lease = findRecord(tx.view, "deployment", deployer.stack);
   if (lease === undefined || !isHeldBy(lease, deployer)) return resultOf(tx, deployer);
+  // The client was interrupted while its request to start was under way.
+  if (isStarted(tx.view, lease)) {
+    requestCancellation(tx, deployer.id);
+    return resultOf(tx, deployer);
+  }
   endLease(tx, lease, end);
   const result = resultOf(tx, deployer);
   if (result.OutdatedVolumes !== undefined) return result;
@@ -182,12 +199,20 @@ export function endDeployment(
   return result;
 }
 
+/** Whether the leader carries the deployment out, so that its lease needs no client. */
+export function isStarted(view: StoreView, { facts, key: stack }: Lease): boolean {
+  return runningOperations(view, "deploy", "rollback").some(
+    ({ operation }) => operation.ID === facts.id && operation.Subject === stack,
+  );
+}
+
 export function endLease(
   tx: Transaction,
   { facts, key: stack }: Lease,
-  { Message, Outcome }: DeploymentEnd,
+  { LastLines = [], Message, Outcome }: DeploymentEnd & Pick<Release, "LastLines">,
 ): void {
   removeRecord(tx, "deployment", stack);
+  removeParts(tx, stack);
   forgetFinishedMoves(tx, stack);
   if (Outcome !== "refused") {
     const holds = servicesOf(tx.view, stack).some((one) => canaryRevision(one) !== undefined);
@@ -196,6 +221,7 @@ export function endLease(
       Outcome: Outcome === "succeeded" && holds ? "canaries" : Outcome,
       EndedAt: new Date(tx.atMs).toISOString(),
       ...(Message && { Message: Message.slice(0, MESSAGE_LENGTH_MAX) }),
+      ...(LastLines.length > 0 && { LastLines }),
     };
     const content = stackContent(tx.view, stack);
     const { digest } = content;
@@ -225,6 +251,7 @@ function resultOf(tx: Transaction, { id, stack }: Deployer): DeploymentResult {
 /** This also ends a running deployment, which would otherwise create a removed stack again. */
 export function removeHistory(tx: Transaction, stack: string): void {
   removeRecord(tx, "deployment", stack);
+  removeParts(tx, stack);
   removeRecord(tx, "route-owners", stack);
   for (const { key } of releaseRecords(tx.view, stack)) removeRecord(tx, "release", key);
 }

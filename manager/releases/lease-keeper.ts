@@ -9,7 +9,8 @@ import { ControlLoop } from "../loops/control-loop.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import { findRecord, listRecords, recordChange } from "../records/core/read-records.js";
 import type { StoreAccess, Transaction } from "../store/store-access.js";
-import { endLease } from "./deployments.js";
+import { removeParts } from "./deployment-parts.js";
+import { endLease, isStarted } from "./deployments.js";
 
 interface LeaseKeeperOptions {
   readonly store: StoreAccess;
@@ -30,7 +31,8 @@ export class LeaseKeeper implements LeaderLoop {
     const deadlines = new Map<string, { readonly version: number; readonly dueMs: number }>();
     const check = (tx: Transaction, stack: string): void => {
       const lease = findRecord(tx.view, "deployment", stack);
-      if (lease === undefined) {
+      if (lease === undefined && removeParts(tx, stack)) loop.enqueue(stack);
+      if (lease === undefined || isStarted(tx.view, lease)) {
         deadlines.delete(stack);
         return;
       }
@@ -38,6 +40,7 @@ export class LeaseKeeper implements LeaderLoop {
       const dueMs = known?.version === lease.version ? known.dueMs : nowMs + LEASE_MS;
       deadlines.set(stack, { version: lease.version, dueMs });
       if (nowMs < dueMs) loop.enqueueAfter(stack, dueMs - nowMs);
+      else if (lease.facts.onlyPrepares === true) endLease(tx, lease, { Outcome: "refused" });
       else endLease(tx, lease, { Outcome: "interrupted", Message: "its client was lost" });
     };
     const reconcile = (stack: string): Promise<void> => store.update((tx) => check(tx, stack));

@@ -28,6 +28,7 @@ import type {
 import type { ClusterUsage, UsagePoint } from "./cluster-usage.js";
 import type { Config, ConfigSpec } from "./config.js";
 import type { ProbeResponse } from "./container-routes.js";
+import type { DeploymentPlan, DeploymentStart, FileUpload, WantedRelease } from "./deployment.js";
 import type { IsolationRequest, Loss, StackSurvey } from "./drill.js";
 import type {
   ContainerInspect,
@@ -53,7 +54,7 @@ import type {
 } from "./network.js";
 import type { Node, NodeDrainRequest, UncheckedNodeSpec } from "./node-spec.js";
 import type { OneOffRequest, OneOffStatus } from "./one-off.js";
-import type { FollowedOperation, OperationSummary } from "./operation.js";
+import type { FollowedOperation, Operation, OperationSummary } from "./operation.js";
 import type { OverviewUpdate } from "./overview.js";
 import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-and-explain.js";
 import type { RaftReport } from "./raft-report.js";
@@ -195,6 +196,15 @@ export interface ServedRoutes {
     response: DeploymentLease;
   };
   "POST /skep/v1/stacks/:id/deployments/:deployment/renew": { response: undefined };
+  "POST /skep/v1/stacks/:id/deployments/plan": { body: WantedRelease; response: DeploymentPlan };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/files": {
+    body: FileUpload;
+    response: undefined;
+  };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/start": {
+    body: DeploymentStart;
+    response: Operation;
+  };
   "POST /skep/v1/stacks/:id/deployments/:deployment/routes": {
     body: RouteSwitch;
     response: undefined;

@@ -5,7 +5,7 @@ import type { RouteMove } from "./routes.js";
 import { choice, Flag, reply, struct, Text, TextList, Timestamp, Uint64 } from "./schema.js";
 import type { Difference } from "./stack-plan.js";
 
-const ReleaseDependency = Type.Object({
+export const ReleaseDependency = Type.Object({
   Name: Text,
   Condition: choice("service_started", "service_healthy", "service_completed_successfully"),
   Restarts: Flag,
@@ -22,7 +22,11 @@ const ReleaseSource = reply(
     Profiles: TextList,
     /** In start order, with their full names. `Replicas` is absent unless the file sets it. */
     Services: Type.Array(
-      reply({ Name: Text, DependsOn: Type.Array(ReleaseDependency) }, { Replicas: Uint64 }),
+      reply(
+        { Name: Text, DependsOn: Type.Array(ReleaseDependency) },
+        /** `Pauses`: the file says `failure_action: pause`. */
+        { Replicas: Uint64, Pauses: Flag },
+      ),
     ),
   },
   { Commit: Text },
@@ -72,6 +76,10 @@ export const Release = reply(
     /** A rollback has that of its target, and a found release that of its predecessor without the commit. */
     Source: ReleaseSource,
     RollbackOf: Uint64,
+    /** The number of the failed release, if this rollback began by itself. */
+    UndoOf: Uint64,
+    /** How the failed tasks ended and what they printed last, with the values of their variables masked. */
+    LastLines: TextList,
     /** No client saw it succeed, but its services ran when the next deployment began, and it is no remainder of a failure. */
     WasRunning: Flag,
     /** Its services and files are not stored, so no rollback can return to it. */
@@ -88,8 +96,13 @@ export const RollbackRequest = struct({
 });
 export type RollbackRequest = Static<typeof RollbackRequest>;
 
-/** It has one of the two. */
-export const DeploymentBegin = struct({ Source: ReleaseSource, Rollback: RollbackRequest });
+/** It has either `Source` or `Rollback`. */
+export const DeploymentBegin = struct({
+  Source: ReleaseSource,
+  Rollback: RollbackRequest,
+  /** The client changes nothing itself, and calls `start`. If it is lost before that, no release is stored. */
+  OnlyPrepares: Flag,
+});
 export type DeploymentBegin = Static<typeof DeploymentBegin>;
 
 export interface DeploymentLease {
@@ -130,7 +143,7 @@ export type ObjectRestore = Static<typeof ObjectRestore>;
 
 export interface RollbackStep {
   readonly Name: string;
-  /** `replace`: it has another mode, so the client removes it first. */
+  /** `replace`: it has another mode, so it is removed first. */
   readonly Do: "create" | "replace" | "update" | "keep";
   /** Why no task serves for a while. */
   readonly Interruption?: string;

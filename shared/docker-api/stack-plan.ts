@@ -9,7 +9,7 @@ import { SecretSpec } from "./secret.js";
 import { ServiceSpec } from "./service-spec.js";
 
 /** A secret or config, with the digest of its data in place of the data. */
-const PlannedFile = struct({ Spec: SecretSpec, Sha256: Text, Bytes: Int64 });
+export const PlannedFile = struct({ Spec: SecretSpec, Sha256: Text, Bytes: Int64 });
 export type PlannedFile = Static<typeof PlannedFile>;
 
 const PlannedService = struct({

@@ -13,7 +13,7 @@ export interface CheckedConfig {
     | undefined;
 }
 
-interface CheckedContainer {
+export interface CheckedContainer {
   readonly Config?: CheckedConfig;
   readonly State: { readonly Health?: ContainerHealth | null | undefined };
 }

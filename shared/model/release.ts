@@ -8,6 +8,9 @@ export const DEPLOYMENT_HEADER = "x-skep-deployment";
 /** In this time, a client can notice that its manager is lost and reach another one. */
 export const LEASE_MS = MINUTE_MS;
 
+/** Kubernetes waits as long for the progress of a deployment. */
+export const PROGRESS_TIMEOUT_MS = 10 * MINUTE_MS;
+
 /** Each release keeps its images and files from being collected. */
 export const RELEASES_KEPT = 20;
 

@@ -2,6 +2,8 @@
  * Routes that pass from one service of a stack to another. Both have the route until the new one is
  * ready, and the former one gets its requests until the deployment switches them.
  */
+import type { DeploymentPlan } from "../docker-api/deployment.js";
+import type { RollbackPlan } from "../docker-api/release.js";
 import type { RouteMove } from "../docker-api/routes.js";
 import type { ServiceSpec } from "../docker-api/service-spec.js";
 import { parseRoute, ROUTE_LABEL, routeAddress, routesOf, routeTexts } from "./route.js";
@@ -27,7 +29,7 @@ export function routeMoves(
  * serve it, and their dependents. A service that gains a route cannot wait, nor can its dependencies.
  * @param dependencies by service, in start order
  */
-export function changedAfterSwitch(
+function changedAfterSwitch(
   moves: readonly RouteMove[],
   dependencies: ReadonlyMap<string, readonly string[]>,
 ): ReadonlySet<string> {
@@ -39,6 +41,34 @@ export function changedAfterSwitch(
     if (waits && !needed.has(name)) later.add(name);
   }
   return later;
+}
+
+/**
+ * @param orderOf returns the name of a service and the names of its dependencies
+ * @returns the services that change before the switch, and those that change after it
+ */
+export function splitAtSwitch<T>(
+  services: readonly T[],
+  moves: readonly RouteMove[],
+  orderOf: (service: T) => [string, string[]],
+): [before: T[], after: T[]] {
+  const later = changedAfterSwitch(moves, new Map(services.map(orderOf)));
+  const isLater = (service: T): boolean => later.has(orderOf(service)[0]);
+  return [services.filter((service) => !isLater(service)), services.filter(isLater)];
+}
+
+export type Moves = Pick<DeploymentPlan, "MoveInterruption" | "RouteMoves">;
+
+/** Whether the former services serve until the new ones are ready. */
+export function hasSwitch({ MoveInterruption, RouteMoves }: Moves): boolean {
+  return RouteMoves.length > 0 && MoveInterruption === undefined;
+}
+
+export function movesOfRollback({ RemovesFirst, RouteMoves }: RollbackPlan): Moves {
+  return {
+    RouteMoves,
+    MoveInterruption: RemovesFirst ? "a port, data or resources change hands too" : undefined,
+  };
 }
 
 /** The spec with the routes that the service must go on serving until the switch. */

@@ -60,7 +60,8 @@ export class ManualClock implements Clock {
       this.#nowMs = next.atMs;
       next.callback();
     }
-    this.#nowMs = untilMs;
+    // Another caller may have advanced the time meanwhile.
+    this.#nowMs = Math.max(this.#nowMs, untilMs);
     await settle();
   }
 

@@ -2,11 +2,13 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import { Operation } from "../docker-api/operation.js";
+import { DeploymentState } from "./deployment.js";
 
 /** Each kind of operation keeps its state in an optional field of its own. */
 export const OperationFacts = Type.Object({
   operation: Operation,
   /** The cluster's epoch when the operation began. */
   epoch: Type.Number(),
+  deployment: Type.Optional(DeploymentState),
 });
 export type OperationFacts = Static<typeof OperationFacts>;

@@ -2,11 +2,22 @@
 import { Type } from "@sinclair/typebox";
 
 import { Release } from "../docker-api/release.js";
-import { Text, Uint64 } from "../docker-api/schema.js";
+import { Flag, Text, Uint64 } from "../docker-api/schema.js";
 
 export const RELEASE_KINDS = {
   /** The lease of the running deployment. Its key is the stack's name. `digest` is that of the stack before. */
-  deployment: Type.Object({ id: Text, release: Release, digest: Text, renewals: Uint64 }),
+  deployment: Type.Object({
+    id: Text,
+    release: Release,
+    digest: Text,
+    renewals: Uint64,
+    onlyPrepares: Type.Optional(Flag),
+  }),
+  /**
+   * What the running deployment needs beside its operation, and what never changes. Its key is `STACK/PART`,
+   * and its private part has the content. It is removed with the lease.
+   */
+  "deployment-part": Type.Object({ stack: Text, hasSecrets: Flag }),
   /**
    * Its key is `STACK/NUMBER`, and its private part has the specs of the services as compressed JSON.
    * `id` is that of its deployment, and `formerDigest` that of the stack when the deployment began.

@@ -18,6 +18,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   "address-job": "site",
   "certificate-status": "site",
   deployment: "unfinished",
+  "deployment-part": "unfinished",
   "dns-order": "site",
   "local-certificate": "site",
   "local-root": "site",

@@ -40,9 +40,10 @@ test.each([
   ["becomes global", { a: routed }, { a: { ...plain, deploy: { mode: "global" } }, b: routed }],
 ])("a route moves and returns without an outage if its service %s", async (_, before, after) => {
   const history = await begin(before);
-  const { stderr, stdout } = await shop.deployed(file(after), "--prune");
+  const { status, stderr, stdout } = await shop.deploy(file(after), "--prune", { columns: 200 });
+  expect(status, stderr).toBe(0);
   expect(stdout).toContain("move route shop.test from myshop_a to myshop_b, once that is ready");
-  expect(stdout).toContain("Waiting 10s for requests under way");
+  expect(stdout).toContain("waiting: 10s for requests under way");
   expect(stderr).not.toContain("interrupted");
   expect((await shop.deployed(file(after), "--prune")).stdout).toContain("nothing has changed");
   await shop.output("rollback -p myshop");
@@ -58,7 +59,7 @@ test.each([
   const history = await begin({ a: routed });
   const { status, stderr } = await shop.deploy(
     file({ b: { ...routed, ...keys } }),
-    "--prune --timeout 30s",
+    "--prune --timeout 30s --rollback=false",
   );
   expect(stderr).toContain("The route shop.test stays with myshop_a.");
   expect([status, history]).toEqual([1, ["a"]]);
@@ -66,9 +67,16 @@ test.each([
   expect(history).toEqual(["a", "b"]);
 });
 
+test("it never moves to a renamed service that answers 500", async () => {
+  const history = await begin({ a: { ...routed, image: "answers-200" } });
+  const { stderr } = await shop.deploy(file({ b: { ...routed, image: "answers-500" } }), "--prune");
+  expect(stderr).toMatch(/answers 500.*was rolled back to release 1/s);
+  expect(history).toEqual(["a"]);
+});
+
 test("an older service that fails does not get it, and a rollback ends the move", async () => {
   const history = await begin({ a: plain, b: { ...routed, depends_on: ["a"] } });
-  await shop.deploy(file({ a: { ...routed, image: "missing" }, b: plain }));
+  await shop.deploy(file({ a: { ...routed, image: "missing" }, b: plain }), "--rollback=false");
   await shop.output("rollback -p myshop");
   expect(history).toEqual(["b"]);
   expect(listRecords(shop.state, "route-owners")).toEqual([]);
@@ -77,7 +85,7 @@ test("an older service that fails does not get it, and a rollback ends the move"
 test("it stays moved if the former service is rolled back by its own policy", async () => {
   const history = await begin({ a: routed });
   const a = { image: "missing", deploy: { update_config: { failure_action: "rollback" } } };
-  expect((await shop.deploy(file({ a, b: routed }))).status).toBe(1);
+  expect((await shop.deploy(file({ a, b: routed }), "--rollback=false")).status).toBe(1);
   expect(history).toEqual(["a", "b"]);
 });
 
@@ -101,14 +109,17 @@ test("the former service's canaries can be aborted, and it stays moved", async (
 
 test("a move that has ended between deployments lets no two services have the route", async () => {
   await begin({ a: routed });
-  await shop.deploy(file({ b: { ...routed, image: "crash" } }), "--prune");
+  await shop.deploy(file({ b: { ...routed, image: "crash" } }), "--prune --rollback=false");
   await shop.output("service rm myshop_b");
   expect((await shop.deploy(file({ a: routed, b: routed }))).stderr).toContain("already in use");
 });
 
 test("the certificate that is kept is that of the service with the requests", async () => {
   await shop.deployed(file({ a: { ...plain, "x-route": "shop.test:80,tls=acme" } }), "--detach");
-  await shop.deploy(file({ b: { image: "crash", "x-route": "shop.test:80" } }), "--prune");
+  await shop.deploy(
+    file({ b: { image: "crash", "x-route": "shop.test:80" } }),
+    "--prune --rollback=false",
+  );
   expect(shop.state.serviceByName("myshop_b")).toBeDefined();
   expect(securedRoutes(shop.state).get("shop.test")?.tls.kind).toBe("acme");
 });

@@ -22,7 +22,6 @@ import {
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
 import type { MemoryLog } from "../../manager/raft/memory-log.js";
-import { LeaseKeeper } from "../../manager/releases/lease-keeper.js";
 import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
@@ -270,7 +269,6 @@ export function lead(store: StoreAccess, clock: ManualClock, random: Random): Te
     new Allocator({ ...options, recentlyReleased: new RecentlyReleased() }),
     new Scheduler(options),
     new VolumeKeeper(options),
-    new LeaseKeeper(options),
   ];
   const ended = Promise.all(loops.map((loop) => loop.run({ signal: stop.signal })));
   return { orchestrator, stop, ended };

@@ -15,7 +15,6 @@ import { type ApiServer, createApiServer } from "../../manager/api/server.js";
 import { EventLog } from "../../manager/monitoring/events/event-log.js";
 import { LogReader, type LogReaderOptions } from "../../manager/node-access/logs/log-reader.js";
 import { UsageReader } from "../../manager/node-access/tunnels/usage-reader.js";
-import { VolumeAccess } from "../../manager/node-access/volumes/volume-access.js";
 import { NO_OBSERVATIONS } from "../../manager/orchestration/orchestrator/core/leader-observations.js";
 import { recordChange } from "../../manager/records/core/read-records.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
@@ -41,7 +40,9 @@ import type { Clock } from "../../shared/ports/clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { type ApiAnswer, type ApiCall, callApi } from "./api-client.js";
 import { testLogger } from "./bug-watch.js";
+import { NO_AGENTS, NO_VOLUMES } from "./no-agents.js";
 import { patientClock } from "./patient-clock.js";
+import { ReleaseLeader } from "./release-leader.js";
 
 const random = seededRandom("api-fixture");
 
@@ -49,15 +50,7 @@ type LogStreams = LogReaderOptions["streams"];
 
 export type VolumesOfNodes = ApiManager["volumes"];
 
-const NO_AGENTS: { open: () => Promise<never> } = {
-  open: () => Promise.reject(new UnavailableError("it has no connection to the leader")),
-};
-const NO_VOLUMES = new VolumeAccess({
-  streams: NO_AGENTS,
-  bulk: { expect: () => () => undefined },
-  clock: patientClock,
-  random,
-});
+const BOOKKEEPING: unknown[] = ["deployment", "deployment-part", "operation"];
 
 export const TASK_TEMPLATE = {
   ContainerSpec: { Image: "skep/busybox:1", Args: ["sleep", "9"] },
@@ -92,6 +85,7 @@ export class ApiFixture {
   readonly #logStreams: LogStreams;
   readonly #tunnels: ApiManager["tunnels"];
   readonly #volumes: VolumesOfNodes;
+  readonly leader: ReleaseLeader;
 
   constructor(
     options: {
@@ -112,12 +106,16 @@ export class ApiFixture {
     this.#clock = options.clock ?? patientClock;
     this.store = createMemoryStore({ clock: this.#clock }).store;
     this.store.watch(({ events }) => {
-      this.changeCount += events.filter((one) => recordChange(one)?.kind !== "deployment").length;
+      this.changeCount += events.filter(
+        (one) => !BOOKKEEPING.includes(recordChange(one)?.kind),
+      ).length;
     });
     this.events = new EventLog({ store: this.store, clock: this.#clock });
     this.engineSocket = options.engineSocket;
+    const host = this.#host();
+    this.leader = new ReleaseLeader(host, this.store, this.#clock);
     this.server = createApiServer({
-      host: this.#host(),
+      host,
       clock: this.#clock,
       random: random.fork("server"),
       logger: testLogger,
@@ -141,6 +139,7 @@ export class ApiFixture {
     const role = options.role ?? "manager";
     if (role === "manager") await fixture.#init();
     fixture.role = role;
+    if (role === "manager") await fixture.leader.restart();
     await fixture.listen();
     return fixture;
   }
@@ -150,6 +149,7 @@ export class ApiFixture {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.leader.stop();
     await this.server.close();
     rmSync(this.#folder, { recursive: true, force: true });
   }

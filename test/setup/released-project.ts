@@ -20,8 +20,8 @@ export class ReleasedProject implements AsyncDisposable {
     this.swarm = swarm;
   }
 
-  static async start(): Promise<ReleasedProject> {
-    return new ReleasedProject(await SimulatedSwarm.start());
+  static async start(...agents: Parameters<typeof SimulatedSwarm.start>): Promise<ReleasedProject> {
+    return new ReleasedProject(await SimulatedSwarm.start(...agents));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -39,6 +39,30 @@ export class ReleasedProject implements AsyncDisposable {
     this.folder.write("compose.yaml", compose);
     const words = [...`deploy --resolve-image=never ${flags} -c`.split(/ +/), composeFile];
     return runSkep(words, { socketPath: api.socketPath, clock, files, ...options });
+  }
+
+  /** The client is suspended from the start of its deployment until `meanwhile` has ended. */
+  async deployWhile(
+    compose: string,
+    flags: string,
+    meanwhile: () => Promise<unknown>,
+  ): Promise<SkepRun> {
+    const [, run] = await Promise.all([
+      this.swarm.clock.duringNextSleep(meanwhile),
+      this.deploy(compose, flags),
+    ]);
+    return run;
+  }
+
+  /** The user presses Ctrl-C as soon as the deployment waits. */
+  async deployInterrupted(compose: string): Promise<SkepRun> {
+    const control = new AbortController();
+    void this.swarm.clock.duringNextSleep(async () => {
+      control.abort(new Error("interrupted"));
+      await running;
+    });
+    const running = this.deploy(compose, "", { interrupted: control.signal });
+    return await running;
   }
 
   async deployed(compose: string, flags = ""): Promise<SkepRun> {

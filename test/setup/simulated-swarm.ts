@@ -41,9 +41,14 @@ export class SimulatedSwarm {
   }
 
   /** With the nodes `manager1`, `n1` and `n2`, which report their volumes. */
-  static async start(): Promise<SimulatedSwarm> {
+  static async start(
+    agents: Pick<
+      NonNullable<Parameters<typeof ApiFixture.start>[0]>,
+      "logStreams" | "tunnels"
+    > = {},
+  ): Promise<SimulatedSwarm> {
     const clock = new SleepingClock();
-    const swarm = new SimulatedSwarm(await ApiFixture.start({ clock }), clock);
+    const swarm = new SimulatedSwarm(await ApiFixture.start({ ...agents, clock }), clock);
     for (const name of ["n1", "n2"]) await swarm.api.addNode(name);
     for (const name of ["manager1", "n1", "n2"]) await swarm.report(name, DESCRIPTION);
     return swarm;

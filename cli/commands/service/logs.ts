@@ -1,6 +1,7 @@
 /** `skep service logs`: prints the logs of a service's tasks, or of one task, from all nodes. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { logFrames } from "../../../shared/docker-api/stream-frame.js";
+import { shortName } from "../../../shared/model/stack.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { type CommandContext, isStillRead } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
@@ -11,7 +12,6 @@ import { toggle } from "../../flags/numbers.js";
 import { unixTime } from "../../flags/unix-time.js";
 import { LogLineFormatter } from "../../output/log-line.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
-import { shortName } from "../../stack/deployed-services.js";
 
 interface LogTarget {
   readonly kind: "service" | "task";

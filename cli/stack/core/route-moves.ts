@@ -1,25 +1,15 @@
 /** The routes that a deployment or a rollback moves, and their lines in its plan. */
-import type { RouteMove } from "../../../shared/docker-api/routes.js";
+import type { Moves } from "../../../shared/model/route-moves.js";
 
-export interface Moves {
-  readonly moves: readonly RouteMove[];
-  /** Why the former services cannot serve until the new ones are ready. */
-  readonly obstacle?: string | undefined;
-}
-
-export function hasSwitch({ moves, obstacle }: Moves): boolean {
-  return moves.length > 0 && obstacle === undefined;
-}
-
-export function moveLines({ moves, obstacle }: Moves): string[] {
-  const when = obstacle === undefined ? ", once that is ready" : "";
+export function moveLines({ MoveInterruption: reason, RouteMoves: moves }: Moves): string[] {
+  const when = reason === undefined ? ", once that is ready" : "";
   return moves.map(({ Address, From, To }) => `move route ${Address} from ${From} to ${To}${when}`);
 }
 
-export function moveWarnings({ moves, obstacle }: Moves): string[] {
-  if (obstacle === undefined) return [];
+export function moveWarnings({ MoveInterruption: reason, RouteMoves: moves }: Moves): string[] {
+  if (reason === undefined) return [];
   return moves.map(
     ({ Address, From, To }) =>
-      `the route ${Address} will be interrupted: ${From} cannot serve it until ${To} is ready (${obstacle})`,
+      `the route ${Address} will be interrupted: ${From} cannot serve it until ${To} is ready (${reason})`,
   );
 }

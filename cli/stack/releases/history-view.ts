@@ -1,5 +1,6 @@
 /** Puts releases into words: the table of `skep history`, the page of one release, and single lines. */
 import type { DeploymentResult, Release } from "../../../shared/docker-api/release.js";
+import { shortName } from "../../../shared/model/stack.js";
 import { printable } from "../../../shared/printable-text.js";
 import { humanDuration } from "../../output/human.js";
 import { type ListView, renderTable } from "../../output/table.js";
@@ -39,6 +40,8 @@ export function releasePage(release: Release): string {
     ["Release:", `${Number} of ${Stack}`],
     ["Outcome:", release.WasRunning ? `${Outcome}, and ran until the next deployment` : Outcome],
     ...(Message?.split("\n") ?? []).map((line) => ["", line]),
+    ...(release.LastLines ?? []).map((line) => ["", line]),
+    ["Undo of:", String(release.UndoOf ?? "")],
     ["Rollback to:", String(RollbackOf ?? "")],
     ["By:", By ? `${authorOf(release)}, ${By.Role}, from ${By.Address}` : ""],
     ["Started:", release.StartedAt],
@@ -80,10 +83,6 @@ export function resultLine({ IsStored, Release: release }: DeploymentResult): st
   return `${Stack} is now at release ${Number}${RollbackOf === undefined ? "" : `, a rollback to release ${RollbackOf}`}`;
 }
 
-export function shortName(stack: string, service: string): string {
-  return service.startsWith(`${stack}_`) ? service.slice(stack.length + 1) : service;
-}
-
 function shortCommit({ Source }: Release): string {
   return Source?.Commit?.replace(/^([\da-f]{8})[\da-f]+/, "$1") ?? "";
 }
@@ -91,7 +90,8 @@ function shortCommit({ Source }: Release): string {
 /** `+cache` was added, and `-cache` removed. */
 function changesOf(release: Release, previous: Release | undefined): string {
   const { IsTooLarge, Number, Outcome, RollbackOf, Stack } = release;
-  if (RollbackOf !== undefined) return `rollback to ${RollbackOf}`;
+  if (RollbackOf !== undefined)
+    return `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
   if (Outcome === "running" || IsTooLarge || (previous === undefined && Number > 1)) return "";
   const [before, after] = [versionsOf(previous), versionsOf(release)];
   const names = [...new Set([...after.keys(), ...before.keys()])]

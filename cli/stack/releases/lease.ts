@@ -1,97 +1,81 @@
-/** The client's side of a deployment's lease: waits for it, renews it, and ends it with an outcome. */
+/** The client holds a stack's lease only while it plans and uploads. From the start on, the leader holds it. */
 import { randomUUID } from "node:crypto";
 
-import { childController } from "../../../shared/async/signals.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
+import type { DeploymentStart, FileUpload } from "../../../shared/docker-api/deployment.js";
 import type {
   DeploymentBegin,
-  DeploymentEnd,
   DeploymentResult,
   Release,
 } from "../../../shared/docker-api/release.js";
-import {
-  ClusterError,
-  FailedPreconditionError,
-  UnavailableError,
-} from "../../../shared/errors/cluster-error.js";
-import { DEPLOYMENT_HEADER, LEASE_MS } from "../../../shared/model/release.js";
+import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
+import { LEASE_MS } from "../../../shared/model/release.js";
 import type { Timer } from "../../../shared/ports/clock.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { DaemonResponseError } from "../../errors.js";
-import { unless } from "../../optional-answer.js";
+import { UsageError } from "../../errors.js";
+import { isUnknownRoute, unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
 import { authorOf } from "./history-view.js";
 
 const RENEWAL_PERIOD_MS = LEASE_MS / 6;
-
 /** After Ctrl-C, the user should not wait for a manager that is silent: the lease also ends by itself. */
 const END_AFTER_INTERRUPTION_MS = 3 * SECOND_MS;
 
-const HTTP_BAD_REQUEST = 400;
-
-export class Lease implements Disposable {
-  /** For the deployment's requests, which fail once the lease is lost. */
-  readonly context: CommandContext;
-  readonly id: string;
-  readonly #outer: CommandContext;
+export class Lease {
+  /** The operation gets the same id. */
+  readonly id = randomUUID();
+  readonly stack: string;
+  readonly #context: CommandContext;
+  readonly #timeoutMs: number;
   readonly #path: { readonly id: string; readonly deployment: string };
-  readonly #held: AbortController & Disposable;
   #renewal: Timer | undefined;
 
-  constructor(context: CommandContext, stack: string, id: string = randomUUID()) {
-    this.id = id;
-    this.#outer = context;
-    this.#path = { id: stack, deployment: id };
-    this.#held = childController(context.interrupted);
-    const client = context.client.with({
-      headers: { [DEPLOYMENT_HEADER]: id },
-      signal: this.#held.signal,
+  constructor(context: CommandContext, stack: string, timeoutMs: number) {
+    this.stack = stack;
+    this.#context = context;
+    this.#timeoutMs = timeoutMs;
+    this.#path = { id: stack, deployment: this.id };
+  }
+
+  /**
+   * Waits while another deployment of the stack runs, prepares this one, and hands it to the leader.
+   * @returns the running release
+   */
+  async start(
+    begin: DeploymentBegin,
+    prepare: (release: Release) => Promise<DeploymentStart>,
+  ): Promise<Release> {
+    try {
+      const release = await this.#acquire({ ...begin, OnlyPrepares: true });
+      this.#renewLater();
+      const body = { ...(await prepare(release)), TimeoutMs: this.#timeoutMs };
+      await this.#context.client.request("POST /skep/v1/stacks/:id/deployments/:deployment/start", {
+        ...this.#path,
+        body,
+      });
+      return release;
+    } catch (error) {
+      // A request whose answer is missing may have been granted.
+      await unless("failed", this.end());
+      return explainEarlierManager(error);
+    } finally {
+      this.#renewal?.cancel();
+    }
+  }
+
+  async upload(body: FileUpload): Promise<void> {
+    await this.#context.client.request("POST /skep/v1/stacks/:id/deployments/:deployment/files", {
+      ...this.#path,
+      body,
     });
-    this.context = { ...context, client };
   }
 
-  /** Waits while another deployment of the stack runs. @throws FailedPreconditionError after `timeoutMs` */
-  async begin(body: DeploymentBegin, timeoutMs: number): Promise<Release> {
-    const { client, clock, interrupted, stderr } = this.#outer;
-    const poller = new Poller(this.#outer);
-    const deadlineMs = clock.nowMs() + timeoutMs;
-    try {
-      for (let announced = ""; ;) {
-        const { IsGranted, Release: release } = await this.#persist(() =>
-          client.request("POST /skep/v1/stacks/:id/deployments/:deployment/begin", {
-            ...this.#path,
-            body,
-          }),
-        );
-        if (IsGranted) {
-          this.#renewLater();
-          return release;
-        }
-        const other = `the deployment of ${release.Stack} that ${authorOf(release)} began at ${release.StartedAt}`;
-        if (clock.nowMs() >= deadlineMs)
-          throw new FailedPreconditionError(`${other} is still running: nothing was changed`);
-        if (other !== announced) printLine(stderr, `Waiting for ${other}`);
-        announced = other;
-        poller.adjustInterval("same");
-        await poller.wait();
-      }
-    } catch (error) {
-      // The request that was under way may have been granted.
-      if (interrupted.aborted) await unless("failed", this.end({ Outcome: "refused" }));
-      throw error;
-    }
-  }
-
-  async end(body: DeploymentEnd): Promise<DeploymentResult> {
-    const { client, clock, interrupted } = this.#outer;
+  /** Gives up a deployment that has not ended. @returns what the deployment has stored */
+  async end(): Promise<DeploymentResult> {
+    const { client, clock, interrupted } = this.#context;
     const route = "POST /skep/v1/stacks/:id/deployments/:deployment/end";
-    const call = { ...this.#path, body };
-    this.#renewal?.cancel();
-    try {
-      return await this.#persist(() => client.request(route, call));
-    } catch (error) {
-      if (!interrupted.aborted) throw error;
-    }
+    const call = { ...this.#path, body: { Outcome: "refused" } } as const;
+    if (!interrupted.aborted) return await client.request(route, call);
     const limit = new AbortController();
     const timer = clock.after(END_AFTER_INTERRUPTION_MS, () =>
       limit.abort(new UnavailableError("the manager does not answer")),
@@ -103,33 +87,46 @@ export class Lease implements Disposable {
     }
   }
 
-  [Symbol.dispose](): void {
-    this.#renewal?.cancel();
-    this.#held.abort(new UnavailableError("the deployment has ended"));
-    this.#held[Symbol.dispose]();
-  }
-
-  /** A renewal that gets no answer does not hold up the next one. */
-  #renewLater(): void {
-    this.#renewal = this.#outer.clock.after(RENEWAL_PERIOD_MS, () => {
-      this.#renewLater();
-      this.context.client
-        .request("POST /skep/v1/stacks/:id/deployments/:deployment/renew", this.#path)
-        .catch((error: unknown) => {
-          const isLost =
-            error instanceof DaemonResponseError && error.httpStatus === HTTP_BAD_REQUEST;
-          if (isLost || !(error instanceof ClusterError)) this.#held.abort(error);
-        });
-    });
-  }
-
-  /** Repeats a request during an election, or while the daemon restarts. */
-  async #persist<T extends object>(request: () => Promise<T>): Promise<T> {
-    const poller = new Poller(this.#outer);
+  async #acquire(body: DeploymentBegin): Promise<Release> {
+    const { client, clock, stderr } = this.#context;
+    const poller = new Poller(this.#context);
+    const deadlineMs = clock.nowMs() + this.#timeoutMs;
+    let announced = "";
     for (;;) {
-      const answer = await poller.observe(request);
-      if (answer !== undefined) return answer;
+      const { IsGranted, Release: release } = await client.request(
+        "POST /skep/v1/stacks/:id/deployments/:deployment/begin",
+        { ...this.#path, body },
+      );
+      if (IsGranted) return release;
+      const other = `the deployment of ${release.Stack} that ${authorOf(release)} began at ${release.StartedAt}`;
+      if (clock.nowMs() >= deadlineMs)
+        throw new FailedPreconditionError(
+          `${other} is still running: nothing was changed. To follow or cancel it, see \`skep operation ls\``,
+        );
+      if (other !== announced) printLine(stderr, `Waiting for ${other}`);
+      announced = other;
+      poller.adjustInterval("same");
       await poller.wait();
     }
   }
+
+  /** A renewal may fail, because the start reports a lost lease. */
+  #renewLater(): void {
+    const { client, clock } = this.#context;
+    this.#renewal = clock.after(RENEWAL_PERIOD_MS, () => {
+      this.#renewLater();
+      client
+        .request("POST /skep/v1/stacks/:id/deployments/:deployment/renew", this.#path)
+        .catch(() => undefined);
+    });
+  }
+}
+
+/** @throws the error, or the remedy if the manager lacks the routes of deployments */
+export function explainEarlierManager(error: unknown): never {
+  if (!isUnknownRoute(error)) throw error;
+  throw new UsageError(
+    "this manager has an earlier release of Skep, which cannot carry out deployments: run `skep cluster upgrade`, or use the `skep` of its release",
+    { cause: error },
+  );
 }

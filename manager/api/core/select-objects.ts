@@ -81,7 +81,7 @@ function candidates(
 }
 
 /** Up to date is what the orchestrator does not replace: clients wait for such tasks. */
-function upToDateIn(view: StoreView): (task: Task) => boolean {
+export function upToDateIn(view: StoreView): (task: Task) => boolean {
   const contexts = new Map<Service, ServiceContext>();
   return (task) => {
     const service = view.service(task.serviceId);

@@ -124,8 +124,8 @@ async function explainOnLeader<T>(
 }
 
 export function dryRunInput(
-  { clock }: ApiContext,
-  { store, knowledge }: ApiManager,
+  { clock }: Pick<ApiContext, "clock">,
+  { store, knowledge }: Pick<ApiManager, "knowledge" | "store">,
 ): ExplainContext {
   return {
     copyState: () => store.fork(),

@@ -13,9 +13,8 @@ import {
 import { NotAManagerError, NotFoundError } from "../../../shared/errors/cluster-error.js";
 import { describeRequirement } from "../../../shared/model/engine-features.js";
 import { type NetworkId, newId } from "../../../shared/model/ids.js";
-import { isEncrypted, PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
+import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
 import { waitUntilDetached } from "../../networks/attachments/wait-until-detached.js";
-import { firstKeys } from "../../networks/keys/new-keys.js";
 import { clientOf, requireRole } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -29,9 +28,10 @@ import { idempotent, pathId, queryText, readJson } from "../request-input.js";
 import { RawResponse, serve } from "../route-handler.js";
 import { checkFreeInCluster, checkFreeInEngine } from "./check-name-free.js";
 import { ignoredSettings } from "./core/ignored-settings.js";
-import { planAddSubnets, planNetwork, spansHosts } from "./core/network-changes.js";
+import { planAddSubnets, spansHosts } from "./core/network-changes.js";
 import { showContainers, showNetwork } from "./core/show-network.js";
 import { showNetworkUsage } from "./core/show-network-usage.js";
+import { createNetwork } from "./create-network.js";
 import { inspectServed, withoutRemoved } from "./host-networks.js";
 import { hostRanges } from "./host-ranges.js";
 import { clusterNetworks, engineNetworks, predefinedNetworks } from "./list-networks.js";
@@ -59,11 +59,7 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
     const id = newId<NetworkId>(context.random);
     const Id = await writerFor(request, context).update<string>(
       (tx) => {
-        const wasEncrypted = tx.view.networks().some(isEncrypted);
-        tx.apply(planNetwork(tx.view, id, tx.atMs, sent, hostRanges(tx.view.nodes())));
-        // The keys are in the same command, so that managers that cannot store keys refuse the network.
-        if (!wasEncrypted && tx.view.networks().some(isEncrypted))
-          tx.apply(firstKeys(tx.view, tx.atMs, context.random));
+        createNetwork(tx, id, sent, context.random);
         return id;
       },
       idempotent(request, "create-network", (outcome) => outcome.objectId ?? ""),

@@ -18,7 +18,11 @@ const AUTH_LENGTH_MAX = 64 * 1024;
  * @throws MalformedRequestError
  */
 export function readRegistryAuth({ headers }: Pick<FastifyRequest, "headers">): string | undefined {
-  const encoded = [headers[REGISTRY_AUTH_HEADER] ?? ""].flat().join("");
+  return decodeRegistryAuth([headers[REGISTRY_AUTH_HEADER] ?? ""].flat().join(""));
+}
+
+/** Like `readRegistryAuth`, for the value of the header. */
+export function decodeRegistryAuth(encoded = ""): string | undefined {
   if (encoded === "") return undefined;
   try {
     return storedAuth(JSON.parse(Buffer.from(encoded, "base64url").toString("utf8")));

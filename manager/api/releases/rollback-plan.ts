@@ -29,7 +29,7 @@ import {
 } from "../../releases/core/outdated-release.js";
 import { servicesOf, stackContent } from "../../releases/core/stack-content.js";
 import { releasedSpecs } from "../../releases/release-records.js";
-import { claimedRoutes, stackOf } from "../../routes/core/claimed-routes.js";
+import { routeOwners, stackOf } from "../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../store/core/view.js";
 import { findService } from "../core/find-object.js";
 import { usersOf } from "../secrets/core/rotation.js";
@@ -128,15 +128,6 @@ function refuseFor(target: Release, problems: readonly string[]): void {
   if (problems.length === 0) return;
   const heading = `stack ${target.Stack} cannot return to release ${target.Number}, so the rollback has changed nothing:`;
   throw new FailedPreconditionError([heading, ...problems].join("\n  "));
-}
-
-/** The name of the service that gets the requests of each address now. */
-function routeOwners(view: StoreView, stack: string): Map<string, string> {
-  return new Map(
-    claimedRoutes(view)
-      .filter(({ owner, service }) => owner === undefined && stackOf(service) === stack)
-      .map(({ address, service }) => [address, serviceName(service.frame)]),
-  );
 }
 
 function removedNames({ removed }: Rollback): string[] {

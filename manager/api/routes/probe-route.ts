@@ -22,16 +22,28 @@ export function serveRouteProbe(app: FastifyInstance, context: ApiContext): void
     const url = queryText(request, "url");
     if (url === undefined) throw new InvalidArgumentError("the parameter url must name a route");
     const { id } = await readCommitted(context, (view) => findNode(view, pathId(request)));
-    try {
-      return await askAgent(context.host.manager(), id, url);
-    } catch (error) {
-      if (isBug(error)) throw error;
-      return { Outcome: "untried", Problem: (error as Error).message };
-    }
+    return await probeRoute(context.host.manager().tunnels, id, url);
   });
 }
 
-async function askAgent({ tunnels }: ApiManager, nodeId: NodeId, url: string): Promise<RouteProbe> {
+export async function probeRoute(
+  tunnels: ApiManager["tunnels"],
+  nodeId: NodeId,
+  url: string,
+): Promise<RouteProbe> {
+  try {
+    return await askAgent(tunnels, nodeId, url);
+  } catch (error) {
+    if (isBug(error)) throw error;
+    return { Outcome: "untried", Problem: (error as Error).message };
+  }
+}
+
+async function askAgent(
+  tunnels: ApiManager["tunnels"],
+  nodeId: NodeId,
+  url: string,
+): Promise<RouteProbe> {
   const socket = await tunnels.open(nodeId, "messages");
   try {
     const path = `${NODE_ROUTE_PROBE_PATH}?url=${encodeURIComponent(url)}`;

@@ -122,7 +122,7 @@ function readSpec(request: RequestWithBody<ConfigSpec>, kind: FileKind): SecretS
 }
 
 /** @throws MalformedRequestError without a secret's data, which the usual messages might quote */
-function readBody<T extends TSchema>(
+export function readBody<T extends TSchema>(
   request: RequestWithBody<Static<T>>,
   { kind }: FileKind,
   schema: T,
@@ -138,7 +138,7 @@ function readBody<T extends TSchema>(
 }
 
 /** Returns the data in the form that is stored and compared. @throws MalformedRequestError */
-function readData(sent = ""): FileData {
+export function readData(sent = ""): FileData {
   const text = sent.replaceAll(/[\r\n]/g, "");
   if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text))
     throw new MalformedRequestError("invalid request: Data: illegal base64 data");

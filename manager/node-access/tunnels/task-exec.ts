@@ -59,7 +59,11 @@ export async function* execInTask(
   const streams = { AttachStdin, AttachStdout: true, AttachStderr: true };
   try {
     const create = `/containers/${containerId}/exec`;
-    const { Id } = await call<{ Id: string }>(options, nodeId, create, { ...streams, Cmd, Env });
+    const { Id } = await callEngine<{ Id: string }>(options, nodeId, create, {
+      ...streams,
+      Cmd,
+      Env,
+    });
     using tunnel = await openTunnel(options, nodeId);
     const socket = await upgrade(tunnel.socket, `/exec/${Id}/start`);
     const sent = send(input, socket);
@@ -88,7 +92,7 @@ function send(input: ExecRequest["input"], socket: Duplex): Promise<void> {
 async function exitCodeOf(options: ExecOptions, nodeId: NodeId, id: string): Promise<number> {
   type Inspected = { Running: boolean; ExitCode: number | null };
   for (let poll = 0; poll < EXIT_POLLS; poll++) {
-    const { ExitCode, Running } = await call<Inspected>(options, nodeId, `/exec/${id}/json`);
+    const { ExitCode, Running } = await callEngine<Inspected>(options, nodeId, `/exec/${id}/json`);
     if (!Running && ExitCode !== null) return ExitCode;
     await options.clock.sleep(EXIT_POLL_MS, options.signal);
   }
@@ -108,7 +112,8 @@ async function openTunnel(
   return { socket, [Symbol.dispose]: close };
 }
 
-async function call<T>(
+/** Sends a request about a task's container to the engine of its node. */
+export async function callEngine<T>(
   options: ExecOptions,
   nodeId: NodeId,
   path: string,

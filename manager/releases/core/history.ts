@@ -25,6 +25,8 @@ function defaultTarget(history: History, digest: string): Release | undefined {
       numbered(history, wantedBy(history, release))?.release ?? newestWorking(history, () => true)
     );
   if (latest.digest !== digest) return release;
+  // `skep deploy || skep rollback` must not go back a second time.
+  if (release.UndoOf !== undefined) return release;
   const origin = originOf(history, latest);
   if (origin === undefined) return undefined;
   const present = [effectOf(latest), effectOf(origin)];

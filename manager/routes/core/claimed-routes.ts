@@ -77,3 +77,12 @@ export function takenPort(view: StoreView, frame: ServiceFrame | undefined): num
       (PublishMode !== "host" || routerSettings(view.cluster()?.spec).constraints.length === 0),
   )?.PublishedPort;
 }
+
+/** The name of the service that gets the requests of each address now. */
+export function routeOwners(view: StoreView, stack: string): Map<string, string> {
+  return new Map(
+    claimedRoutes(view)
+      .filter(({ owner, service }) => owner === undefined && stackOf(service) === stack)
+      .map(({ address, service }) => [address, serviceName(service.frame)]),
+  );
+}

@@ -3,6 +3,7 @@
  * using a feature. The leader stores the records of volumes and releases by itself, and they alone must not change
  * what `swarm backup` needs and writes.
  */
+import type { StoredRecord } from "../../../shared/records/record.js";
 import type { StoreView } from "./view.js";
 
 /** The first format that a state can have without any act of a user. */
@@ -41,10 +42,12 @@ export function backupNeedsKey(view: StoreView, format: number): boolean {
     ofCluster.some((value) => value !== undefined) ||
     tables.some(({ length }) => length > 0) ||
     view.services().some(({ schedule }) => schedule !== undefined) ||
-    view
-      .records()
-      .some(({ facts, kind }) =>
-        kind === "volume" ? facts.policy !== undefined : !AUTOMATIC_KINDS.includes(kind),
-      )
+    view.records().some(recordNeedsKey)
   );
+}
+
+function recordNeedsKey({ facts, kind }: StoredRecord): boolean {
+  if (kind === "volume") return facts.policy !== undefined;
+  if (kind === "deployment-part") return facts.hasSecrets;
+  return !AUTOMATIC_KINDS.includes(kind);
 }

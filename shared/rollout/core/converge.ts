@@ -7,6 +7,7 @@ import type { Service, UpdateStatus } from "../../docker-api/service-spec.js";
 import type { Task } from "../../docker-api/task.js";
 import { repairTimeMs } from "../../model/readiness.js";
 import { nextRunText, utcTime } from "../../model/schedule-text.js";
+import { canonicalText } from "../../model/stable-hash.js";
 import { awaitedPrimary } from "./awaited-primary.js";
 import { countTasks, type Observation, unreadyTasks } from "./count-tasks.js";
 import { type ProgressRow, reasonText } from "./rows.js";
@@ -44,7 +45,7 @@ export interface ConvergenceCheck {
 
 export function startConvergence(
   requestedChange: RequestedChange,
-  before: Service | undefined,
+  before: Pick<Service, "UpdateStatus"> | undefined,
 ): Convergence {
   return {
     requestedChange,
@@ -172,7 +173,9 @@ function hasEndedSlot({ service, tasks: all }: Observation): boolean {
 
 function freshStatus(service: Service, before: Convergence): UpdateStatus | undefined {
   const { UpdateStatus: status } = service;
-  return JSON.stringify(status) === JSON.stringify(before.staleStatus) ? undefined : status;
+  return canonicalText(status ?? {}) === canonicalText(before.staleStatus ?? {})
+    ? undefined
+    : status;
 }
 
 /** Says what the service's minimum of ready tasks holds back. */

@@ -1,7 +1,4 @@
-/**
- * Decides which services of a stack can be deployed next, and when the deployment ends. Pure;
- * called once per observation of the cluster.
- */
+/** Judges the services of a rollout: whether each is on its way, has converged, or has failed. */
 import type { Service } from "../../docker-api/service-spec.js";
 import type { Task, TaskState } from "../../docker-api/task.js";
 import type { RestartPolicy } from "../../docker-api/task-spec.js";
@@ -15,8 +12,7 @@ import {
   waitRows,
 } from "./converge.js";
 import { countTasks, type Observation } from "./count-tasks.js";
-import type { Condition, Dependency, Dependent } from "./dependency.js";
-import type { ProgressRow } from "./rows.js";
+import type { Condition } from "./dependency.js";
 import { withoutSpareTasks } from "./spare-tasks.js";
 
 export type ServiceState =
@@ -53,8 +49,6 @@ export type ServiceState =
 
 export type ServiceStates = ReadonlyMap<string, ServiceState>;
 
-const WAITING: ServiceState = { kind: "waiting" };
-
 /** One or two can be bad luck. With the default restart delay, three take about 15 s. */
 const CRASHES_MAX = 3;
 
@@ -63,7 +57,7 @@ const REPEATED = 'it exits with 0, and is restarted; write restart: "no" if it s
 
 /** @param before the service before its update; undefined for a new one */
 export function justDeployed(
-  before: Service | undefined,
+  before: Pick<Service, "UpdateStatus" | "Version"> | undefined,
   { isLongRunning = false } = {},
 ): ServiceState {
   return {
@@ -71,7 +65,7 @@ export function justDeployed(
     convergence: startConvergence("forward", before),
     formerVersion: before?.Version.Index,
     met: [],
-    progress: "deployed",
+    progress: "starting",
     runningMax: 0,
     lastError: "",
     earlierFailures: before === undefined ? new Set() : undefined,
@@ -79,6 +73,23 @@ export function justDeployed(
     isRepeating: false,
     isLongRunning,
   };
+}
+
+/** @param observe returns undefined for a service that was removed */
+export function observedAll(
+  states: ServiceStates,
+  observe: (name: string) => Observation | undefined,
+  nowMs: number,
+  daemonTimeMs: number | undefined,
+): ServiceStates {
+  const next = new Map<string, ServiceState>();
+  for (const [name, state] of states) {
+    const observation = observe(name);
+    if (observation === undefined)
+      next.set(name, { kind: "failed", reason: "the service was removed" });
+    else next.set(name, observed(state, observation, nowMs, daemonTimeMs));
+  }
+  return withoutCrashing(awaitingRepairs(next));
 }
 
 /** @param daemonTimeMs the wall clock of the manager */
@@ -302,95 +313,4 @@ function errorOf({ tasks }: Observation): string | undefined {
   const failed = tasks.filter(({ Status: { Err: error = "" } }) => error !== "");
   const [latest] = failed.toSorted((a, b) => (a.CreatedAt < b.CreatedAt ? 1 : -1));
   return latest === undefined ? undefined : latest.Status.Err?.replaceAll(/\s*\n\s*/g, " ");
-}
-
-export interface RolloutStep<T> {
-  /** The services to be deployed now. */
-  readonly next: readonly T[];
-  readonly verdict: "waiting" | "converged" | "failed";
-  readonly rows: readonly ProgressRow[];
-}
-
-export function nextStep<T extends Dependent>(
-  services: readonly T[],
-  states: ServiceStates,
-): RolloutStep<T> {
-  const stateOf = (name: string): ServiceState => states.get(name) ?? WAITING;
-  const next = services.filter(
-    ({ name, dependencies }) =>
-      stateOf(name).kind === "waiting" &&
-      dependencies.every((dependency) => isMet(dependency, stateOf(dependency.name))),
-  );
-  const isBlocked = blockedServices(services, stateOf);
-  const rows = services.map((service) => rowOf(service, stateOf, isBlocked));
-  const open = services.filter(
-    ({ name }) =>
-      stateOf(name).kind === "deployed" ||
-      (stateOf(name).kind === "waiting" && !isBlocked.has(name)),
-  );
-  const failed = services.some(
-    ({ name }) => stateOf(name).kind === "failed" || isBlocked.has(name),
-  );
-  return { next, rows, verdict: open.length > 0 ? "waiting" : failed ? "failed" : "converged" };
-}
-
-function isMet({ condition, isRequired }: Dependency, state: ServiceState): boolean {
-  if (state.kind === "failed") return !isRequired;
-  return state.kind !== "waiting" && state.met.includes(condition);
-}
-
-/** The services that wait for a failed service, directly or through others. */
-function blockedServices(
-  services: readonly Dependent[],
-  stateOf: (name: string) => ServiceState,
-): ReadonlySet<string> {
-  const blocked = new Set<string>();
-  // The services are in start order, so each follows those that it depends on.
-  for (const { name, dependencies } of services) {
-    const isBlocked = dependencies.some(
-      (dependency) =>
-        dependency.isRequired &&
-        (blocked.has(dependency.name) || stateOf(dependency.name).kind === "failed"),
-    );
-    if (isBlocked && stateOf(name).kind === "waiting") blocked.add(name);
-  }
-  return blocked;
-}
-
-function rowOf(
-  { name, dependencies }: Dependent,
-  stateOf: (name: string) => ServiceState,
-  blocked: ReadonlySet<string>,
-): ProgressRow {
-  const state = stateOf(name);
-  switch (state.kind) {
-    case "waiting": {
-      const open = dependencies.filter((one) => !isMet(one, stateOf(one.name)));
-      const names = open.map((one) => `${one.name} (${one.condition.replace("service_", "")})`);
-      const verb = blocked.has(name) ? "not deployed, because it needs" : "waits for";
-      return { id: name, text: `${verb} ${names.join(", ")}` };
-    }
-    case "deployed":
-      return { id: name, text: state.progress };
-    case "converged":
-      return { id: name, text: state.progress };
-    case "failed":
-      return { id: name, text: state.reason };
-  }
-}
-
-/** Grows with every step towards the end, and only then. */
-export function progressMade(states: ServiceStates): number {
-  return [...states.values()].reduce((steps, state) => {
-    switch (state.kind) {
-      case "waiting":
-        return steps;
-      case "deployed":
-        return steps + 1 + state.runningMax;
-      case "converged":
-        return steps + 2 + state.runningMax;
-      case "failed":
-        return steps + 1;
-    }
-  }, 0);
 }

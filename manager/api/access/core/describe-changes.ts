@@ -110,7 +110,12 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
   // Its service has the entries.
   if (kind === "one-off" || kind === "route-owners") return [];
   // Leases and notes on earlier releases are bookkeeping: a deployment's entry is that of its release.
-  if (kind === "deployment" || (kind === "release" && before && after)) return [];
+  if (
+    kind === "deployment" ||
+    kind === "deployment-part" ||
+    (kind === "release" && before && after)
+  )
+    return [];
   // The entries of its nodes show the progress.
   if (kind === "reboot" && before && after) return [];
   if (kind === "operation") return cancellations(before, after);

@@ -56,7 +56,7 @@ export function showServiceExplanation(
   };
 }
 
-function showFailure(view: StoreView, task: Task): TaskFailure {
+export function showFailure(view: StoreView, task: Task): TaskFailure {
   const { container, error = "", state } = task.status;
   const ExitCode = container?.exitCode;
   const Signal = signalOf(ExitCode);

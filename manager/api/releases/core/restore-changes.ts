@@ -20,7 +20,7 @@ import { checkPrimaryAliases } from "../../services/core/check-primary.js";
 import { planServiceCreate, planServiceUpdate } from "../../services/core/service-changes.js";
 import { restoredSpec } from "./restored-spec.js";
 
-export function kindOf({ Kind }: ReleasedFile): FileKind {
+export function kindOf({ Kind }: Pick<ReleasedFile, "Kind">): FileKind {
   return Kind === "secret" ? SECRET : CONFIG;
 }
 

@@ -3,7 +3,7 @@ import type { Release, ReleaseDependency } from "../../../../shared/docker-api/r
 import type { RouteMove } from "../../../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { hasWorked } from "../../../../shared/model/release.js";
-import { changedAfterSwitch } from "../../../../shared/model/route-moves.js";
+import { splitAtSwitch } from "../../../../shared/model/route-moves.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { lifetimeOf, presentLifetime, runsOnce } from "../../../releases/core/migrations.js";
 import { servicesOf } from "../../../releases/core/stack-content.js";
@@ -67,7 +67,10 @@ export function aroundSwitch(
   order: RollbackOrder["restored"],
   moves: readonly RouteMove[],
 ): RollbackOrder["restored"] {
-  const names = [...order].map(([name, needed]) => [name, needed.map(({ Name }) => Name)] as const);
-  const later = changedAfterSwitch(moves, new Map(names));
-  return new Map([...order].sort(([a], [b]) => Number(later.has(a)) - Number(later.has(b))));
+  return new Map(
+    splitAtSwitch([...order], moves, ([name, needed]) => [
+      name,
+      needed.map(({ Name }) => Name),
+    ]).flat(),
+  );
 }

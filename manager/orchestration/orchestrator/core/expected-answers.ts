@@ -3,12 +3,14 @@
  * new version are compared. A repair or an undo must also succeed while the service's database is down.
  */
 import { compareRevisions } from "../../../../shared/model/revision.js";
-import { isRouted } from "../../../../shared/model/route.js";
+import { isRouted, routeAddress, routesOf } from "../../../../shared/model/route.js";
 import type { RouteAnswer } from "../../../../shared/model/route-answers.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { READY } from "../../../../shared/model/settings/table/ready.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 type Answers = readonly RouteAnswer[] | undefined;
@@ -23,10 +25,11 @@ export function expectedAnswersOf(
   number: number,
   predecessor: Task | undefined,
 ): Answers {
-  if (service === undefined || number === 1 || !isRouted(service.frame)) return undefined;
+  if (service === undefined || !isRouted(service.frame)) return undefined;
   const revision = view.revision(service.id, number);
   if (revision === undefined || revision.rollbackOf !== undefined) return undefined;
   if (READY.read(revision.template.ContainerSpec?.Labels).compare === "off") return undefined;
+  if (number === 1) return answersOfMovingRoutes(view, service);
 
   const isFormerVersion = (task: Task): boolean =>
     task.revision < number &&
@@ -42,6 +45,33 @@ export function expectedAnswersOf(
     unmet ??= unmetAnswers(task);
   }
   return unmet;
+}
+
+/** What a task of the service has answered at one of its routes. */
+export function answerOfService(
+  view: StoreView,
+  name: string,
+  address: string,
+): RouteAnswer | undefined {
+  const service = view.serviceByName(name);
+  const tasks = service === undefined ? [] : view.tasksOfService(service.id);
+  return tasks
+    .flatMap(({ status }) => status.answers ?? [])
+    .find((answer) => answer.address === address);
+}
+
+/** A service that a deployment creates for the routes of another one is that service's next version. */
+function answersOfMovingRoutes(view: StoreView, { frame }: Service): Answers {
+  const stack = frame.Labels?.[STACK_LABEL] ?? "";
+  const running = findRecord(view, "deployment", stack)?.facts.release;
+  if (running === undefined || running.RollbackOf !== undefined) return undefined;
+  const addresses = routesOf(frame).map(routeAddress);
+  const { owners = [] } = findRecord(view, "route-owners", stack)?.facts ?? {};
+  const answers = owners
+    .filter(({ address, service }) => addresses.includes(address) && service !== frame.Name)
+    .map(({ address, service }) => answerOfService(view, service, address))
+    .filter((answer) => answer !== undefined);
+  return answers.length > 0 ? answers : undefined;
 }
 
 /** With stop-first, the former tasks are gone, and only their successors know what they answered. */

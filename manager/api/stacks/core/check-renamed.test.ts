@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { checkNoneRenamed } from "./former-writers.js";
+import { checkNoneRenamed } from "./check-renamed.js";
 
 const built = (Name: string, Target: string) => ({
   Name,

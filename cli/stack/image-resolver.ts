@@ -1,25 +1,17 @@
-/** Creates or updates single services of a stack, as its plan says. */
+/** Gives the services of a stack the digests of their images, and finds the logins for their registries. */
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { ServiceStep } from "../../shared/docker-api/stack-plan.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { containerOptions, withOptionLabels } from "../../shared/model/container-options.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
-import { encodeRegistryAuth } from "../../shared/registry-auth-header.js";
 import { type CommandContext, printLine } from "../context.js";
-import { inspectService, updateRequest } from "../operations/apply-update.js";
-import { checkLeaderKnowsSchedules } from "../operations/check-schedule.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
 import { pinImage, withFormerDigest } from "../operations/resolve-image.js";
 import type { ImageResolution } from "./deploy-flags.js";
-import { modeOf, removeAndWait } from "./mode-change.js";
-import type { DeployedService } from "./roll-out.js";
 import { requestedImage } from "./specs/image-name.js";
 import { IMAGE_LABEL } from "./specs/stack-names.js";
 import { nameOfCopy, storedCopyOf, unshippedWarning } from "./unshipped-images.js";
 
-const NO_LOGIN = encodeRegistryAuth("{}");
-
-export interface DeployerOptions {
+interface ResolverOptions {
   /** The services of the stack. */
   readonly existing: readonly Service[];
   readonly resolveImage: ImageResolution;
@@ -30,82 +22,21 @@ export interface DeployerOptions {
   readonly unbuilt: readonly string[];
 }
 
-export class ServiceDeployer {
+export class ImageResolver {
   readonly #context: CommandContext;
-  readonly #options: DeployerOptions;
-  /** The templates by service name. They are looked up once, so the deployment has its plan's digest. */
-  readonly #pinned = new Map<string | undefined, TaskSpec>();
+  readonly #options: ResolverOptions;
 
-  constructor(context: CommandContext, options: DeployerOptions) {
+  constructor(context: CommandContext, options: ResolverOptions) {
     this.#context = context;
     this.#options = options;
   }
 
-  /** Deploys a service without printing its warnings, which the plan has shown. */
-  async deploy(
-    spec: ServiceSpec,
-    step: Pick<ServiceStep, "Do" | "Forced">,
-  ): Promise<DeployedService> {
-    const { client, stdout } = this.#context;
-    const { Name: name = "" } = spec;
-    const registryAuth = this.#registryAuth(spec);
-    const existing = this.existing(spec);
-    const replaced = this.inOtherMode(spec);
-    if (existing === undefined || replaced !== undefined) {
-      const body = await this.complete(spec);
-      if (replaced !== undefined) await removeAndWait(this.#context, replaced);
-      printLine(stdout, `Creating service ${name}`);
-      const headers = registryAuth === undefined ? {} : { "x-registry-auth": registryAuth };
-      const created = await client.request("POST /services/create", { body, headers });
-      return { id: created.ID, before: undefined };
-    }
-    const { ID: id } = existing;
-    // An update with the same spec would become the target of a rollback.
-    const isKept = step.Do === "keep" && registryAuth === undefined;
-    printLine(stdout, `${isKept ? "Keeping" : "Updating"} service ${name} (id: ${id})`);
-    if (isKept) return { id, before: existing, isKept };
-    // Read again, because the service may have waited for others.
-    const before = await inspectService(client, id);
-    const { TaskTemplate: task = {}, ...frame } = await this.complete(spec, before);
-    const ForceUpdate = (task.ForceUpdate ?? 0) + (step.Forced ? 1 : 0);
-    const update = {
-      before,
-      spec: { ...frame, TaskTemplate: { ...task, ForceUpdate } },
-      registryAuth,
-    };
-    await client.request("POST /services/:id/update", updateRequest(update));
-    return { id, before };
-  }
-
-  existing({ Name: name }: ServiceSpec): Service | undefined {
-    return this.#options.existing.find(({ Spec: spec }) => spec.Name === name);
-  }
-
-  /** The existing service, if it must be removed before `spec` can be created. */
-  inOtherMode(spec: ServiceSpec): Service | undefined {
-    const before = this.existing(spec);
-    return before && modeOf(before.Spec) !== modeOf(spec) ? before : undefined;
-  }
-
-  /** Whether the service is created again, and this client has no login to send with it. */
-  losesLogin(spec: ServiceSpec): boolean {
-    return (
-      this.inOtherMode(spec) !== undefined &&
-      [undefined, NO_LOGIN].includes(this.#registryAuth(spec))
-    );
-  }
-
-  /** With the image's digest, and with what the service has now where the file says nothing. */
-  async complete(spec: ServiceSpec, before = this.existing(spec)): Promise<ServiceSpec> {
-    await checkLeaderKnowsSchedules(this.#context.client, spec);
-    const image = this.#pinned.get(spec.Name) ?? (await this.#pin(spec, before));
-    this.#pinned.set(spec.Name, image);
-    const { Mode: mode, TaskTemplate: task = {} } = spec;
-    const replicas = mode?.Replicated?.Replicas ?? before?.Spec.Mode?.Replicated?.Replicas;
+  async withDigest(spec: ServiceSpec): Promise<ServiceSpec> {
+    const before = this.#options.existing.find(({ Spec }) => Spec.Name === spec.Name);
+    const image = await this.#pin(spec, before);
+    const { TaskTemplate: task = {} } = spec;
     return {
       ...spec,
-      ...(mode?.Replicated &&
-        replicas !== undefined && { Mode: { Replicated: { Replicas: replicas } } }),
       TaskTemplate: {
         ...task,
         ContainerSpec: {
@@ -114,7 +45,6 @@ export class ServiceDeployer {
           ...labelsFor(image, task, before),
         },
         ...(image.Placement && { Placement: { ...task.Placement, ...image.Placement } }),
-        ForceUpdate: before?.Spec.TaskTemplate?.ForceUpdate ?? 0,
       },
     };
   }
@@ -132,7 +62,7 @@ export class ServiceDeployer {
       (await this.#findElsewhere(task.ContainerSpec.Image, named));
     if (other) return { ContainerSpec: { Image: other } };
     const lookUp = (): Promise<TaskSpec> =>
-      pinImage(this.#context, task, this.#registryAuth(spec), former, (image) =>
+      pinImage(this.#context, task, this.registryAuth(spec), former, (image) =>
         this.#findElsewhere(image, named),
       );
     if (pull === "never" || this.#options.unbuilt.includes(named)) return task;
@@ -183,7 +113,7 @@ export class ServiceDeployer {
     return isTaken ? `${copy.name}@${copy.digest}` : undefined;
   }
 
-  #registryAuth({ TaskTemplate: task }: ServiceSpec): string | undefined {
+  registryAuth({ TaskTemplate: task }: ServiceSpec): string | undefined {
     if (this.#options.registryAuth === "omitted") return undefined;
     return registryAuthFor(task?.ContainerSpec?.Image ?? "", this.#context);
   }

@@ -23,7 +23,14 @@ async function plannedImage({ hasRegistry = false, isOfAdmin = true, running = "
     ],
     "GET /distribution/postgres:18/json": () =>
       hasRegistry ? { Descriptor: { digest: EARLIER } } : new ErrorResponse(403, "no"),
-    "POST /skep/v1/stacks/plan": () => ({ Secrets: [], Configs: [], Services: [], Warnings: [] }),
+    "POST /skep/v1/stacks/myshop/deployments/plan": () => ({
+      Remove: [],
+      RouteMoves: [],
+      Secrets: [],
+      Configs: [],
+      Services: [],
+      Warnings: [],
+    }),
   });
   const { status, stderr } = await runSkep(["deploy", "--plan", "-c", folder.composeFile], {
     socketPath: daemon.socketPath,

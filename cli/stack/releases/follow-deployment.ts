@@ -1,0 +1,128 @@
+/** Follows a deployment that the leader carries out, then its undo or its watch, and reports how it has ended. */
+import type { Operation } from "../../../shared/docker-api/operation.js";
+import type { DeploymentResult } from "../../../shared/docker-api/release.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { PartialFailureError } from "../../errors.js";
+import { followOperation, reportResult, resultOf } from "../../operations/follow-operation.js";
+import { unless } from "../../optional-answer.js";
+import type { DeployFlags } from "../deploy-flags.js";
+import type { DeployReport } from "../reports.js";
+import { findReleases } from "./find-releases.js";
+import type { Lease } from "./lease.js";
+import { describeFailedRollback, rollbackCommandLine } from "./roll-back.js";
+
+interface Followed {
+  readonly specs: readonly ServiceSpec[];
+  readonly flags: DeployFlags;
+  readonly report: DeployReport;
+}
+
+/** @throws PartialFailureError also after an undo; the reason of Ctrl-C */
+export async function followDeployment(
+  context: CommandContext,
+  lease: Lease,
+  followed: Followed,
+): Promise<void> {
+  const { flags, report, specs } = followed;
+  const operation = await followOperation(context, lease.id, report.progress);
+  if (operation.State !== "succeeded") {
+    const result = await unless("failed", lease.end());
+    if (operation.State === "cancelled") reportCancellation(context, operation, result);
+    throw await followFailure(context, operation, followed, result);
+  }
+  const result = await lease.end();
+  if (flags.watch === true && operation.NextID !== undefined) {
+    const watch = await followOperation(context, operation.NextID, {
+      ...report.progress,
+      onInterrupt: "detach",
+    });
+    if (watch.State === "failed") throw await followFailure(context, watch, followed, result);
+    reportResult(context, watch);
+  }
+  await report.deployed({ stack: lease.stack, specs, result });
+}
+
+function reportCancellation(
+  context: CommandContext,
+  operation: Operation,
+  result: DeploymentResult | undefined,
+): never {
+  const { stderr } = context;
+  if (result?.IsStored !== false)
+    printLine(
+      stderr,
+      "The deployment was interrupted, and is not rolled back. Updates that have begun continue.",
+    );
+  if (result?.RollbackTo !== undefined)
+    printLine(
+      stderr,
+      undoAdvice(context, operation.Subject, result.RollbackTo, result.OutdatedVolumes),
+    );
+  // A message says what was not deployed.
+  if (!operation.Message) context.interrupted.throwIfAborted();
+  throw new PartialFailureError([resultOf(operation)]);
+}
+
+/** @param failed the deployment, or its watch */
+async function followFailure(
+  context: CommandContext,
+  failed: Operation,
+  { report }: Followed,
+  result: DeploymentResult | undefined,
+): Promise<PartialFailureError> {
+  const { NextID: undoId, Subject: stack } = failed;
+  const number = result?.Release?.Number;
+  const summary = `${number === undefined ? "The release" : `Release ${number}`} of ${stack} has failed`;
+  const history = `see \`skep history -p ${stack}\``;
+  const failure = (...lines: string[]): PartialFailureError =>
+    new PartialFailureError([resultOf(failed), ...lines]);
+  if (undoId === undefined) {
+    if (failed.Kind === "watch") return failure(`${summary}: ${history}.`);
+    if (result?.IsStored !== true) return failure();
+    if (result.RollbackTo !== undefined)
+      return failure(
+        `${summary}. ${undoAdvice(context, stack, result.RollbackTo, result.OutdatedVolumes)}`,
+      );
+    return failure(
+      `${summary}, and nothing was undone, because no release restores the stack as it was: ${history}.`,
+    );
+  }
+
+  printLine(context.stderr, resultOf(failed));
+  printLine(context.stdout, "Undoing the release");
+  // A cancelled undo would leave the stack half in each release.
+  const undo = await followOperation(context, undoId, {
+    ...report.progress,
+    onInterrupt: "detach",
+  });
+  const releases = await unless("failed", findReleases(context.client, stack));
+  const target = releases?.findLast(({ UndoOf }) => UndoOf === number)?.RollbackOf;
+  if (undo.State !== "succeeded") {
+    if (target !== undefined)
+      return new PartialFailureError(await describeFailedRollback(context, undo, target));
+    return new PartialFailureError([
+      resultOf(undo),
+      `${summary}, and so has its undo: ${history}.`,
+    ]);
+  }
+  return new PartialFailureError([
+    `${summary}, and was rolled back${target === undefined ? "" : ` to release ${target}`}.`,
+  ]);
+}
+
+function undoAdvice(
+  context: CommandContext,
+  stack: string,
+  to: number,
+  outdated: readonly string[] | undefined,
+): string {
+  if (outdated === undefined) return `To undo it, run: ${rollbackCommandLine(context, stack, to)}`;
+  const command = rollbackCommandLine(context, stack, to, { allowsOutdatedVolumes: true });
+  return [
+    "Nothing was undone, because the stack has moved its data:",
+    ...outdated.map((sentence) => `  ${sentence}`),
+    "To keep the present data, deploy working code with the present volumes.",
+    `To return to the earlier data, run: ${command}`,
+  ].join("\n");
+}

@@ -1,0 +1,74 @@
+/** The routes by which a client plans a deployment and hands it to the leader. */
+import type { FastifyInstance } from "fastify";
+
+import {
+  DeploymentStart,
+  FileUpload,
+  WantedRelease,
+} from "../../../shared/docker-api/deployment.js";
+import {
+  FailedPreconditionError,
+  InvalidArgumentError,
+} from "../../../shared/errors/cluster-error.js";
+import { putUpload } from "../../releases/deployment-parts.js";
+import { type Deployer, isStarted, leaseOf } from "../../releases/deployments.js";
+import { startDeployment } from "../../releases/start-deployment.js";
+import { clientOf } from "../access/api-client.js";
+import { userOf, writerFor } from "../access/client-writer.js";
+import type { ApiContext } from "../api-context.js";
+import { SECRET } from "../core/file-kind.js";
+import { checkFreeInEngine } from "../networks/check-name-free.js";
+import { disconnection, pathId, readJson } from "../request-input.js";
+import { type RequestWithId, serve } from "../route-handler.js";
+import { checkSize } from "../secrets/core/file-changes.js";
+import { readBody, readData } from "../secrets/file-routes.js";
+import { countWanted, planDeployment } from "../stacks/deployment-plan.js";
+import { dryRunner } from "../stacks/dry-runner.js";
+import { kindOf } from "./core/restore-changes.js";
+
+export function serveDeploymentStart(app: FastifyInstance, context: ApiContext): void {
+  const runDry = dryRunner(context);
+
+  serve(app, "POST /skep/v1/stacks/:id/deployments/plan", async (request, reply) => {
+    const wanted = readJson(request, WantedRelease);
+    const caller = {
+      stack: pathId(request),
+      wanted,
+      client: clientOf(request),
+      random: context.random,
+    };
+    const plan = await runDry(
+      (input) => planDeployment({ ...input, ...caller }),
+      countWanted(wanted),
+      disconnection(reply),
+    );
+    for (const { Name = "" } of wanted.Networks ?? []) await checkFreeInEngine(context, Name);
+    return plan;
+  });
+
+  serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/files", async (request) => {
+    const upload = readBody(request, SECRET, FileUpload);
+    checkSize(kindOf(upload), readData(upload.Data));
+    await writerFor(request, context).update((tx) => {
+      const lease = leaseOf(tx.view, deployerOf(request));
+      if (isStarted(tx.view, lease))
+        throw new FailedPreconditionError("this deployment has already started");
+      putUpload(tx, lease.key, upload);
+    });
+  });
+
+  serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/start", async (request) => {
+    const start = readJson(request, DeploymentStart);
+    if ((start.Wanted === undefined) === (start.Rollback === undefined))
+      throw new InvalidArgumentError("a deployment needs either Wanted or Rollback");
+    return await writerFor(request, context).update((tx) =>
+      startDeployment(tx, deployerOf(request), start),
+    );
+  });
+}
+
+export function deployerOf(
+  request: RequestWithId & { readonly params: { readonly deployment: string } },
+): Deployer {
+  return { stack: pathId(request), id: request.params.deployment, by: userOf(request) };
+}

@@ -1,0 +1,39 @@
+/** Returns one object to the target of the running rollback. */
+import type { ObjectRestore } from "../../../shared/docker-api/release.js";
+import { FailedPreconditionError, NotFoundError } from "../../../shared/errors/cluster-error.js";
+import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { withKeptRoutes } from "../../../shared/model/route-moves.js";
+import type { Random } from "../../../shared/ports/random.js";
+import { findOperation } from "../../operations/core/read-operations.js";
+import { releasesOf } from "../../releases/core/read-releases.js";
+import { type Deployer, leaseOf } from "../../releases/deployments.js";
+import { releasedSpecs } from "../../releases/release-records.js";
+import type { Change } from "../../store/core/change.js";
+import type { Transaction } from "../../store/store-access.js";
+import { specsToRestore } from "./core/present-policies.js";
+import { restoreFile, restoreService } from "./core/restore-changes.js";
+
+export function restoreChanges(
+  { atMs, view }: Transaction,
+  deployer: Deployer,
+  { ForceUpdate: forceUpdate, KeptRoutes = [], Kind, Name }: ObjectRestore,
+  random: Random,
+): readonly Change[] {
+  const { RollbackOf } = leaseOf(view, deployer).facts.release;
+  const target = releasesOf(view, deployer.stack).find(({ Number }) => Number === RollbackOf);
+  if (target === undefined) throw new FailedPreconditionError("this deployment is no rollback");
+  const file = target.Files.find((one) => one.Kind === Kind && one.Name === Name && one.IsCurrent);
+  if (file !== undefined) return restoreFile(view, target, file);
+  const keeps = findOperation(view, deployer.id)?.deployment?.keeps;
+  const spec = specsToRestore(view, target, releasedSpecs, keeps).find(
+    (one) => Kind === "service" && one.Name === Name,
+  );
+  if (spec === undefined) throw new NotFoundError(Kind, `${Name} of release ${target.Number}`);
+  return restoreService(view, target, {
+    spec: withKeptRoutes(spec, view.serviceByName(Name)?.frame, KeptRoutes),
+    forceUpdate,
+    newId: newId<ServiceId>(random),
+    atMs,
+    by: deployer.by.Agent,
+  });
+}

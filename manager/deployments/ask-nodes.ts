@@ -1,0 +1,150 @@
+/** What a deployment asks the nodes: whether a route answers, and what its failed tasks printed last. */
+import { abortable, childController } from "../../shared/async/signals.js";
+import { SECOND_MS } from "../../shared/core/time.js";
+import type { RouteProbe, RouterStatus } from "../../shared/docker-api/routes.js";
+import { UnavailableError } from "../../shared/errors/cluster-error.js";
+import { formatLastLines, LAST_LINES_COUNT } from "../../shared/last-lines.js";
+import { type CheckedContainer, failedCheck } from "../../shared/model/container-health.js";
+import type { NodeId } from "../../shared/model/ids.js";
+import { isJob } from "../../shared/model/service.js";
+import type { Task } from "../../shared/model/task.js";
+import type { LogOptions } from "../../shared/model/task-log.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { ApiManager } from "../api/api-host.js";
+import { showFailure } from "../api/explain/core/show-explanation.js";
+import { dryRunInput } from "../api/explain/explain-routes.js";
+import { probeRoute } from "../api/routes/probe-route.js";
+import type { LogOutput } from "../node-access/logs/node-log-reader.js";
+import { callEngine } from "../node-access/tunnels/task-exec.js";
+import { explainService } from "../orchestration/explain/core/explain-service.js";
+import { taskName } from "../orchestration/explain/core/task-name.js";
+import type { RouterProbe } from "./core/deployment-step.js";
+
+/** An application may answer 503 for a while after it has opened its port. */
+const PROBE_LIMIT_MS = 30 * SECOND_MS;
+const PROBE_PAUSE_MS = 500;
+/** The undo waits for the last lines. */
+const READ_LIMIT_MS = 5 * SECOND_MS;
+/** A release stores these lines. */
+const SERVICES_READ_MAX = 3;
+
+export interface NodeAsker {
+  readonly manager: Pick<ApiManager, "knowledge" | "logs" | "routers" | "store" | "tunnels">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export async function probeUntilAnswered(
+  { clock, manager }: NodeAsker,
+  { Hostname: host, NodeID }: RouterStatus,
+  url: string,
+  signal: AbortSignal,
+): Promise<RouterProbe> {
+  const deadlineMs = clock.nowMs() + PROBE_LIMIT_MS;
+  const ask = (): Promise<RouteProbe> =>
+    abortable(probeRoute(manager.tunnels, NodeID as NodeId, url), signal);
+  let probe = await ask();
+  while (probe.Outcome === "failed" && clock.nowMs() < deadlineMs) {
+    await clock.sleep(PROBE_PAUSE_MS, signal);
+    const next = await ask();
+    // A failure stands until the route has answered.
+    if (next.Outcome !== "untried") probe = next;
+  }
+  return { ...probe, host };
+}
+
+/** The lines are indented, to follow the cause. What cannot be read is left out, so that it hides no failure. */
+export async function readLastLines(
+  asker: NodeAsker,
+  services: readonly string[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  const lines = await Promise.all(
+    services.slice(0, SERVICES_READ_MAX).map((name) => linesOfService(asker, name, signal)),
+  );
+  return lines.flat().map((line) => `  ${line}`);
+}
+
+async function linesOfService(
+  asker: NodeAsker,
+  name: string,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { manager } = asker;
+  const view = manager.store.committed;
+  const service = view.serviceByName(name);
+  if (service === undefined) return [];
+  const { failure, running, tasks } = explainService(dryRunInput(asker, manager), service);
+  // A failed update has stopped the tasks that worked.
+  const outage =
+    service.revision > 1 && running === 0 && !isJob(service.frame)
+      ? [`No task of ${name} is running now.`]
+      : [];
+  const task =
+    failure ?? tasks.find((explained) => explained.task.status.state === "starting")?.task;
+  if (task === undefined) return outage;
+
+  const container = view.revision(service.id, task.revision)?.template.ContainerSpec;
+  const shownName = taskName(view, task);
+  let cause = failure && showFailure(view, failure).Words;
+  if (cause === undefined) {
+    const check = await attempt(asker, signal, (limited) => readFailedCheck(asker, task, limited));
+    cause =
+      check === undefined
+        ? `${shownName} is not ready`
+        : `${shownName} is not healthy yet: ${check}`;
+  }
+  const log = await attempt(asker, signal, (limited) => readLog(asker, task, limited));
+  return [...formatLastLines({ service: name, container, cause, log: log ?? "" }), ...outage];
+}
+
+async function readFailedCheck(
+  { clock, manager: { tunnels } }: NodeAsker,
+  { nodeId, status }: Task,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (nodeId === undefined || status.container === undefined) return undefined;
+  const path = `/containers/${status.container.containerId}/json`;
+  return failedCheck(await callEngine<CheckedContainer>({ clock, signal, tunnels }, nodeId, path));
+}
+
+async function readLog({ manager }: NodeAsker, task: Task, signal: AbortSignal): Promise<string> {
+  const chunks: Uint8Array[] = [];
+  const output: LogOutput = {
+    write(_origin, lines) {
+      chunks.push(...lines.map(({ text }) => text));
+      return Promise.resolve();
+    },
+    reportMissing: () => Promise.resolve(),
+  };
+  const options: LogOptions = {
+    follow: false,
+    streams: ["stdout", "stderr"],
+    tail: LAST_LINES_COUNT,
+  };
+  await manager.logs.read(
+    { selection: { kind: "task", taskId: task.id }, options, output },
+    signal,
+  );
+  return Buffer.concat(chunks).toString();
+}
+
+async function attempt<T>(
+  { clock, logger }: NodeAsker,
+  signal: AbortSignal,
+  read: (limited: AbortSignal) => Promise<T>,
+): Promise<T | undefined> {
+  using limit = childController(signal);
+  const timer = clock.after(READ_LIMIT_MS, () =>
+    limit.abort(new UnavailableError("the node does not answer")),
+  );
+  try {
+    return await abortable(read(limit.signal), limit.signal);
+  } catch (error) {
+    logger.debug({ error }, "the output of a failed task cannot be read");
+    return undefined;
+  } finally {
+    timer.cancel();
+  }
+}

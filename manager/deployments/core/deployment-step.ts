@@ -1,0 +1,118 @@
+/** What the planner of a deployment reads, and the steps that it answers with. */
+import { SECOND_MS } from "../../../shared/core/time.js";
+import type { Operation, OperationRow } from "../../../shared/docker-api/operation.js";
+import type { DeploymentEnd } from "../../../shared/docker-api/release.js";
+import type { RouteList, RouteProbe, RouterStatus } from "../../../shared/docker-api/routes.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import type { DeploymentState } from "../../../shared/records/deployment.js";
+import type { ServiceStates } from "../../../shared/rollout/core/rollout.js";
+import type { Progress } from "../../operations/core/progress.js";
+import type { PlanningInput, Step } from "../../operations/core/step.js";
+import type { Action, StagedPlan } from "./stage.js";
+
+/** Routers report outside the store, and a silent node changes nothing in it. */
+const POLL_MS = 100;
+/** A shorter wait is shown only in a terminal. */
+export const ROUTINE_WAIT_MS = 30 * SECOND_MS;
+const WAITING_ROW = "waiting";
+
+export type DeploymentStep = Step<DeploymentWrites, DeploymentEffect>;
+
+/** The writes of one transaction, in this order. */
+export interface DeploymentWrites extends Progress {
+  readonly plan?: StagedPlan;
+  readonly action?: Action;
+  readonly state?: Partial<DeploymentState>;
+  readonly end?: DeploymentEnding;
+}
+
+export interface DeploymentEnding {
+  /** `refused`: nothing has changed, and no release is stored. */
+  readonly outcome: DeploymentEnd["Outcome"];
+  readonly message?: string;
+  readonly lastLines?: readonly string[];
+}
+
+export type DeploymentEffect =
+  | { readonly kind: "dry-run" }
+  | { readonly kind: "probe"; readonly url: string; readonly routers: readonly RouterStatus[] }
+  | { readonly kind: "last-lines"; readonly services: readonly string[] };
+
+export type RouterProbe = RouteProbe & { readonly host: string };
+
+export interface DeploymentAnswer {
+  readonly plan?: StagedPlan;
+  readonly probes?: readonly RouterProbe[];
+  readonly lastLines?: readonly string[];
+}
+
+/** What this leader has seen of the present stage. The next leader observes it anew. */
+export interface StageObservations {
+  readonly stage: number;
+  readonly states: ServiceStates;
+  readonly progress: number;
+  /** When the stage began, or last made progress. */
+  readonly progressAtMs: number;
+  /** The services are not observed again before this time. */
+  readonly nextAtMs: number;
+  /** The store's sequence number at the last observation. */
+  readonly sequence: number;
+}
+
+export interface DeploymentInput extends PlanningInput<DeploymentAnswer> {
+  readonly operation: Operation;
+  readonly epoch: number;
+  readonly state: DeploymentState;
+  /** Undefined before the dry run. */
+  readonly plan: StagedPlan | undefined;
+  readonly routes: () => RouteList;
+}
+
+export interface StageInput extends DeploymentInput {
+  readonly plan: StagedPlan;
+  readonly seen: StageObservations;
+}
+
+/** Ends the present stage with these writes. */
+export function nextStage(
+  { operation, state }: StageInput,
+  writes: DeploymentWrites = {},
+): DeploymentStep {
+  return {
+    kind: "change",
+    name: `stage ${state.stage}`,
+    rows: serviceRows(operation),
+    ...writes,
+    state: { stage: state.stage + 1, deployed: [] },
+  };
+}
+
+export function waitedMs({ nowMs, seen }: StageInput): number {
+  return nowMs - seen.progressAtMs;
+}
+
+/** @param reason completes "waiting: " */
+export function waitFor(input: StageInput, reason: string): DeploymentStep {
+  const row = { Name: WAITING_ROW, Text: reason, IsRoutine: waitedMs(input) < ROUTINE_WAIT_MS };
+  return (
+    showRows(input, [...serviceRows(input.operation), row]) ?? {
+      kind: "wait",
+      name: "stage",
+      wakeInMs: POLL_MS,
+    }
+  );
+}
+
+/** @returns undefined if the operation already has these rows */
+export function showRows(
+  { operation }: StageInput,
+  rows: readonly OperationRow[],
+): DeploymentStep | undefined {
+  return canonicalText(rows) === canonicalText(operation.Rows)
+    ? undefined
+    : { kind: "change", name: "rows", rows };
+}
+
+export function serviceRows({ Rows }: Operation): OperationRow[] {
+  return Rows.filter(({ Name }) => Name !== WAITING_ROW);
+}

@@ -1,0 +1,227 @@
+/** Turns the dry run of a deployment or of a rollback into its stages. */
+import type {
+  DeploymentPlan,
+  FileName,
+  WantedRelease,
+  WantedService,
+} from "../../../shared/docker-api/deployment.js";
+import type { RollbackPlan, RollbackStep } from "../../../shared/docker-api/release.js";
+import type { RouteMove, RouteSwitch } from "../../../shared/docker-api/routes.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import type { FileStep, PlannedFile, ServiceStep } from "../../../shared/docker-api/stack-plan.js";
+import { assert } from "../../../shared/errors/assert.js";
+import { routesOf } from "../../../shared/model/route.js";
+import {
+  hasSwitch,
+  type Moves,
+  movesOfRollback,
+  splitAtSwitch,
+} from "../../../shared/model/route-moves.js";
+import { isAddressJob } from "../../../shared/model/schedule.js";
+import { serviceName } from "../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
+import type { Dependency, Dependent } from "../../../shared/rollout/core/dependency.js";
+import { createsRevision, serviceInOtherMode } from "../../api/stacks/core/wanted-spec.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
+
+/** All in which a deployment and a rollback differ. */
+interface StackChanges extends Moves, Pick<DeploymentPlan, "GainedSources" | "Remove"> {
+  readonly RemovesFirst: boolean;
+  /** The networks and files. */
+  readonly objects: readonly Action[];
+  readonly services: readonly StagedService[];
+}
+
+export function stagesOfDeployment(
+  view: StoreView,
+  wanted: WantedRelease,
+  plan: DeploymentPlan,
+): StagedPlan {
+  const { Detach: isDetached = false, GeneratedSecrets = [], Networks = [] } = wanted;
+  const adopted = GeneratedSecrets.filter(
+    (name) => view.secretByName(name)?.spec.Labels?.[STACK_LABEL] !== undefined,
+  );
+  const objects: Action[] = [
+    ...Networks.map((network) => ({ kind: "create-network", network }) as const),
+    ...adopted.map((name) => ({ kind: "adopt-secret", name }) as const),
+    ...plan.Secrets.flatMap((step) => fileActions("secret", step)),
+    ...plan.Configs.flatMap((step) => fileActions("config", step)),
+  ];
+  const services = plan.Services.map((step) =>
+    stagedService(view, wantedService(wanted, step.Plan.Name), step),
+  );
+  const stages: Stage[] = [
+    ...changeStages({ ...plan, RemovesFirst: !hasSwitch(plan), objects, services }),
+    { kind: "remove-unused-files" },
+    ...(isDetached ? [] : checkStages(wanted.Services.map(({ Spec }) => Spec))),
+  ];
+  return { stages, moves: plan.RouteMoves, isDetached };
+}
+
+/** @param specs the specs of the target */
+export function stagesOfRollback(
+  view: StoreView,
+  specs: readonly ServiceSpec[],
+  plan: RollbackPlan,
+): StagedPlan {
+  const all = plan.Services.map((step) => restoredService(view, step));
+  const awaited = new Set([
+    ...all.flatMap(dependencyNames),
+    ...plan.RouteMoves.map(({ To }) => To),
+  ]);
+  // Unchanged services must run in the end, but do not hold up the removal of others.
+  const last = all.filter(({ name, write }) => write === "keep" && !awaited.has(name));
+  const services = all.filter((service) => !last.includes(service));
+  const objects = plan.Files.map(({ Kind, Name }): Action => ({
+    kind: "restore-file",
+    file: { Kind, Name },
+  }));
+  const stages: Stage[] = [
+    ...changeStages({ ...plan, ...movesOfRollback(plan), objects, services }),
+    { kind: "roll-out", services: last.map((service) => ({ ...service, dependencies: [] })) },
+    ...checkStages(specs),
+  ];
+  return { stages, moves: plan.RouteMoves, isDetached: false };
+}
+
+export function wantedService({ Services }: WantedRelease, name: string): WantedService {
+  const service = Services.find(({ Spec }) => Spec.Name === name);
+  assert(service !== undefined, `the plan has only wanted services, but ${name} is none`);
+  return service;
+}
+
+export function wantedFile(
+  { Configs, Secrets }: WantedRelease,
+  { Kind, Name }: FileName,
+): PlannedFile {
+  const file = (Kind === "secret" ? Secrets : Configs)?.find(({ Spec }) => Spec?.Name === Name);
+  assert(file !== undefined, `the plan has only wanted files, but ${Name} is none`);
+  return file;
+}
+
+/** A rotation leaves out the services of the stack: each is updated once, in its turn. */
+function fileActions(kind: FileName["Kind"], { Do, Name, Others }: FileStep): Action[] {
+  if (Do === "keep") return [];
+  const file = { Kind: kind, Name };
+  if (Do === "label") return [{ kind: "label-file", file }];
+  return [
+    { kind: "put-file", file },
+    ...Others.map((name): Action => ({ kind: "rotate-in-service", file, name })),
+  ];
+}
+
+function stagedService(view: StoreView, wanted: WantedService, step: ServiceStep): StagedService {
+  return {
+    name: step.Plan.Name,
+    dependencies: wanted.DependsOn.map(dependencyOf),
+    // An update with the same spec would become the target of the service's own rollback.
+    write: step.Do === "keep" && wanted.RegistryAuth === undefined ? "keep" : "put",
+    replaces: serviceInOtherMode(view, wanted.Spec)?.id,
+    isForced: step.Forced,
+    createsRevision: createsRevision(step),
+    isLongRunning: wanted.IsLongRunning === true,
+  };
+}
+
+function restoredService(
+  view: StoreView,
+  { DependsOn, Do, ForceUpdate, Name }: RollbackStep,
+): StagedService {
+  return {
+    name: Name,
+    // One service that fails is no reason to leave the others at the newer release.
+    dependencies: DependsOn.map((dependency) => dependencyOf({ ...dependency, IsRequired: false })),
+    write: Do === "keep" ? "keep" : "restore",
+    replaces: Do === "replace" ? view.serviceByName(Name)?.id : undefined,
+    isForced: ForceUpdate !== undefined,
+  };
+}
+
+function dependencyOf({
+  Condition: condition,
+  IsRequired,
+  Name,
+  Restarts,
+}: WantedService["DependsOn"][number]): Dependency {
+  return { name: Name, condition, restarts: Restarts, isRequired: IsRequired };
+}
+
+function dependencyNames({ dependencies }: Dependent): string[] {
+  return dependencies.map(({ name }) => name);
+}
+
+function changeStages(changes: StackChanges): Stage[] {
+  const {
+    GainedSources: sources,
+    objects,
+    Remove,
+    RemovesFirst,
+    RouteMoves: moves,
+    services,
+  } = changes;
+  const removals = Remove.map(({ ID, Name }) =>
+    act({ kind: "remove-service", id: ID, name: Name }),
+  );
+  const serve = (side: RouteSwitch["Serving"]): Stage =>
+    act({ kind: "serve-routes", change: { Moves: [...moves], Serving: side } });
+  const stages: Stage[] = [];
+  if (moves.length > 0) stages.push(serve("From"));
+  if (RemovesFirst) stages.push(...removals);
+  if (sources.length > 0) stages.push({ kind: "await-writers", sources });
+  stages.push(...objects.map(act));
+  if (hasSwitch(changes)) {
+    stages.push(...switchStages(services, moves));
+  } else {
+    stages.push({ kind: "roll-out", services });
+    // The update of a former service may still be rolled back, which gives it the route again.
+    if (moves.length > 0) stages.push(serve("To"));
+  }
+  if (!RemovesFirst) stages.push(...removals);
+  return stages;
+}
+
+/** Deploys the services around the one write that gives the requests of routes to other services. */
+function switchStages(services: readonly StagedService[], moves: readonly RouteMove[]): Stage[] {
+  const [before, after] = splitAtSwitch(services, moves, (service) => [
+    service.name,
+    dependencyNames(service),
+  ]);
+  const first = before.map((service) => ({
+    ...service,
+    keptRoutes: moves.filter(({ From }) => From === service.name).map(({ Address }) => Address),
+  }));
+  // The later services may wait for a condition that the first have not met yet, such as their completion.
+  const awaited = new Set(after.flatMap(dependencyNames));
+  const again = first
+    .filter(({ keptRoutes, name }) => keptRoutes.length > 0 || awaited.has(name))
+    .map(({ keptRoutes, name, write }): StagedService => ({
+      name,
+      dependencies: [],
+      write: keptRoutes.length > 0 ? write : "keep",
+    }));
+  return [
+    { kind: "roll-out", services: first },
+    { kind: "switch-routes" },
+    { kind: "await-delivery" },
+    { kind: "try-routes", services: moves.map(({ To }) => To) },
+    { kind: "await-requests" },
+    { kind: "roll-out", services: [...again, ...after] },
+  ];
+}
+
+/** Shows that the stack answers. */
+function checkStages(specs: readonly ServiceSpec[]): Stage[] {
+  const routed = specs.filter((spec) => routesOf(spec).length > 0).map(serviceName);
+  const jobs = specs.filter(isAddressJob).map(serviceName);
+  const stages = [
+    { kind: "await-routes", services: routed },
+    { kind: "await-address-jobs", services: jobs },
+    { kind: "try-routes", services: routed },
+  ] as const;
+  return stages.filter(({ services }) => services.length > 0);
+}
+
+function act(action: Action): Stage {
+  return { kind: "act", action };
+}

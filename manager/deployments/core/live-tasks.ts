@@ -1,0 +1,93 @@
+/** The tasks that a deployment must wait for: running migrations, and removed tasks that still write. */
+import { MINUTE_MS, NS_PER_MS } from "../../../shared/core/time.js";
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { writtenSources } from "../../../shared/model/hand-overs.js";
+import type { ServiceId } from "../../../shared/model/ids.js";
+import { isScheduled } from "../../../shared/model/schedule.js";
+import { isJob, type Service } from "../../../shared/model/service.js";
+import { shortName } from "../../../shared/model/stack.js";
+import type { Task } from "../../../shared/model/task.js";
+import { isTerminal } from "../../../shared/model/task-state.js";
+import { fail } from "../../operations/core/step.js";
+import { releasesOf } from "../../releases/core/read-releases.js";
+import type { StoreView } from "../../store/core/view.js";
+import { type DeploymentStep, type StageInput, waitedMs, waitFor } from "./deployment-step.js";
+
+/** A stop may take this much longer than its grace period: for requests under way, and until a silent node is down. */
+const STOP_MARGIN_MS = 5 * MINUTE_MS;
+
+export function liveTasksOf(view: StoreView, serviceId: string): Task[] {
+  return view.tasksOfService(serviceId as ServiceId).filter(({ nodeId, status }) => {
+    const node = nodeId && view.node(nodeId);
+    return node !== undefined && node.status.state !== "down" && !isTerminal(status.state);
+  });
+}
+
+/** An earlier command may have removed these tasks. */
+export function formerWriters(view: StoreView, sources: readonly string[]): Task[] {
+  const isStopped = (service: Service | undefined): boolean =>
+    service === undefined || service.frame.Mode?.Replicated?.Replicas === 0;
+  return view
+    .servicesWithTasks()
+    .filter((id) => isStopped(view.service(id)))
+    .flatMap((id) => liveTasksOf(view, id))
+    .filter((task) =>
+      writtenSources(templateOf(view, task)).some((source) => sources.includes(source)),
+    );
+}
+
+/** @param which names the tasks for people @returns undefined once they have stopped */
+export function untilStopped(
+  input: StageInput,
+  tasks: readonly Task[],
+  which: string,
+): DeploymentStep | undefined {
+  if (tasks.length === 0) return undefined;
+  const graceNs = tasks.reduce(
+    (longest, task) =>
+      Math.max(longest, templateOf(input.view, task)?.ContainerSpec?.StopGracePeriod ?? 0),
+    0,
+  );
+  if (waitedMs(input) >= graceNs / NS_PER_MS + STOP_MARGIN_MS)
+    fail(`${which} do not stop: deploy again once they have`);
+  return waitFor(input, `until ${which} have stopped`);
+}
+
+/**
+ * A change of a service would cut off its own run if it is a job, and the run of each job that depends on it.
+ * @returns undefined if no such job runs
+ */
+export function untilMigrated(input: StageInput, name: string): DeploymentStep | undefined {
+  const { operation, state, view } = input;
+  const migration = withDependents(view, operation.Subject, name).find((job) =>
+    isRunningJob(view, job),
+  );
+  if (migration === undefined) return undefined;
+  if (waitedMs(input) >= state.timeoutMs)
+    fail(
+      `the job ${migration} is still running, and a deployment does not cut it off: wait for it, or end it with \`skep service rm ${migration}\``,
+    );
+  return waitFor(
+    input,
+    `until the running job ${shortName(operation.Subject, migration)} has ended`,
+  );
+}
+
+/** An earlier deployment has started the jobs, so the dependencies are those of the stored releases. */
+function withDependents(view: StoreView, stack: string, name: string): string[] {
+  const names = new Set([name]);
+  for (const { Source } of releasesOf(view, stack))
+    for (const { DependsOn, Name } of Source?.Services ?? [])
+      if (DependsOn.some((dependency) => names.has(dependency.Name))) names.add(Name);
+  return [...names];
+}
+
+function isRunningJob(view: StoreView, name: string): boolean {
+  const service = view.serviceByName(name);
+  if (service === undefined || !isJob(service.frame) || isScheduled(service.frame)) return false;
+  return liveTasksOf(view, service.id).some(({ desired }) => desired === "complete");
+}
+
+function templateOf(view: StoreView, { revision, serviceId }: Task): TaskSpec | undefined {
+  return view.revision(serviceId, revision)?.template;
+}

@@ -1,0 +1,150 @@
+/** The stage that deploys services, each when those that it depends on are ready, and waits until all tasks run. */
+import { goDuration, NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { OperationRow } from "../../../shared/docker-api/operation.js";
+import { writtenSources } from "../../../shared/model/hand-overs.js";
+import { hasReadinessSettings } from "../../../shared/model/readiness.js";
+import { isRouted } from "../../../shared/model/route.js";
+import { shortName } from "../../../shared/model/stack.js";
+import { isReady } from "../../../shared/model/task.js";
+import type { DeploymentFailure } from "../../../shared/records/deployment.js";
+import { nextStep, type RolloutStep } from "../../../shared/rollout/core/next-step.js";
+import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
+import {
+  type DeploymentStep,
+  nextStage,
+  ROUTINE_WAIT_MS,
+  serviceRows,
+  showRows,
+  type StageInput,
+  waitedMs,
+} from "./deployment-step.js";
+import { liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
+import type { Stage, StagedService } from "./stage.js";
+
+/** A task without a check counts as ready for its data once it has run for this time. */
+const UNCHECKED_START_MS = 5 * SECOND_MS;
+
+export function planRollout(input: StageInput, services: readonly StagedService[]): DeploymentStep {
+  const { operation, plan, seen, state } = input;
+  if (plan.isDetached) {
+    const service = services[state.deployed.length];
+    return service === undefined ? nextStage(input) : deploy(input, service);
+  }
+  const ready = services
+    .filter((service) => hasNewlyOpenedData(input, service))
+    .map(({ name }) => name);
+  if (ready.length > 0)
+    return { kind: "change", state: { readyWithData: [...state.readyWithData, ...ready] } };
+
+  const step = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
+  const [next] = step.next;
+  if (next !== undefined) return deploy(input, next);
+  const rows = rowsOf(input, services, step.rows);
+  if (step.verdict === "converged") return nextStage(input, { rows });
+  if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs)
+    return { kind: "change", rows, state: { failure: failureOf(input, services, step) } };
+  return showRows(input, rows) ?? { kind: "wait", name: "stage", wakeInMs: nextLookInMs(input) };
+}
+
+/** Whether a change of mode has removed a service, and not yet created it again. */
+export function halfReplacedService(
+  { view }: StageInput,
+  stage: Stage | undefined,
+): StagedService | undefined {
+  if (stage?.kind !== "roll-out") return undefined;
+  return stage.services.find(
+    ({ name, replaces }) => replaces !== undefined && view.serviceByName(name) === undefined,
+  );
+}
+
+export function deploy(input: StageInput, service: StagedService): DeploymentStep {
+  const { view } = input;
+  const { name, replaces, write } = service;
+  const waiting = write === "keep" ? undefined : untilMigrated(input, name);
+  if (waiting !== undefined) return waiting;
+  const step: DeploymentStep = {
+    kind: "change",
+    name: `deploy ${name}`,
+    action: { kind: "deploy-service", service },
+  };
+  if (replaces === undefined) return step;
+  if (view.serviceByName(name)?.id === replaces)
+    return {
+      kind: "change",
+      name: `remove ${name}`,
+      action: { kind: "remove-service", id: replaces, name, changesMode: true },
+    };
+  // The old tasks would otherwise share their volumes with the new ones.
+  return untilStopped(input, liveTasksOf(view, replaces), `the removed tasks of ${name}`) ?? step;
+}
+
+/** A database without a check runs for a moment even if it refuses the data of another version. */
+function hasNewlyOpenedData(
+  { atMs, seen, state, view }: StageInput,
+  { name, write }: StagedService,
+): boolean {
+  if (write !== "put" || !seen.states.has(name) || state.readyWithData.includes(name)) return false;
+  const service = view.serviceByName(name);
+  const template = service && view.revision(service.id, service.revision)?.template;
+  if (service === undefined || template === undefined || writtenSources(template).length === 0)
+    return false;
+  const [test = "NONE"] = template.ContainerSpec?.Healthcheck?.Test ?? [];
+  const isChecked = test !== "NONE" || hasReadinessSettings(template) || isRouted(service.frame);
+  const isProven = isChecked || seen.states.get(name)?.kind === "converged";
+  return view
+    .tasksOfService(service.id)
+    .filter((task) => task.revision === service.revision && isReady(task))
+    .some((task) => isProven || atMs - task.updatedAtMs >= UNCHECKED_START_MS);
+}
+
+/** The rows of earlier stages stay. The cause of a failure is in the operation's message, and not here. */
+function rowsOf(
+  input: StageInput,
+  services: readonly StagedService[],
+  rows: readonly ProgressRow[],
+): OperationRow[] {
+  const { operation, seen } = input;
+  const kept = new Set(services.filter(({ write }) => write === "keep").map(({ name }) => name));
+  const shown = new Map(serviceRows(operation).map((row) => [row.Name, row]));
+  for (const { id, text } of rows) {
+    const name = shortName(operation.Subject, id);
+    const kind = seen.states.get(id)?.kind;
+    if (kind === "failed") shown.set(name, { Name: name, Text: "failed", IsRoutine: true });
+    else if (kind === "converged")
+      shown.set(name, { Name: name, Text: text, IsRoutine: kept.has(id) });
+    else shown.set(name, { Name: name, Text: text, IsRoutine: waitedMs(input) < ROUTINE_WAIT_MS });
+  }
+  return [...shown.values()];
+}
+
+function failureOf(
+  { operation, plan, seen, state }: StageInput,
+  services: readonly StagedService[],
+  { rows, verdict }: RolloutStep<StagedService>,
+): DeploymentFailure {
+  const isOpen = (name: string): boolean => seen.states.get(name)?.kind !== "converged";
+  const lines = rows
+    .filter(({ id }) => isOpen(id))
+    .map(({ id, text }) => `${shortName(operation.Subject, id)}: ${text}`);
+  if (verdict === "waiting")
+    lines.unshift(`no progress for ${goDuration(state.timeoutMs * NS_PER_MS)}`);
+  const open = services.filter(({ name }) => isOpen(name));
+  const changed = new Set(services.filter(({ write }) => write !== "keep").map(({ name }) => name));
+  // A change may break the services that depend on it.
+  const isAffected = ({ dependencies, name }: StagedService): boolean =>
+    changed.has(name) || dependencies.some((dependency) => changed.has(dependency.name));
+  const isUnrelated = plan.moves.length === 0 && !open.some(isAffected);
+  return {
+    message: lines.join("\n"),
+    services: open.map(({ name }) => name).filter((name) => seen.states.has(name)),
+    ...(isUnrelated && { reasonToKeep: "the deployment has not changed the services that fail" }),
+  };
+}
+
+function nextLookInMs({ nowMs, seen, view }: StageInput): number {
+  if (seen.sequence !== view.sequence) return seen.nextAtMs - nowMs;
+  let dueMs = nowMs + SECOND_MS;
+  for (const state of seen.states.values())
+    if (state.kind === "deployed") dueMs = Math.min(dueMs, state.untilMs ?? Infinity);
+  return Math.max(dueMs, seen.nextAtMs) - nowMs;
+}

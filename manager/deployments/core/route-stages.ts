@@ -1,0 +1,218 @@
+/** The stages that move routes between services, and that show whether the routes of a stack answer. */
+import { goDuration, NS_PER_MS } from "../../../shared/core/time.js";
+import type { LogLine } from "../../../shared/docker-api/operation.js";
+import { canaryRevision } from "../../../shared/model/canary.js";
+import { requestsLimitMs } from "../../../shared/model/request-drain.js";
+import { type Route, routeAddress, routesOf, routeUrl } from "../../../shared/model/route.js";
+import { isScheduled } from "../../../shared/model/schedule.js";
+import { isJob, type Service } from "../../../shared/model/service.js";
+import { shortName } from "../../../shared/model/stack.js";
+import {
+  addressJobFailures,
+  areAddressJobsSettled,
+  areRoutesSettled,
+  routeFailures,
+  ROUTES_WAIT_MS,
+  routesOfServices,
+} from "../../../shared/rollout/core/route-waits.js";
+import { fail } from "../../operations/core/step.js";
+import { answerOfService } from "../../orchestration/orchestrator/core/expected-answers.js";
+import type { StoreView } from "../../store/core/view.js";
+import {
+  type DeploymentStep,
+  nextStage,
+  type RouterProbe,
+  ROUTINE_WAIT_MS,
+  type StageInput,
+  waitedMs,
+  waitFor,
+} from "./deployment-step.js";
+import { type Action, type RouteStage, stagedServices } from "./stage.js";
+
+/** This is enough to notice hosts that cannot reach each other. */
+const ROUTERS_TRIED = 3;
+const SERVER_ERROR = 500;
+
+export function planRouteStage(input: StageInput, stage: RouteStage): DeploymentStep {
+  switch (stage.kind) {
+    case "switch-routes":
+      return planSwitch(input);
+    case "await-delivery":
+      return awaitDelivery(input);
+    case "await-requests":
+      return awaitRequests(input);
+    case "await-routes": {
+      const list = routesOfServices(input.routes(), stage.services);
+      if (!areRoutesSettled(list) && waitedMs(input) < ROUTES_WAIT_MS)
+        return waitFor(input, "for routers and certificates");
+      failWith(routeFailures(list));
+      return nextStage(input);
+    }
+    case "await-address-jobs": {
+      const list = routesOfServices(input.routes(), stage.services);
+      if (!areAddressJobsSettled(list, waitedMs(input))) return waitFor(input, "for address jobs");
+      failWith(addressJobFailures(list));
+      return nextStage(input);
+    }
+    case "try-routes":
+      return tryRoutes(input, stage.services);
+  }
+}
+
+/** If a deployment ends before the new services have answered, the former ones keep the requests. */
+export function unfinishedSwitch({
+  operation,
+  plan,
+  state,
+}: StageInput): { readonly action: Action; readonly lines: readonly string[] } | undefined {
+  const { moves, stages } = plan;
+  if (state.stage >= stages.findIndex(({ kind }) => kind === "await-requests")) return undefined;
+  const advice = stagedServices(stages)
+    .filter(({ keptRoutes = [] }) => keptRoutes.length > 0)
+    .map(
+      ({ name }) =>
+        `The new version of ${shortName(operation.Subject, name)} must serve its former routes until they move. If it cannot, deploy with --detach, which interrupts them.`,
+    );
+  return {
+    action: { kind: "serve-routes", change: { Moves: [...moves], Serving: "From" } },
+    lines: [
+      ...moves.map(({ Address, From }) => `The route ${Address} stays with ${From}.`),
+      ...advice,
+    ],
+  };
+}
+
+function planSwitch(input: StageInput): DeploymentStep {
+  const { moves } = input.plan;
+  // An abort of the canaries would take the route away again.
+  const held = moves.find(({ To }) => canaryRevision(input.view.serviceByName(To)) !== undefined);
+  if (held !== undefined) {
+    const message = `an update holds at its canaries: run \`skep service promote ${held.To}\`, and deploy again`;
+    return {
+      kind: "change",
+      state: {
+        failure: { message, services: [], reasonToKeep: "the canaries wait for a decision" },
+      },
+    };
+  }
+  return nextStage(input, {
+    action: { kind: "serve-routes", change: { Moves: [...moves], Serving: "To" } },
+    log: moves.map(({ Address, To }) => ({ Text: `Moving route ${Address} to ${To}` })),
+  });
+}
+
+function awaitDelivery(input: StageInput): DeploymentStep {
+  const { Routes } = routesOfServices(
+    input.routes(),
+    input.plan.moves.map(({ To }) => To),
+  );
+  failWith(
+    Routes.flatMap(({ Refusals = [], URL }) => Refusals.map((refusal) => `${URL}: ${refusal}`)),
+  );
+  const pending = Routes.filter(({ Delivery }) => Delivery === "pending");
+  if (pending.length === 0) return nextStage(input);
+  if (waitedMs(input) >= input.state.timeoutMs)
+    failWith(
+      pending.map(
+        ({ Problems, URL }) => `${URL}: ${Problems.join("; ") || "not all routers have it"}`,
+      ),
+    );
+  return waitFor(input, "until all routers have the moved routes");
+}
+
+/** Routers count the requests only of services that have a route, so the whole limit passes. */
+function awaitRequests(input: StageInput): DeploymentStep {
+  const { plan, view } = input;
+  const former = presentServices(
+    view,
+    plan.moves.map(({ From }) => From),
+  );
+  const limitMs = Math.max(
+    0,
+    ...former.map(({ id, revision }) => requestsLimitMs(view.revision(id, revision)?.template)),
+  );
+  if (waitedMs(input) >= limitMs) return nextStage(input);
+  return waitFor(input, `${goDuration(limitMs * NS_PER_MS)} for requests under way`);
+}
+
+/** Routers send a request to each route. That needs no DNS record and no open port. */
+function tryRoutes(input: StageInput, services: readonly string[]): DeploymentStep {
+  const routes = presentServices(input.view, services)
+    .map(({ frame }) => frame)
+    .filter(
+      (frame) => frame.Mode?.Replicated?.Replicas !== 0 && !isJob(frame) && !isScheduled(frame),
+    )
+    .flatMap(routesOf)
+    .filter(({ target }) => target.kind === "tasks");
+  const all = input.routes().Routers;
+  const routers = all.filter(({ Health, State }) => State === "ready" && Health !== "unhealthy");
+  const log: LogLine[] = [];
+  for (const route of routes) {
+    const url = routeUrl(route);
+    const name = `probe ${input.state.stage} ${url}`;
+    const result = input.results.get(name);
+    if (result === undefined && routers.length > 0)
+      return {
+        kind: "effect",
+        name,
+        effect: { kind: "probe", url, routers: routers.slice(0, ROUTERS_TRIED) },
+      };
+    if (result === undefined) {
+      // A new leader has no reports of the routers yet.
+      if (all.length > 0 && waitedMs(input) < ROUTINE_WAIT_MS)
+        return waitFor(input, "for a router");
+      fail("no router is ready, so no route answers; see `skep route ls`");
+    }
+    const probes = result.probes ?? fail(`${url} was not tried: ${result.error?.message ?? ""}`);
+    // The loss of a router's host says nothing about the release.
+    const failed = probes.filter(
+      ({ host, Outcome }) => Outcome === "failed" && all.some(({ Hostname }) => Hostname === host),
+    );
+    failWith(causes(failed).map((cause) => `${url} does not work ${cause}`));
+    checkMovedRoute(input, route, probes);
+    const warning = warningOf(probes);
+    if (warning !== undefined) log.push({ Text: `WARNING: ${url} ${warning}`, IsWarning: true });
+  }
+  return nextStage(input, { log });
+}
+
+/** Readiness compares only new tasks, and a route may move to tasks that already run. */
+function checkMovedRoute(
+  { operation, plan, view }: StageInput,
+  route: Route,
+  probes: readonly RouterProbe[],
+): void {
+  const move = plan.moves.find(({ Address }) => Address === routeAddress(route));
+  const error = probes.find(({ Status = 0 }) => Status >= SERVER_ERROR)?.Status;
+  if (move === undefined || error === undefined || operation.Kind === "rollback") return;
+  const former = answerOfService(view, move.From, move.Address);
+  if (former !== undefined)
+    fail(
+      `${routeUrl(route)} answers ${error} with ${move.To}, and it answered ${former.status} with ${move.From}`,
+    );
+}
+
+/** An application may have no page at its root, and still work. */
+function warningOf(probes: readonly RouterProbe[]): string | undefined {
+  if (probes.every(({ Outcome }) => Outcome === "untried" || Outcome === "failed"))
+    return `was not tried ${causes(probes).join("; ")}`;
+  const status = Math.max(...probes.map(({ Status = 0 }) => Status));
+  return status >= SERVER_ERROR ? `answers with the status ${status}` : undefined;
+}
+
+function causes(probes: readonly RouterProbe[]): string[] {
+  return [...new Set(probes.map(({ Problem }) => Problem))].map((problem) => {
+    const hosts = probes.filter(({ Problem }) => Problem === problem).map(({ host }) => host);
+    return `on ${hosts.join(", ")}: ${problem ?? ""}`;
+  });
+}
+
+function presentServices(view: StoreView, names: readonly string[]): Service[] {
+  return [...new Set(names)]
+    .map((name) => view.serviceByName(name))
+    .filter((service) => service !== undefined);
+}
+
+function failWith(failures: readonly string[]): void {
+  if (failures.length > 0) fail(failures.join("\n"));
+}

@@ -1,0 +1,67 @@
+/**
+ * The stages of a deployment or a rollback. The leader derives them from the dry run and stores them before
+ * the first change, so a later release of Skep must be able to read them.
+ */
+import type { FileName } from "../../../shared/docker-api/deployment.js";
+import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
+import type { RouteMove, RouteSwitch } from "../../../shared/docker-api/routes.js";
+import type { Dependent } from "../../../shared/rollout/core/dependency.js";
+
+export interface StagedPlan {
+  readonly stages: readonly Stage[];
+  readonly moves: readonly RouteMove[];
+  readonly isDetached: boolean;
+}
+
+export type Stage =
+  /** One write. */
+  | { readonly kind: "act"; readonly action: Action }
+  | { readonly kind: "roll-out"; readonly services: readonly StagedService[] }
+  /** Waits until no removed task writes to these volumes and folders. */
+  | { readonly kind: "await-writers"; readonly sources: readonly string[] }
+  | RouteStage
+  | { readonly kind: "remove-unused-files" };
+
+export type RouteStage =
+  /** The three stages of a switch. Until `await-requests`, an early end gives the routes back. */
+  | { readonly kind: "switch-routes" | "await-delivery" | "await-requests" }
+  | {
+      readonly kind: "await-routes" | "await-address-jobs" | "try-routes";
+      readonly services: readonly string[];
+    };
+
+export type Action =
+  | { readonly kind: "serve-routes"; readonly change: RouteSwitch }
+  | { readonly kind: "create-network"; readonly network: NetworkCreateRequest }
+  /** A secret that came from a file until now is generated: it loses the stack's label. */
+  | { readonly kind: "adopt-secret"; readonly name: string }
+  | {
+      readonly kind: "put-file" | "label-file" | "restore-file" | "remove-file";
+      readonly file: FileName;
+    }
+  /** Gives a service outside the stack the new version of a file. */
+  | { readonly kind: "rotate-in-service"; readonly file: FileName; readonly name: string }
+  | {
+      readonly kind: "remove-service";
+      readonly id: string;
+      readonly name: string;
+      readonly changesMode?: boolean;
+    }
+  | { readonly kind: "deploy-service"; readonly service: StagedService };
+
+/** All names are full names. */
+export interface StagedService extends Dependent {
+  /** `put` writes the wanted spec, and `restore` the spec of the rollback's target. `keep` only awaits the service. */
+  readonly write: "put" | "restore" | "keep";
+  /** The id of the service in another mode, which is removed first. */
+  readonly replaces?: string | undefined;
+  /** The addresses of the routes that the service must serve until the switch. */
+  readonly keptRoutes?: readonly string[];
+  readonly isForced?: boolean;
+  readonly createsRevision?: boolean;
+  readonly isLongRunning?: boolean;
+}
+
+export function stagedServices(stages: readonly Stage[]): StagedService[] {
+  return stages.filter((stage) => stage.kind === "roll-out").flatMap((stage) => stage.services);
+}

@@ -1,0 +1,46 @@
+/** Ends the operation of a deployment, stores its release, and begins what follows: an undo or a watch. */
+import type { Operation } from "../../shared/docker-api/operation.js";
+import { newId } from "../../shared/model/ids.js";
+import type { Random } from "../../shared/ports/random.js";
+import type { DeploymentState } from "../../shared/records/deployment.js";
+import { endOperation } from "../operations/operation-records.js";
+import { findRecord } from "../records/core/read-records.js";
+import { endLease } from "../releases/deployments.js";
+import type { Transaction } from "../store/store-access.js";
+import type { DeploymentEnding } from "./core/deployment-step.js";
+import { undoRelease } from "./undo-release.js";
+
+export function endDeploymentOperation(
+  tx: Transaction,
+  { operation, state }: { readonly operation: Operation; readonly state: DeploymentState },
+  ending: DeploymentEnding,
+  random: Random,
+): void {
+  const { By: by, ID: id, Subject: stack } = operation;
+  const { lastLines = [], message = "", outcome } = ending;
+  const lease = findRecord(tx.view, "deployment", stack);
+  if (lease?.facts.id === id)
+    endLease(tx, lease, { Outcome: outcome, Message: message, LastLines: [...lastLines] });
+
+  if (outcome === "succeeded" || outcome === "detached") {
+    endOperation(tx, id, { state: "succeeded" });
+  } else if (outcome === "failed" && state.failure !== undefined) {
+    const failed = { policy: state.undo, failure: state.failure, ready: state.readyWithData };
+    const { notes, undoId } = undoRelease(
+      tx,
+      { stack, id: newId(random), by },
+      failed,
+      state.timeoutMs,
+    );
+    endOperation(tx, id, {
+      state: "failed",
+      message: [message, ...lastLines, ...notes].join("\n"),
+      nextId: undoId,
+    });
+  } else {
+    endOperation(tx, id, {
+      state: operation.IsCancelled === true ? "cancelled" : "failed",
+      message,
+    });
+  }
+}

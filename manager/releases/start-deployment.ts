@@ -1,0 +1,66 @@
+/** Hands a deployment or a rollback to the leader, which carries it out as an operation with the lease's id. */
+import type { DeploymentStart } from "../../shared/docker-api/deployment.js";
+import type { Operation } from "../../shared/docker-api/operation.js";
+import {
+  FailedPreconditionError,
+  InvalidArgumentError,
+} from "../../shared/errors/cluster-error.js";
+import { PROGRESS_TIMEOUT_MS } from "../../shared/model/release.js";
+import type { DeploymentState } from "../../shared/records/deployment.js";
+import { findOperation } from "../operations/core/read-operations.js";
+import { beginOperation } from "../operations/operation-records.js";
+import type { Transaction } from "../store/store-access.js";
+import { putPart } from "./deployment-parts.js";
+import { beginDeployment, type Deployer, leaseOf } from "./deployments.js";
+
+/**
+ * A repeated call returns the same operation.
+ * @param keeps the services that a rollback leaves as they are
+ * @throws FailedPreconditionError the caller does not hold the stack's lease
+ */
+export function startDeployment(
+  tx: Transaction,
+  deployer: Deployer,
+  start: DeploymentStart,
+  keeps: readonly string[] = [],
+): Operation {
+  const { by, id, stack } = deployer;
+  const {
+    Rollback: rollback,
+    TimeoutMs: timeoutMs = PROGRESS_TIMEOUT_MS,
+    Undo: undo = "default",
+    Wanted: wanted,
+  } = start;
+  const earlier = findOperation(tx.view, id);
+  if (earlier?.deployment !== undefined && earlier.operation.Subject === stack)
+    return earlier.operation;
+  if (rollback !== undefined && !beginDeployment(tx, deployer, { Rollback: rollback }).IsGranted)
+    throw new FailedPreconditionError(
+      `another deployment of ${stack} is running: nothing was changed`,
+    );
+  const isRollback = leaseOf(tx.view, deployer).facts.release.RollbackOf !== undefined;
+  if (isRollback !== (wanted === undefined))
+    throw new InvalidArgumentError(
+      "a deployment that began with Source starts with Wanted, and any other with Rollback",
+    );
+  if (wanted !== undefined) {
+    const hasSecrets = wanted.Services.some((service) => service.RegistryAuth !== undefined);
+    putPart(tx, stack, "wanted", wanted, { hasSecrets });
+  }
+  const deployment: DeploymentState = {
+    timeoutMs,
+    undo: isRollback || wanted?.Detach === true ? "never" : undo,
+    allowsOutdatedVolumes: rollback?.AllowOutdatedVolumes === true,
+    keeps: [...keeps],
+    stage: 0,
+    deployed: [],
+    readyWithData: [],
+  };
+  return beginOperation(tx, {
+    id,
+    kind: isRollback ? "rollback" : "deploy",
+    subject: stack,
+    by,
+    deployment,
+  });
+}

@@ -1,0 +1,88 @@
+/** What a client posts for a deployment that the leader carries out. An extension to Docker's API. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { NetworkCreateRequest } from "./network.js";
+import { ReleaseDependency, RollbackRequest } from "./release.js";
+import type { RouteMove } from "./routes.js";
+import { Base64, choice, Flag, reply, struct, Text, TextList } from "./schema.js";
+import { ServiceSpec } from "./service-spec.js";
+import { type FileStep, PlannedFile, type StackPlan } from "./stack-plan.js";
+
+const WantedDependency = Type.Object({ ...ReleaseDependency.properties, IsRequired: Flag });
+
+const WantedService = reply(
+  {
+    /** It names its networks, secrets and configs. Without a number of replicas, the service keeps its size. */
+    Spec: ServiceSpec,
+    /** It names only earlier services of the list. */
+    DependsOn: Type.Array(WantedDependency),
+  },
+  {
+    /** The service has failed if it exits with 0 again and again. */
+    IsLongRunning: Flag,
+    /** The value of the header `X-Registry-Auth`. Without it, the service keeps its credential. */
+    RegistryAuth: Text,
+  },
+);
+export type WantedService = Static<typeof WantedService>;
+
+/** The stack as its files describe it. */
+export const WantedRelease = reply(
+  { Services: Type.Array(WantedService) },
+  {
+    /** The networks that do not exist yet. */
+    Networks: Type.Array(NetworkCreateRequest),
+    /** The data of new and changed files is uploaded before the start. */
+    Secrets: Type.Array(PlannedFile),
+    Configs: Type.Array(PlannedFile),
+    /** The names of the secrets with `x-generate`. One that exists keeps its value, and loses the stack's label. */
+    GeneratedSecrets: TextList,
+    /** The stack's other services are removed. */
+    Prune: Flag,
+    /** The deployment ends when all specs are stored, and waits for no task. */
+    Detach: Flag,
+  },
+);
+export type WantedRelease = Static<typeof WantedRelease>;
+
+/** `Services` has the order of the deployment. */
+export interface DeploymentPlan extends StackPlan {
+  readonly Remove: readonly { readonly ID: string; readonly Name: string }[];
+  readonly RouteMoves: readonly RouteMove[];
+  /** Why the former services cannot serve the moved routes until the new ones are ready. */
+  readonly MoveInterruption?: string | undefined;
+  /** The volumes and folders that a service begins to write to. Removed tasks must have left them. */
+  readonly GainedSources: readonly string[];
+}
+
+export const FileUpload = Type.Object({
+  Kind: choice("secret", "config"),
+  Name: Text,
+  Data: Base64,
+});
+export type FileUpload = Static<typeof FileUpload>;
+
+export type FileName = Pick<FileUpload, "Kind" | "Name">;
+
+/** The files whose data a deployment needs. */
+export function changedFiles({ Configs, Secrets }: StackPlan): FileName[] {
+  const changed = (kind: FileName["Kind"], steps: readonly FileStep[]): FileName[] =>
+    steps
+      .filter(({ Do }) => Do === "create" || Do === "rotate")
+      .map(({ Name }) => ({ Kind: kind, Name }));
+  return [...changed("secret", Secrets), ...changed("config", Configs)];
+}
+
+/** `default` does not undo the failure of a service that pauses, or that the release has not changed. */
+export const UndoPolicy = choice("always", "default", "never");
+export type UndoPolicy = Static<typeof UndoPolicy>;
+
+/** It has either `Wanted`, under the lease of `begin`, or `Rollback`, which takes the lease if it has none. */
+export const DeploymentStart = struct({
+  Wanted: WantedRelease,
+  Rollback: RollbackRequest,
+  /** The deployment fails after this time without progress. */
+  TimeoutMs: Type.Number({ exclusiveMinimum: 0 }),
+  Undo: UndoPolicy,
+});
+export type DeploymentStart = Static<typeof DeploymentStart>;

@@ -1,0 +1,43 @@
+/** How far a deployment or a rollback is. It is a part of the operation's record. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { UndoPolicy } from "../docker-api/deployment.js";
+import { Flag, Text, TextList, Uint64 } from "../docker-api/schema.js";
+import { UpdateStatus } from "../docker-api/service-spec.js";
+
+const DeployedService = Type.Object({
+  name: Text,
+  id: Text,
+  /** The service before the write, unless it is new. */
+  before: Type.Optional(
+    Type.Object({
+      Version: Type.Object({ Index: Uint64 }),
+      UpdateStatus: Type.Optional(UpdateStatus),
+    }),
+  ),
+});
+
+const DeploymentFailure = Type.Object({
+  message: Text,
+  /** The names of the services that have failed. It is empty if something else has, such as a route. */
+  services: TextList,
+  /** Why an undo would not help. It completes "Nothing was undone, because". */
+  reasonToKeep: Type.Optional(Text),
+});
+export type DeploymentFailure = Static<typeof DeploymentFailure>;
+
+export const DeploymentState = Type.Object({
+  timeoutMs: Type.Number(),
+  undo: UndoPolicy,
+  allowsOutdatedVolumes: Type.Optional(Flag),
+  /** The services that an undo leaves as they are. */
+  keeps: Type.Optional(TextList),
+  /** The index of the present stage. */
+  stage: Uint64,
+  /** The services that the present stage has reached. */
+  deployed: Type.Array(DeployedService),
+  /** The services with volumes of which a new task has become ready. */
+  readyWithData: TextList,
+  failure: Type.Optional(DeploymentFailure),
+});
+export type DeploymentState = Static<typeof DeploymentState>;

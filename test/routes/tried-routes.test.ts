@@ -1,0 +1,72 @@
+// The end of a deployment, at which the leader lets the routers try each route.
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import type { RouteProbe } from "../../shared/docker-api/routes.js";
+import { ReleasedProject, web } from "../setup/released-project.js";
+import { routeHistory } from "./route-history.js";
+
+const OK: RouteProbe = { Outcome: "answered", Status: 404 };
+const FAILED: RouteProbe = { Outcome: "failed", Problem: "the router answers 502" };
+const UNTRIED: RouteProbe = { Outcome: "untried", Problem: "it is away" };
+const FAILURE = "http://shop.test does not work on n1: the router answers 502\n";
+const WARNING = "WARNING: http://shop.test";
+const ROUTE = "x-route: 'shop.test:80,tls=off'";
+
+/** @param probes the answers of the only router, of which the last one repeats */
+async function start(probes: RouteProbe[]): Promise<ReleasedProject> {
+  let tries = 0;
+  const agent = createServer((_, response) =>
+    response.end(JSON.stringify(probes[tries++] ?? probes.at(-1))),
+  );
+  await once(agent.listen(0, "127.0.0.1"), "listening");
+  const open = () => Promise.resolve(connect((agent.address() as AddressInfo).port, "127.0.0.1"));
+  const shop = await ReleasedProject.start({ tunnels: { open } });
+  onTestFinished(async () => {
+    agent.close();
+    await shop[Symbol.asyncDispose]();
+  });
+  for (const node of ["manager1", "n2"])
+    await shop.output(`node update --availability drain ${node}`);
+  shop.swarm.keepRouters();
+  return shop;
+}
+
+test.each([
+  ["answers", [OK], 0, ""],
+  ["answers after a while", [FAILED, FAILED, OK], 0, ""],
+  ["does not answer", [FAILED], 1, FAILURE],
+  ["fails, and then cannot be tried", [FAILED, UNTRIED], 1, FAILURE],
+  ["answers 500", [{ ...OK, Status: 500 }], 0, `${WARNING} answers with the status 500\n`],
+  ["cannot be tried", [UNTRIED], 0, `${WARNING} was not tried on n1: it is away\n`],
+])("with a route that %s", async (_name, probes, status, stderr) => {
+  const shop = await start(probes);
+  const run = await shop.deploy(web("web", ROUTE));
+  expect(run).toMatchObject({ status, stderr: expect.stringContaining(stderr) });
+  expect(run.stderr.includes("shop.test ")).toBe(stderr !== "");
+  expect(run.stdout.endsWith("myshop_web is routed at http://shop.test\n")).toBe(status === 0);
+});
+
+test("a service that was scaled to zero is not tried", async () => {
+  const shop = await start([FAILED]);
+  expect(await shop.deploy(web("web", `${ROUTE}, scale: 0`))).toMatchObject({ status: 0 });
+});
+
+test("a route returns from a running service that answers 500 there", async () => {
+  const probes = [OK];
+  const shop = await start(probes);
+  await shop.deployed(
+    `${web("answers-200", ROUTE)}  api: { image: api, x-route: 'api.test:80,tls=off' }`,
+  );
+  probes[0] = { ...OK, Status: 500 };
+  const history = routeHistory(shop, "shop.test");
+  const { stderr } = await shop.deploy(
+    `${web("answers-200")}  api: { image: api, ${ROUTE} }`,
+    "--rollback=false",
+  );
+  expect(stderr).toContain("answers 500 with myshop_api, and it answered 200 with myshop_web");
+  expect(history).toEqual(["web", "api", "web"]);
+});

@@ -1,0 +1,85 @@
+// What `skep deploy` undoes by default, and what it leaves.
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+
+import { ReleasedProject, web } from "../setup/released-project.js";
+
+let shop: ReleasedProject;
+
+beforeEach(async () => {
+  shop = await ReleasedProject.start();
+});
+afterEach(() => shop[Symbol.asyncDispose]());
+
+const imagesOf = (...names: string[]) =>
+  Promise.all(
+    names.map(async (name) => (await shop.service(name)).Spec.TaskTemplate?.ContainerSpec?.Image),
+  );
+
+test("a failed release is undone, its cause is kept, and `|| skep rollback` goes no further", async () => {
+  for (const tag of [1, 2]) await shop.deployed(web(`web:${tag}`));
+  const { status, stderr } = await shop.deploy(web("crash"));
+  expect([status, stderr]).toEqual([1, expect.stringMatching(/was rolled back to release 2.\n$/)]);
+  expect(await shop.output("rollback -p myshop")).toContain("Release 3 has already been undone");
+  expect(await shop.image()).toBe("web:2");
+  expect((await shop.history()).slice(2)).toEqual([
+    "3 failed web",
+    "4 succeeded automatic rollback to 2",
+  ]);
+  expect(await shop.output("history -p myshop 3")).toMatch(/web.1 failed on \w+: exit code 1/);
+});
+
+test.each([
+  ["deploy: { update_config: { failure_action: pause } }", "", "crash:latest"],
+  ["", "--rollback=false", "crash:latest"],
+  ["deploy: { update_config: { failure_action: pause } }", "--rollback", "web:1"],
+])(
+  "with the keys '%s' and the flags '%s', the service ends with %s",
+  async (keys, flags, image) => {
+    await shop.deployed(web("web:1"));
+    await shop.deploy(web("crash", keys), flags);
+    expect(await shop.image()).toBe(image);
+  },
+);
+
+test("`stack deploy` undoes nothing", async () => {
+  await shop.swarm.deploy(web("web:1"));
+  expect((await shop.swarm.deploy(web("crash"))).stderr).toContain("To undo it, run");
+});
+
+test("a release stays if only a service fails that it has not changed", async () => {
+  const file = (
+    tag: number,
+  ): string => `${web(`web:${tag}`, "deploy: { placement: { constraints: [node.hostname==n1] } }")}
+  db: { image: db, deploy: { placement: { constraints: [node.hostname==n2] } } }`;
+  await shop.deployed(file(1));
+  await shop.swarm.report("n2", {}, "down");
+  const { status, stderr } = await shop.deploy(file(2), "--timeout 20s");
+  expect(stderr).toContain("Nothing was undone, because the deployment has not changed");
+  expect([status, await shop.image()]).toEqual([1, "web:2"]);
+});
+
+describe("a service with a volume", () => {
+  const file = (db: string, image: string, name = "db"): string =>
+    `${web(image)}  ${name}: { image: "${db}", volumes: [data:/data] }\nvolumes: { data: {} }`;
+  beforeEach(async () => {
+    await shop.deployed(file("db:1", "web:1"));
+  });
+
+  test("stays if its new image has become ready, also after `|| skep rollback`", async () => {
+    const { stderr } = await shop.deploy(file("db:2", "crash"));
+    expect(stderr).toContain("db stays as it is, because its new image has become ready");
+    await shop.output("rollback -p myshop");
+    expect(await imagesOf("db", "web")).toEqual(["db:2", "web:1"]);
+  });
+
+  test("returns if its new image only runs for a moment", async () => {
+    await shop.deploy(file("crash", "web:2"));
+    expect(await imagesOf("db", "web")).toEqual(["db:1", "web:1"]);
+  });
+
+  test("does not give its data back to the former image under its former name", async () => {
+    const { stderr } = await shop.deploy(file("db:2", "crash", "store"), "--prune");
+    expect(stderr).toContain("Nothing was undone, because the new image of store has become ready");
+    expect(shop.state.serviceByName("myshop_db")).toBeUndefined();
+  });
+});

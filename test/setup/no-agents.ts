@@ -1,0 +1,15 @@
+/** The access to nodes of a manager to which no agent is connected. */
+import { VolumeAccess } from "../../manager/node-access/volumes/volume-access.js";
+import { UnavailableError } from "../../shared/errors/cluster-error.js";
+import { seededRandom } from "../../shared/ports/random.js";
+import { patientClock } from "./patient-clock.js";
+
+export const NO_AGENTS: { open: () => Promise<never> } = {
+  open: () => Promise.reject(new UnavailableError("it has no connection to the leader")),
+};
+export const NO_VOLUMES = new VolumeAccess({
+  streams: NO_AGENTS,
+  bulk: { expect: () => () => undefined },
+  clock: patientClock,
+  random: seededRandom("no agents"),
+});
