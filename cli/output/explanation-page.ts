@@ -94,10 +94,11 @@ function nextLines(
     waiting: "Further progress requires an external change.",
     more: "More steps follow.",
   }[outlook];
-  const noStepsText =
-    outlook === "rest"
-      ? (again ?? "No changes expected.")
-      : "Progress requires an external change.";
+  const noStepsText = {
+    rest: again ?? "No changes expected.",
+    more: "More steps follow.",
+    waiting: "Progress requires an external change.",
+  }[outlook];
   const starting = startingText(tasks);
   const steps = stepsText(next);
   return [

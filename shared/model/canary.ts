@@ -2,6 +2,7 @@
  * Canaries: additional tasks of a new revision, at which an update holds until it is promoted or
  * aborted. Their settings are labels, because Docker's clients drop unknown fields of a spec.
  */
+import { formatDuration } from "../core/format-duration.js";
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import type { Service } from "./service.js";
 import { CANARY } from "./settings/table/canary.js";
@@ -9,10 +10,32 @@ import type { Task } from "./task.js";
 
 export const CANARY_LABELS = CANARY.labels;
 
+/** These settings need a route, because only routers select and count requests. */
+export const ROUTED_CANARY_LABELS = [
+  CANARY_LABELS.share,
+  CANARY_LABELS.header,
+  CANARY_LABELS.maxErrors,
+];
+
 export type CanarySettings = ReturnType<typeof CANARY.read>;
 
 export function canarySettings({ Labels }: Pick<ServiceFrame, "Labels">): CanarySettings {
   return CANARY.read(Labels);
+}
+
+/** Whether the cluster promotes or aborts the canaries after a time. */
+export function hasTimedCanaries(frame: ServiceFrame): boolean {
+  const { abortAfter, promoteAfter } = canarySettings(frame);
+  return abortAfter !== undefined || promoteAfter !== undefined;
+}
+
+/** Says when the cluster ends the hold. @returns undefined if it waits for a user */
+export function describeTimedCanaries(frame: ServiceFrame): string | undefined {
+  const { abortAfter, promoteAfter } = canarySettings(frame);
+  if (promoteAfter !== undefined)
+    return `the canaries are promoted once they have worked for ${formatDuration(promoteAfter)}`;
+  if (abortAfter === undefined) return undefined;
+  return `the canaries are aborted unless \`skep service promote ${frame.Name ?? ""}\` runs within ${formatDuration(abortAfter)}`;
 }
 
 /** The first revision of canaries; undefined unless an update holds. */

@@ -1,2 +1,8 @@
-/** Why a service is rolled back. `user-abort` and `canary-errors` end a hold at canaries. */
-export type RollbackCause = "canary-errors" | "failed-tasks" | "not-ready" | "user" | "user-abort";
+/** Why a service is rolled back. `user-abort`, `canary-errors` and `canary-timeout` end a hold at canaries. */
+export type RollbackCause =
+  | "canary-errors"
+  | "canary-timeout"
+  | "failed-tasks"
+  | "not-ready"
+  | "user"
+  | "user-abort";

@@ -5,7 +5,7 @@ import type { UpdateProgress } from "./service.js";
 
 function wasAborted(update: UpdateProgress): boolean {
   const cause = causeOf(update);
-  return cause === "user-abort" || cause === "canary-errors";
+  return cause === "user-abort" || cause === "canary-errors" || cause === "canary-timeout";
 }
 
 /** Whether the message has details of the cause that no ended task shows. */

@@ -5,10 +5,21 @@ import type { ServiceId } from "./ids.js";
 /** The upper bounds of the buckets of latency. One more bucket has the slower requests. */
 export const LATENCY_BOUNDS_MS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
 
-export interface Traffic {
+/**
+ * A hash of its address puts each client into one of these groups, which is the same at every router.
+ * That tells the errors of one client from those of many, and identifies none of them.
+ */
+export const CLIENT_GROUPS = 64;
+
+export interface Counts {
   readonly requests: number;
   /** Those with a status of 500 or above. */
   readonly errors: number;
+  /** The errors of each group of clients. Routers up to release 0.4.0 do not count them. */
+  readonly errorsByClient?: readonly number[];
+}
+
+export interface Traffic extends Counts {
   /** The number of requests in each bucket. WebSockets are in none. */
   readonly latencies: readonly number[];
 }
@@ -30,10 +41,26 @@ export const NO_TRAFFIC: Traffic = {
   latencies: [...LATENCY_BOUNDS_MS.map(() => 0), 0],
 };
 
+export const NO_COUNTS: Counts = { requests: 0, errors: 0 };
+
+export function addCounts(sum: Counts, more: Counts): Counts {
+  const requests = sum.requests + more.requests;
+  const errors = sum.errors + more.errors;
+  if (errors === 0) return { requests, errors };
+  const errorsByClient = Array.from(
+    { length: CLIENT_GROUPS },
+    (_, group) => errorsOfGroup(sum, group) + errorsOfGroup(more, group),
+  );
+  return { requests, errors, errorsByClient };
+}
+
+export function errorsOfGroup({ errorsByClient }: Counts, group: number): number {
+  return errorsByClient?.[group] ?? 0;
+}
+
 export function addTraffic(sum: Traffic, more: Traffic): Traffic {
   return {
-    requests: sum.requests + more.requests,
-    errors: sum.errors + more.errors,
+    ...addCounts(sum, more),
     latencies: sum.latencies.map((count, bucket) => count + (more.latencies[bucket] ?? 0)),
   };
 }

@@ -3,6 +3,7 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import { Operation } from "../docker-api/operation.js";
 import { DeploymentState } from "./deployment.js";
+import { WatchState } from "./watch.js";
 
 /** Each kind of operation keeps its state in an optional field of its own. */
 export const OperationFacts = Type.Object({
@@ -10,5 +11,6 @@ export const OperationFacts = Type.Object({
   /** The cluster's epoch when the operation began. */
   epoch: Type.Number(),
   deployment: Type.Optional(DeploymentState),
+  watch: Type.Optional(WatchState),
 });
 export type OperationFacts = Static<typeof OperationFacts>;

@@ -3,6 +3,7 @@ import { Type } from "@sinclair/typebox";
 
 import { Release } from "../docker-api/release.js";
 import { Flag, Text, Uint64 } from "../docker-api/schema.js";
+import { BaselineFacts } from "./watch.js";
 
 export const RELEASE_KINDS = {
   /** The lease of the running deployment. Its key is the stack's name. `digest` is that of the stack before. */
@@ -28,6 +29,8 @@ export const RELEASE_KINDS = {
     digest: Text,
     formerDigest: Type.Optional(Text),
   }),
+  /** What the watch compares the next release with. Its key is the stack's name. */
+  "release-baseline": BaselineFacts,
   /** The routes that several services of a stack may have, and which gets the requests. Its key is the stack's name. */
   "route-owners": Type.Object({
     owners: Type.Array(Type.Object({ address: Text, service: Text })),

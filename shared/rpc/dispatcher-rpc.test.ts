@@ -22,13 +22,22 @@ const UP: {
         problem: "",
         unhealthy: "it is about to stop",
         refused: [{ address: "shop.test/api", problem: "the handler file_server is not allowed" }],
-        routeTraffic: [{ address: "shop.test", requests: 3, errors: 1, latencies: [1, 2] }],
+        routeTraffic: [
+          {
+            address: "shop.test",
+            requests: 3,
+            errors: 1,
+            errorsByClient: [0, 1],
+            latencies: [1, 2],
+          },
+        ],
         traffic: [
           {
             serviceId: "s1" as ServiceId,
             revision: 2,
             requests: 9,
             errors: 1,
+            errorsByClient: [1, 0],
             latencies: [4, 0, 5],
           },
         ],

@@ -26,6 +26,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   operation: "shop",
   reboot: "unfinished",
   release: "shop",
+  "release-baseline": "site",
   repository: "shop",
   "route-health": "site",
   "route-owners": "unfinished",

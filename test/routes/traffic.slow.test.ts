@@ -1,6 +1,8 @@
 /** What a real Caddy logs, and what is counted of it. */
 import { once } from "node:events";
+import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
+import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
@@ -8,6 +10,7 @@ import type { TaskId } from "../../shared/model/ids.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import { CHALLENGE_PATH, HEALTH_PATH } from "../../shared/model/router.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
+import { REQUEST_LOG } from "../../worker/router/core/caddy-logging.js";
 import { TrafficMeter } from "../../worker/router/traffic-meter.js";
 import { eventuallyPasses } from "../e2e/eventually.js";
 import { testLogger } from "../setup/bug-watch.js";
@@ -78,6 +81,22 @@ describeWithCaddy("the logs of a router", () => {
     const restarted = await startMeter();
     await caddy.ask("http://a.test/");
     await expectTotals(restarted, [{ requests: 1 }, { requests: 0 }, { requests: 0 }]);
+
+    // Errors count by client. Only a trusted proxy can name the client, and a /64 network is one client.
+    await caddy.load({ routes, trustedProxies: ["127.0.0.2/32"] });
+    for (const localAddress of ["127.0.0.1", "127.0.0.2"])
+      for (const client of ["192.0.2.1", "192.0.2.2", "2001:db8::1", "2001:db8::2"])
+        for (const path of ["/", "/error", "/drop"])
+          await caddy.ask(`http://a.test${path}`, {
+            localAddress,
+            headers: { "x-forwarded-for": client },
+          });
+    await expectTotals(restarted, [{ errors: 16 }, {}, {}]);
+    const errorsByClient = restarted.counter.takeReport().routeTraffic[0]?.errorsByClient;
+    expect(errorsByClient?.filter((errors) => errors > 0).sort()).toEqual([2, 2, 4, 8]);
+    const logged = await readFile(join(caddy.folder, REQUEST_LOG), "utf8");
+    expect(logged).toMatch(/"client":"[0-9a-f]{8}"/);
+    expect(logged).not.toMatch(/192\.0\.2|2001:db8/);
   });
 
   test.each([0, 50, 100])("it counts for its revision with a share of %i", async (share) => {

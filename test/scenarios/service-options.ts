@@ -17,7 +17,10 @@ import { MIN_AVAILABLE_LABEL } from "../../shared/model/availability.js";
 import { CANARY_LABELS } from "../../shared/model/canary.js";
 import { DEFAULT_ORDER_LABEL } from "../../shared/model/default-order.js";
 import { VOLUMES_STAY_LABEL } from "../../shared/model/local-volumes.js";
+import { ROUTE_LABEL } from "../../shared/model/route.js";
 import { READY } from "../../shared/model/settings/table/ready.js";
+import { WATCH } from "../../shared/model/settings/table/watch.js";
+import { STACK_LABEL } from "../../shared/model/stack.js";
 import { nanoseconds } from "./durations.js";
 
 /** The change of the spec for each option. */
@@ -84,6 +87,11 @@ const EDITS: Readonly<Record<string, (spec: ServiceSpec, value: string) => Servi
   "min-available": (spec, value) => withLabel(spec, MIN_AVAILABLE_LABEL, value),
   share: (spec, value) => withLabel(spec, CANARY_LABELS.share, value),
   "max-errors": (spec, value) => withLabel(spec, CANARY_LABELS.maxErrors, value),
+  "promote-after": (spec, value) => withLabel(spec, CANARY_LABELS.promoteAfter, value),
+  "abort-after": (spec, value) => withLabel(spec, CANARY_LABELS.abortAfter, value),
+  stack: (spec, value) => withLabel(spec, STACK_LABEL, value),
+  route: (spec, value) => withLabel(spec, ROUTE_LABEL, value),
+  watch: (spec, value) => withLabel(spec, WATCH.labels.duration, value),
   "default-order": (spec, value) => withLabel(spec, DEFAULT_ORDER_LABEL, value),
   order: (spec, value) => editUpdate(spec, { Order: value as NonNullable<UpdateConfig["Order"]> }),
 };

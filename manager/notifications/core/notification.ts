@@ -4,7 +4,7 @@ import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
 import { isOneOff } from "../../../shared/model/one-off.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
-import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
+import { isJob, serviceName } from "../../../shared/model/service.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import type { Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
@@ -13,13 +13,15 @@ import type { ClusterEvent } from "../../monitoring/events/core/cluster-event.js
 import { decideRestart } from "../../orchestration/orchestrator/core/restart.js";
 import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import { findRecord } from "../../records/core/read-records.js";
+import { releaseKey } from "../../releases/core/read-releases.js";
 import type { StoreView } from "../../store/core/view.js";
+import { describeFailedRelease, releaseOccurrence, reportingRelease } from "./failed-release.js";
 
 export interface Notification {
   /** All managers compute the same id for the same occurrence. */
   readonly id: string;
   readonly event: WebhookEvent | "test";
-  /** The name of the node, service, volume, route or host name. */
+  /** The name of the node, stack, service, volume, route or host name. */
   readonly name: string;
   /** One line. */
   readonly message: string;
@@ -50,9 +52,12 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
       if (attributes["state.old"] === "down") return of("node.up", `Node ${name} is up again`);
       return undefined;
     case "service update":
-      return attributes["updatestate.new"] !== undefined && hasFailed(view.service(id as ServiceId))
+      return attributes["updatestate.new"] !== undefined && hasFailedAlone(view, id as ServiceId)
         ? of("deployment.failed", `The deployment of ${name} failed${because}`)
         : undefined;
+    case "release failed":
+    case "release interrupted":
+      return failedRelease(source, view);
     case "route failed":
       return of("route.failed", `${routesOf(source)} failed${because}`);
     case "route recovered":
@@ -103,8 +108,26 @@ function routesOf({ attributes: { more, name = "", service = "" } }: ClusterEven
   return `Route ${name}${more === undefined ? "" : ` and ${more} more`} of ${service}`;
 }
 
-function hasFailed(service: Service | undefined): boolean {
-  const { update } = service ?? {};
+function failedRelease(
+  { atMs, attributes }: ClusterEvent,
+  view: StoreView,
+): Notification | undefined {
+  const { name = "", number } = attributes;
+  const key = releaseKey({ Stack: name, Number: Number(number) });
+  const release = findRecord(view, "release", key)?.facts.release;
+  const message = release && describeFailedRelease(view, release);
+  if (release === undefined || message === undefined) return undefined;
+  return notification(
+    { event: "deployment.failed", name, message, atMs },
+    releaseOccurrence(release),
+  );
+}
+
+/** Whether the service's update has failed, and no release reports that. */
+function hasFailedAlone(view: StoreView, id: ServiceId): boolean {
+  const service = view.service(id);
+  if (service === undefined || reportingRelease(view, service) !== undefined) return false;
+  const { update } = service;
   if (update?.state === "rollback_started") return !wasRequestedByUser(update);
   return isUpdatePaused(update);
 }

@@ -17,6 +17,7 @@ import {
 } from "../../orchestration/orchestrator/core/slot.js";
 import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreView } from "../../store/core/view.js";
+import { releaseOccurrence, reportingRelease } from "./failed-release.js";
 import { errorOf, type Notification, notification } from "./notification.js";
 
 /** Until the first check, tasks may fail because a service that they need is still starting. */
@@ -52,7 +53,11 @@ export function stalledDeployment(
   const problem = isUnplaceable(task) ? "a task cannot be placed" : "its tasks fail";
   const message = `The deployment of ${name} failed, because ${problem}: ${errorOf(task)}`;
   const content = { event: "deployment.failed", name, message, atMs: wallMs } as const;
-  return notification(content, [service.id, service.revision]);
+  const release = reportingRelease(view, service);
+  return notification(
+    content,
+    release ? releaseOccurrence(release) : [service.id, service.revision],
+  );
 }
 
 function isUnplaceable(task: Task): boolean {

@@ -49,7 +49,7 @@ test.each([
     report("a", 100, 1_000);
     await clock.advance(70_000);
     report("a", errors, requests);
-    expect(counted()?.recent).toEqual({ errors, requests });
+    expect(counted()?.recent).toMatchObject({ errors, requests });
   },
 );
 

@@ -1,4 +1,4 @@
-/** Aborts the canaries that answer with too many errors. It never promotes any. */
+/** The leader's loop that promotes or aborts canaries, where their settings ask for it. */
 import { canaryRevision } from "../../../shared/model/canary.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Service } from "../../../shared/model/service.js";
@@ -6,11 +6,9 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
-import type { StoreAccess } from "../../store/store-access.js";
-import { byCountedRevision } from "../canaries/core/sum-traffic.js";
-import { judgeCanaries } from "../canaries/core/verdict.js";
+import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import { TrafficTable } from "../canaries/traffic-table.js";
-import type { Action } from "./core/action.js";
+import { type HoldEnd, planHold } from "./core/plan-hold.js";
 import { executeAction } from "./execute-action.js";
 
 interface CanaryJudgeOptions {
@@ -27,9 +25,11 @@ export class CanaryJudge {
   readonly traffic: TrafficTable;
   readonly #options: CanaryJudgeOptions;
   readonly #loop: ControlLoop<ServiceId>;
+  readonly #startedMs: number;
 
   constructor(options: CanaryJudgeOptions) {
     this.#options = options;
+    this.#startedMs = options.clock.nowMs();
     this.traffic = new TrafficTable(options.clock);
     this.#loop = new ControlLoop({
       ...options,
@@ -52,24 +52,26 @@ export class CanaryJudge {
   }
 
   async #judge(serviceId: ServiceId): Promise<void> {
-    const { random, store } = this.#options;
-    const service = store.committed.service(serviceId);
-    if (service?.update?.canaryFrom === undefined) return;
+    const { clock, random, store } = this.#options;
+    if (canaryRevision(store.committed.service(serviceId)) === undefined) return;
     this.#loop.enqueueAfter(serviceId, PERIOD_MS);
-    const traffic = byCountedRevision(store.committed, service, this.traffic.of(serviceId));
-    const { kind, reason } = judgeCanaries(service, traffic);
-    if (kind !== "failing") return;
-    const { startedAtMs } = service.update;
-    const action: Action = {
-      kind: "roll-back",
-      basis: service.version,
-      update: {
-        state: "rollback_started",
-        cause: "canary-errors",
-        message: `canaries aborted: ${reason}`,
-        startedAtMs,
-      },
-    };
-    await store.update((tx) => executeAction(tx, { serviceId, action }, random));
+    if (this.#plan(serviceId, { view: store.committed, atMs: clock.wallMs() }) === undefined)
+      return;
+    await store.update((tx) => {
+      const end = this.#plan(serviceId, tx);
+      if (end?.kind === "update-service") tx.apply(end);
+      if (end?.kind === "roll-back") executeAction(tx, { serviceId, action: end }, random);
+    });
+  }
+
+  #plan(
+    serviceId: ServiceId,
+    { atMs, view }: Pick<Transaction, "atMs" | "view">,
+  ): HoldEnd | undefined {
+    const service = view.service(serviceId);
+    const leadsForMs = this.#options.clock.nowMs() - this.#startedMs;
+    return (
+      service && planHold(service, { view, atMs, leadsForMs, traffic: this.traffic.of(serviceId) })
+    );
   }
 }

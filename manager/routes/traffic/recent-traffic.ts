@@ -2,13 +2,17 @@
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { RouteStatus } from "../../../shared/docker-api/routes.js";
 import {
+  addCounts,
   addTraffic,
+  type Counts,
+  NO_COUNTS,
   NO_TRAFFIC,
   percentiles,
   type RouteTraffic,
   type Traffic,
 } from "../../../shared/model/traffic.js";
 import type { Clock } from "../../../shared/ports/clock.js";
+import { type CountedPeriod, COUNTS_KEPT_MS } from "./core/counted-periods.js";
 
 interface Period {
   readonly fromMs: number;
@@ -20,6 +24,9 @@ export class RecentTraffic {
   #current: Period;
   /** Oldest first. */
   #earlier: readonly Period[] = [];
+
+  /** The ended periods that had requests, without their latencies. Oldest first. */
+  #counted: readonly CountedPeriod[] = [];
 
   constructor(clock: Pick<Clock, "nowMs">) {
     this.#clock = clock;
@@ -36,7 +43,12 @@ export class RecentTraffic {
     const [ended, nowMs] = [this.#current, this.#clock.nowMs()];
     this.#earlier = [...this.#earlier, ended].filter(({ fromMs }) => nowMs - fromMs <= MINUTE_MS);
     this.#current = { fromMs: nowMs, routes: new Map() };
+    this.#keepCounts(ended, nowMs);
     return ended.routes;
+  }
+
+  get periods(): readonly CountedPeriod[] {
+    return this.#counted;
   }
 
   of(address: string): NonNullable<RouteStatus["Traffic"]> {
@@ -46,5 +58,14 @@ export class RecentTraffic {
     const { fromMs } = this.#earlier[0] ?? this.#current;
     const Seconds = Math.max(1, Math.round((this.#clock.nowMs() - fromMs) / SECOND_MS));
     return { Seconds, Requests: requests, Errors: errors, ...percentiles(latencies) };
+  }
+
+  #keepCounts(ended: Period, toMs: number): void {
+    const routes = new Map<string, Counts>();
+    for (const [address, traffic] of ended.routes)
+      routes.set(address, addCounts(NO_COUNTS, traffic));
+    this.#counted = [...this.#counted, { fromMs: ended.fromMs, toMs, routes }].filter(
+      (period) => period.routes.size > 0 && toMs - period.fromMs <= COUNTS_KEPT_MS,
+    );
   }
 }

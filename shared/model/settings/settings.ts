@@ -17,6 +17,7 @@ import { ROUTE } from "./table/route.js";
 import { ROUTER } from "./table/router.js";
 import { CRONJOB, SCHEDULE } from "./table/schedule.js";
 import { SHARED, VOLUMES } from "./table/volumes.js";
+import { WATCH } from "./table/watch.js";
 
 export const GROUPS: readonly Group[] = [
   ROUTE,
@@ -25,6 +26,7 @@ export const GROUPS: readonly Group[] = [
   SCHEDULE,
   CRONJOB,
   CANARY,
+  WATCH,
   AVAILABILITY,
   PUBLISH,
   VOLUMES,

@@ -10,6 +10,7 @@ import { expect } from "vitest";
 
 import { DAY_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { RouteList } from "../../../shared/docker-api/routes.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { BackupClient } from "../../backups/backup-client.js";
 import { importResticImage } from "../../backups/restic-image.js";
 import { ADDRESS_OF, type TestCluster } from "../../e2e/cluster/test-cluster.js";
@@ -40,6 +41,7 @@ export async function recordSite(folder: string, cluster: TestCluster): Promise<
   await skep(manager, "swarm update --snapshot-interval 100 --log-entries-for-slow-followers 20");
   await skep(manager, "swarm update --silence-limit 30s");
   await addRoutes(manager, cluster);
+  await addBaseline(manager, cluster);
   await addAddressJob(manager);
   await beginHttpOrder(manager, cluster);
   // No node fits, so a host that opens the sample starts no router, and checks no name.
@@ -93,6 +95,25 @@ async function addRoutes(manager: Manager, cluster: TestCluster): Promise<void> 
     expect(Routes).toMatchObject(Array(3).fill({ State: "ready", Problems: [] }));
   });
   await untilRecord(manager, "route-health");
+}
+
+/** A route without tasks answers with a server error. */
+async function addBaseline(manager: Manager, cluster: TestCluster): Promise<void> {
+  const labels = ["--label=skep.route=closed.test:80,tls=off", `--label=${STACK_LABEL}=closed`];
+  await cluster.serve("closed", ["--replicas=0", ...labels]);
+  const request = [
+    "curl",
+    "-si",
+    "--noproxy",
+    "*",
+    "-H",
+    "Host: closed.test",
+    ADDRESS_OF.host1,
+  ] as const;
+  await eventuallyPasses(async () =>
+    expect(await cluster.run("host1", request)).toMatch(/^HTTP\S+ 50/),
+  );
+  await untilRecord(manager, "release-baseline");
 }
 
 async function addAddressJob(manager: Manager): Promise<void> {

@@ -12,6 +12,7 @@ import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
 import { VERSION_MUTANTS } from "./version-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";
+import { WATCH_MUTANTS } from "./watch-mutants.js";
 
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
@@ -25,5 +26,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...MANAGERS_MUTANTS,
   ...NETWORK_MUTANTS,
   ...VOLUME_MUTANTS,
+  ...WATCH_MUTANTS,
   ...MINIMUM_MUTANTS,
 ];

@@ -17,7 +17,6 @@ const ACCESS_LOGGER = "http.log.access";
 
 /** Viewers can read the output, so it has no query, cookie or other header that may have a token. */
 const DETAILS = {
-  client: "{http.vars.client_ip}",
   method: "{http.request.method}",
   host: "{http.request.host}",
   path: "{http.request.uri.path}",
@@ -25,6 +24,13 @@ const DETAILS = {
   user_agent: "{http.request.header.User-Agent}",
 };
 const ADD_DETAILS = Object.entries(DETAILS).map(([key, value]) => append(key, value));
+
+/** Behind a trusted proxy, this is the address that the proxy has forwarded. */
+const ADD_CLIENT = append("client", "{http.vars.client_ip}");
+
+/** The file has only a hash of the client. A client of IPv6 can use any address of its /64 network. */
+const CLIENT_NETWORK = { client: { filter: "ip_mask", ipv4_cidr: 32, ipv6_cidr: 64 } };
+const CLIENT_HASH = { client: { filter: "hash" } };
 
 /** The `logs` of a server. */
 export const SERVER_LOGS: Json = { default_logger_name: "request" };
@@ -42,8 +48,10 @@ export function logging({ hasAccessLog }: RouteTable): Json {
       "tls",
       ...(hasAccessLog ? [] : [`${ACCESS_LOGGER}.request`]),
     ],
-    encoder: without(omitted),
+    encoder: filtered(without(omitted), { format: "json" }),
   };
+  const uncounted = [...omitted, "bytes_read", "size", "error", ...Object.keys(DETAILS)];
+  const shortJson = { format: "json", level_key: "", message_key: "", name_key: "", time_key: "" };
   const counted = {
     include: [ACCESS_LOGGER],
     // A file never blocks Caddy, as a socket would while `skepd` does not read.
@@ -54,10 +62,10 @@ export function logging({ hasAccessLog }: RouteTable): Json {
       roll_keep: 1,
       roll_gzip: false,
     },
-    encoder: {
-      ...without([...omitted, "bytes_read", "size", "error", ...Object.keys(DETAILS)]),
-      wrap: { format: "json", level_key: "", message_key: "", name_key: "", time_key: "" },
-    },
+    encoder: filtered(
+      { ...without(uncounted), ...CLIENT_NETWORK },
+      filtered(CLIENT_HASH, shortJson),
+    ),
   };
   return { logs: { default: output, counted } };
 }
@@ -69,7 +77,7 @@ export function logRoute(route: ServedRoute): Json {
 
 /** The first routes of a server. */
 export function logAccess({ hasAccessLog }: RouteTable): Json[] {
-  return hasAccessLog ? [{ handle: ADD_DETAILS }] : [];
+  return [{ handle: hasAccessLog ? [ADD_CLIENT, ...ADD_DETAILS] : [ADD_CLIENT] }];
 }
 
 /** The first of a server's routes for errors. Caddy's own line for an error that has a page is only for debugging. */
@@ -90,6 +98,10 @@ function append(key: string, value: string): Json {
 }
 
 function without(names: readonly string[]): Json {
-  const fields = Object.fromEntries(names.map((name) => [name, { filter: "delete" }]));
-  return { format: "filter", wrap: { format: "json" }, fields };
+  return Object.fromEntries(names.map((name) => [name, { filter: "delete" }]));
+}
+
+/** An encoder applies one filter to each field, and passes the result on to `wrap`. */
+function filtered(fields: Json, wrap: Json): Json {
+  return { format: "filter", fields, wrap };
 }

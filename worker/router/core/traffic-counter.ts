@@ -8,6 +8,7 @@ import type { OverlayNetwork } from "../../../shared/model/node-networks.js";
 import { routeAddress } from "../../../shared/model/route.js";
 import type { RouterReport, ServedRoute } from "../../../shared/model/route-table.js";
 import {
+  CLIENT_GROUPS,
   LATENCY_BOUNDS_MS,
   NO_TRAFFIC,
   type RevisionTraffic,
@@ -26,11 +27,14 @@ interface LoggedRequest {
   readonly status?: number;
   readonly route?: string;
   readonly task?: string;
+  /** A hash of the address, in hexadecimal digits. */
+  readonly client?: string;
 }
 
 interface Counts {
   requests: number;
   errors: number;
+  errorsByClient?: number[];
   latencyMs: number;
   readonly latencies: number[];
 }
@@ -86,11 +90,17 @@ export class TrafficCounter {
   add(lines: readonly string[], networks: readonly OverlayNetwork[]): void {
     const revisions = this.#revisionsByTask(networks);
     for (const line of lines) {
-      const { duration = 0, route: address = "", status = 0, task = "" } = parseLine(line);
+      const {
+        client = "",
+        duration = 0,
+        route: address = "",
+        status = 0,
+        task = "",
+      } = parseLine(line);
       const route = this.#routes.get(address);
       if (route === undefined) continue;
       if (!this.#unreported.has(route)) this.#unreported.set(route, noCounts());
-      const request = { status, durationMs: duration * SECOND_MS };
+      const request = { client, status, durationMs: duration * SECOND_MS };
       for (const counts of [route.total, this.#unreported.get(route), revisions.get(task)])
         if (counts !== undefined) count(counts, request);
     }
@@ -138,19 +148,37 @@ function noCounts(): Counts {
   return { requests: 0, errors: 0, latencyMs: 0, latencies: [...NO_TRAFFIC.latencies] };
 }
 
-function copyOf({ errors, latencies, requests }: Counts): Traffic {
-  return { requests, errors, latencies: [...latencies] };
+function copyOf({ errors, errorsByClient, latencies, requests }: Counts): Traffic {
+  return {
+    requests,
+    errors,
+    latencies: [...latencies],
+    ...(errorsByClient && { errorsByClient: [...errorsByClient] }),
+  };
 }
 
 function count(
   counts: Counts,
-  { durationMs, status }: { readonly durationMs: number; readonly status: number },
+  {
+    client,
+    durationMs,
+    status,
+  }: { readonly client: string; readonly durationMs: number; readonly status: number },
 ): void {
   counts.requests++;
-  if (status >= 500) counts.errors++;
+  if (status >= 500) countError(counts, client);
   // The duration of a WebSocket is no latency, and Caddy logs none for a stream that its client has left.
   if (status === SWITCHING_PROTOCOLS || durationMs === 0) return;
   const bucket = LATENCY_BOUNDS_MS.findLastIndex((boundMs) => durationMs > boundMs) + 1;
   counts.latencies[bucket] = (counts.latencies[bucket] ?? 0) + 1;
   counts.latencyMs += durationMs;
+}
+
+function countError(counts: Counts, client: string): void {
+  counts.errors++;
+  const group = Number.parseInt(client, 16) % CLIENT_GROUPS;
+  // Caddy logs no client while it has the configuration of an earlier release.
+  if (Number.isNaN(group)) return;
+  counts.errorsByClient ??= Array.from({ length: CLIENT_GROUPS }, () => 0);
+  counts.errorsByClient[group] = (counts.errorsByClient[group] ?? 0) + 1;
 }

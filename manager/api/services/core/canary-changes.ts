@@ -6,10 +6,11 @@
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import {
-  CANARY_LABELS,
   canaryCount,
   canaryRevision,
   canarySettings,
+  hasTimedCanaries,
+  ROUTED_CANARY_LABELS,
 } from "../../../../shared/model/canary.js";
 import { overlayTargets } from "../../../../shared/model/network.js";
 import { primaryAlias } from "../../../../shared/model/primary-alias.js";
@@ -20,6 +21,7 @@ import {
 } from "../../../../shared/model/revision.js";
 import { ROUTE_LABEL } from "../../../../shared/model/route.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { promotion } from "../../../orchestration/orchestrator/core/plan-hold.js";
 import type { ChangeOf } from "../../../store/core/change.js";
 import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -29,6 +31,7 @@ import { stableSpec } from "./stable-spec.js";
 type Update = ChangeOf<"update-service">;
 
 const CANARY_FORMAT = 7;
+const TIMED_CANARY_FORMAT = 10;
 const HOLDING = "update holds at its canaries until it is promoted or aborted";
 
 /**
@@ -64,8 +67,9 @@ export function withCanaries(
   const base = changesRoutes && isReachable ? withRoutesOf(frame, stable.frame) : stable.frame;
   // The stable tasks follow the number of replicas and the routes at once, and an abort undoes neither.
   const previous = { frame: { ...base, Mode: frame.Mode ?? {} }, revision: stable.revision };
-  if (canarySettings(frame).count === 0) return { ...change, previous, ...promoted(service, atMs) };
-  checkReadableByManagers(view, CANARY_FORMAT);
+  if (canarySettings(frame).count === 0)
+    return { ...change, previous, update: promotion(service, atMs).update };
+  checkReadableByManagers(view, hasTimedCanaries(frame) ? TIMED_CANARY_FORMAT : CANARY_FORMAT);
   checkKeepsAlias(frame, kept, newRevision ?? current);
   const startedAtMs = (newRevision ? undefined : service.update?.startedAtMs) ?? atMs;
   const canaryFrom = from ?? change.revision;
@@ -93,9 +97,8 @@ function needsCanaries(before: Revision | undefined, after: Revision | undefined
 function withRoutesOf({ Labels: labels }: ServiceFrame, stable: ServiceFrame): ServiceFrame {
   const routes = labels?.[ROUTE_LABEL];
   if (routes) return { ...stable, Labels: { ...stable.Labels, [ROUTE_LABEL]: routes } };
-  // The settings of canaries, except for their number, are invalid without a route.
   const others = Object.entries(stable.Labels ?? {}).filter(
-    ([name]) => name !== ROUTE_LABEL && !name.startsWith(`${CANARY_LABELS.count}.`),
+    ([name]) => name !== ROUTE_LABEL && !ROUTED_CANARY_LABELS.includes(name),
   );
   return { ...stable, Labels: Object.fromEntries(others) };
 }
@@ -103,9 +106,7 @@ function withRoutesOf({ Labels: labels }: ServiceFrame, stable: ServiceFrame): S
 /** @throws FailedPreconditionError */
 export function planPromotion(service: Service, expectedVersion: number, atMs: number): Update {
   checkHolds(service);
-  const { frame, id: serviceId, previous, revision } = service;
-  const kept = { serviceId, expectedVersion, frame, revision, ...(previous && { previous }) };
-  return { kind: "update-service", ...kept, ...promoted(service, atMs) };
+  return { ...promotion(service, atMs), expectedVersion };
 }
 
 /** @throws FailedPreconditionError */
@@ -115,9 +116,4 @@ export function checkHolds(service: Service): void {
   throw new FailedPreconditionError(
     `service ${serviceName(service.frame)} has no update that holds at canaries${last}`,
   );
-}
-
-function promoted({ update }: Service, atMs: number): Pick<Update, "update"> {
-  const startedAtMs = update?.startedAtMs ?? atMs;
-  return { update: { state: "updating", message: "canaries promoted", startedAtMs } };
 }

@@ -44,6 +44,11 @@ test.each<[string, Record<string, string>, ServiceSpec]>([
     { ...ROUTED, "skep.route": "a.test,redirect=https://b.test", "skep.canary.max-errors": "1" },
     {},
   ],
+  [
+    "must be longer",
+    { ...ROUTED, "skep.canary.promote-after": "5m", "skep.canary.abort-after": "5m" },
+    {},
+  ],
   ["global services and jobs", ROUTED, { Mode: { Global: {} } }],
   ["global services and jobs", ROUTED, { Mode: { ReplicatedJob: {} } }],
   ["stay with their volume data", ROUTED, VOLUME],
@@ -55,6 +60,7 @@ test.each<[Record<string, string>, ServiceSpec]>([
   [{ ...ROUTED, "skep.canary.share": "0", "skep.canary.header": "X-Preview: yes" }, {}],
   [{ ...ROUTED, "skep.canary.max-errors": "0.5%" }, {}],
   [{ ...ROUTED, "skep.volumes.stay": "false" }, VOLUME],
+  [{ "skep.canary": "1", "skep.canary.promote-after": "5m", "skep.canary.abort-after": "1h" }, {}],
   [{ "skep.canary": "0" }, { Mode: { Global: {} } }],
 ])("%j is accepted", (labels, rest) => {
   expect(check(labels, rest)).not.toThrow();

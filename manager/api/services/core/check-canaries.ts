@@ -1,7 +1,11 @@
 /** Checks that a service with settings of canaries can have any. */
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
-import { CANARY_LABELS, canarySettings } from "../../../../shared/model/canary.js";
+import {
+  CANARY_LABELS,
+  canarySettings,
+  ROUTED_CANARY_LABELS,
+} from "../../../../shared/model/canary.js";
 import {
   localVolumes,
   VOLUMES_STAY_LABEL,
@@ -19,9 +23,15 @@ export function checkCanaries(spec: ServiceSpec): void {
   for (const label of Object.values(CANARY_LABELS)) {
     if (label === count || labels[label] === undefined) continue;
     if (labels[count] === undefined) refuse(label, `it needs a number of canaries (${count})`);
-    if (!isRouted(spec))
+    if (ROUTED_CANARY_LABELS.includes(label) && !isRouted(spec))
       refuse(label, "it needs a route, because only routers select and count requests");
   }
+  const { abortAfter = Infinity, promoteAfter = 0 } = canarySettings(spec);
+  if (abortAfter <= promoteAfter)
+    refuse(
+      CANARY_LABELS.abortAfter,
+      `it must be longer than ${CANARY_LABELS.promoteAfter}, or no canary is ever promoted`,
+    );
   if (canarySettings(spec).count === 0) return;
   if (mode?.Replicated === undefined)
     refuse(count, "canaries are additional tasks, which global services and jobs cannot have");

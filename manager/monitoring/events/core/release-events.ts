@@ -1,10 +1,11 @@
-/** A new release is one event, whose action is its outcome. */
+/** A new release is an event, whose action is its outcome. So is a later change of that outcome. */
 import type { RecordChange } from "../../../records/core/read-records.js";
 import type { ClusterEvent } from "./cluster-event.js";
 
 export function releaseEvents({ after, before }: RecordChange): readonly ClusterEvent[] {
-  if (after?.kind !== "release" || before !== undefined) return [];
+  if (after?.kind !== "release") return [];
   const { By, Message, Number, Outcome, RollbackOf, Source, Stack } = after.facts.release;
+  if (before?.kind === "release" && before.facts.release.Outcome === Outcome) return [];
   const attributes = {
     name: Stack,
     number: String(Number),

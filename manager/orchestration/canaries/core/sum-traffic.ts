@@ -3,15 +3,20 @@ import { isCanary } from "../../../../shared/model/canary.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { compareRevisions } from "../../../../shared/model/revision.js";
 import type { Service } from "../../../../shared/model/service.js";
-import type { RevisionTraffic } from "../../../../shared/model/traffic.js";
+import {
+  addCounts,
+  type Counts,
+  errorsOfGroup,
+  NO_COUNTS,
+  type RevisionTraffic,
+  type Traffic,
+} from "../../../../shared/model/traffic.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** The last report of each router. */
 export type Reports = ReadonlyMap<NodeId, readonly RevisionTraffic[]>;
 
-export type Counts = Pick<RevisionTraffic, "requests" | "errors">;
-
-export interface CountedRevision extends Counts, Pick<RevisionTraffic, "latencies"> {
+export interface CountedRevision extends Traffic {
   /** Of about the last minute. */
   readonly recent: Counts;
 }
@@ -19,8 +24,7 @@ export interface CountedRevision extends Counts, Pick<RevisionTraffic, "latencie
 /** By the number of the revision. */
 export type ServiceTraffic = ReadonlyMap<number, CountedRevision>;
 
-const ZERO: Counts = { requests: 0, errors: 0 };
-export const NO_REQUESTS: CountedRevision = { ...ZERO, latencies: [], recent: ZERO };
+export const NO_REQUESTS: CountedRevision = { ...NO_COUNTS, latencies: [], recent: NO_COUNTS };
 
 /** @param earlier the reports from which `recent` is counted */
 export function sumTraffic(id: ServiceId, reports: Reports, earlier: Reports): ServiceTraffic {
@@ -30,7 +34,7 @@ export function sumTraffic(id: ServiceId, reports: Reports, earlier: Reports): S
       const before = earlier
         .get(nodeId)
         ?.find(({ revision, serviceId }) => serviceId === id && revision === now.revision);
-      addTo(sums, now.revision, { ...now, recent: increase(before ?? ZERO, now) });
+      addTo(sums, now.revision, { ...now, recent: increase(before ?? NO_COUNTS, now) });
     }
   }
   return sums;
@@ -57,18 +61,19 @@ export function byCountedRevision(
 function addTo(sums: Map<number, CountedRevision>, revision: number, more: CountedRevision): void {
   const sum = sums.get(revision) ?? NO_REQUESTS;
   sums.set(revision, {
-    ...add(sum, more),
+    ...addCounts(sum, more),
     latencies: more.latencies.map((count, bucket) => count + (sum.latencies[bucket] ?? 0)),
-    recent: add(sum.recent, more.recent),
+    recent: addCounts(sum.recent, more.recent),
   });
-}
-
-function add(a: Counts, b: Counts): Counts {
-  return { requests: a.requests + b.requests, errors: a.errors + b.errors };
 }
 
 /** Counts that cannot follow from the earlier ones are those of a router that has restarted. */
 function increase(before: Counts, now: Counts): Counts {
-  const [requests, errors] = [now.requests - before.requests, now.errors - before.errors];
-  return errors >= 0 && errors <= requests ? { requests, errors } : now;
+  const requests = now.requests - before.requests;
+  const errors = now.errors - before.errors;
+  const errorsByClient = (now.errorsByClient ?? []).map(
+    (count, group) => count - errorsOfGroup(before, group),
+  );
+  const follows = errors >= 0 && errors <= requests && errorsByClient.every((count) => count >= 0);
+  return follows ? { requests, errors, errorsByClient } : now;
 }

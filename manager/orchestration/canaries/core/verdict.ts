@@ -1,45 +1,63 @@
-/** Decides from the routers' counts whether canaries answer with too many errors. */
-import { canarySettings } from "../../../../shared/model/canary.js";
-import type { Service } from "../../../../shared/model/service.js";
-import { type Counts, NO_REQUESTS, type ServiceTraffic } from "./sum-traffic.js";
+/** Decides whether a new version has too many errors or crashes. Canaries and watched releases share these rules. */
+import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import { type Counts, errorsOfGroup } from "../../../../shared/model/traffic.js";
 
-export interface Verdict {
-  /** `none`: there is no limit, or there are too few requests. Only `failing` ends the hold. */
-  readonly kind: "none" | "passing" | "failing";
-  readonly reason: string;
-}
-
-/** With fewer, the retries of a single client could abort an update. */
-const REQUESTS_MIN = 20;
+/** With fewer, the retries of a single request could decide. */
+export const REQUESTS_MIN = 20;
 /** Standard deviations. The usual 1.96 is for one test, and this one is repeated every second. */
 const Z = 3;
+/** The former version is measured only once. */
+const Z_OF_BASELINE = 1.96;
+/** On a busy site, even a harmless increase is more than chance. In percentage points. */
+const MARGIN = 2;
 
-/** Judges the service's current revision: earlier canaries of the same hold do not count. */
-export function judgeCanaries(
-  { frame, revision }: Pick<Service, "frame" | "revision">,
-  traffic: ServiceTraffic,
-): Verdict {
-  const { maxErrors } = canarySettings(frame);
-  if (maxErrors === undefined) return { kind: "none", reason: "no limit of errors is set" };
-  const all = traffic.get(revision) ?? NO_REQUESTS;
-  if (all.requests < REQUESTS_MIN) {
-    const reason = `revision ${revision} has had ${all.requests} of the ${REQUESTS_MIN} requests that a verdict needs`;
-    return { kind: "none", reason };
-  }
-  const exceeds = (counts: Counts): boolean =>
-    counts.requests >= REQUESTS_MIN && lowerBound(counts) * 100 > maxErrors;
-  const describe = ({ errors, requests }: Counts, period = ""): string =>
-    `${errors} of ${requests} requests to revision ${revision} failed${period}, and the limit is ${maxErrors}%`;
-  if (exceeds(all)) return { kind: "failing", reason: describe(all) };
-  if (exceeds(all.recent))
-    return { kind: "failing", reason: describe(all.recent, " in the last minute") };
-  return (all.errors / all.requests) * 100 > maxErrors
-    ? { kind: "none", reason: `${describe(all)}, but that may be chance` }
-    : { kind: "passing", reason: describe(all) };
+/** Two crashes may be bad luck, or a user's `docker kill`. */
+const CRASHES_MIN = 3;
+/** For so long, tasks may crash because a service that they need is still starting. */
+export const CRASHING_MS = 20 * SECOND_MS;
+const CRASH_COUNTS_FOR_MS = 5 * MINUTE_MS;
+
+/** The percentage of errors that a new version may have, given the counts of the version before. */
+export function limitAfter(baseline: Counts): number {
+  if (baseline.errors === 0) return MARGIN;
+  return errorInterval(baseline, Z_OF_BASELINE).upper + MARGIN;
 }
 
-/** The lower end of the score interval of the ratio of errors (Wilson, 1927). */
-function lowerBound({ errors, requests }: Counts): number {
-  const spread = Z * Math.sqrt((errors * (requests - errors)) / requests + Z ** 2 / 4);
-  return (errors + Z ** 2 / 2 - spread) / (requests + Z ** 2);
+/** Whether the errors exceed the percentage by more than chance can explain. */
+export function isClearlyAbove(counts: Counts, limit: number): boolean {
+  return counts.requests >= REQUESTS_MIN && errorInterval(counts).lower > limit;
+}
+
+export function errorPercentage({ errors, requests }: Counts): number {
+  return requests === 0 ? 0 : (errors / requests) * 100;
+}
+
+/** The score interval of the percentage of errors (Wilson, 1927). It needs at least one request. */
+export function errorInterval(
+  { errors, requests }: Counts,
+  z = Z,
+): { readonly lower: number; readonly upper: number } {
+  const middle = errors + z ** 2 / 2;
+  const spread = z * Math.sqrt((errors * (requests - errors)) / requests + z ** 2 / 4);
+  const scale = 100 / (requests + z ** 2);
+  return { lower: (middle - spread) * scale, upper: (middle + spread) * scale };
+}
+
+/**
+ * Leaves out the failed requests of the client with the most errors, and those of unknown clients.
+ * @param whole decides which client that is, if `counts` are only a part of it
+ */
+export function withoutWorstClient(counts: Counts, whole = counts): Counts {
+  const { errorsByClient = [] } = whole;
+  const worst = errorsByClient.indexOf(Math.max(...errorsByClient));
+  const known = (counts.errorsByClient ?? []).reduce((sum, count) => sum + count, 0);
+  const errors = known - errorsOfGroup(counts, worst);
+  return { requests: counts.requests - counts.errors + errors, errors };
+}
+
+/** @param crashesAtMs the times at which the tasks of one slot have crashed */
+export function keepsCrashing(crashesAtMs: readonly number[]): boolean {
+  const lastMs = Math.max(...crashesAtMs);
+  const counted = crashesAtMs.filter((atMs) => lastMs - atMs <= CRASH_COUNTS_FOR_MS);
+  return counted.length >= CRASHES_MIN && lastMs - Math.min(...counted) >= CRASHING_MS;
 }

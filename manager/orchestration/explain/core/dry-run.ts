@@ -4,7 +4,7 @@
  * next timer. Each pass runs every component once, in the order in which store events reach them.
  */
 import { DAY_MS } from "../../../../shared/core/time.js";
-import { canaryRevision } from "../../../../shared/model/canary.js";
+import { hasTimedCanaries } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
@@ -105,7 +105,9 @@ function executeActions(
 
 function outlookOf(view: StoreView, serviceId: ServiceId): Outlook {
   const service = view.service(serviceId);
-  if (isUpdatePaused(service?.update) || canaryRevision(service) !== undefined) return "waiting";
+  if (isUpdatePaused(service?.update)) return "waiting";
+  if (service?.update?.canaryFrom !== undefined)
+    return hasTimedCanaries(service.frame) ? "more" : "waiting";
   const isUnfinished = (task: Task): boolean =>
     shouldRun(task.desired) && !isReady(task) && !isTerminal(task.status.state);
   return view.tasksOfService(serviceId).some(isUnfinished) ? "waiting" : "rest";

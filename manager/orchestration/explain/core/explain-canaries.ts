@@ -5,13 +5,13 @@ import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { percentiles } from "../../../../shared/model/traffic.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { judgeCanaries } from "../../canaries/core/judge-canaries.js";
 import {
   byCountedRevision,
   countedRevision,
   NO_REQUESTS,
   type ServiceTraffic,
 } from "../../canaries/core/sum-traffic.js";
-import { judgeCanaries } from "../../canaries/core/verdict.js";
 
 /** @returns undefined unless an update holds */
 export function explainCanaries(

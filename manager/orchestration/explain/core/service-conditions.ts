@@ -3,6 +3,7 @@
  * are unavailable or avoided.
  */
 import { formatDuration } from "../../../../shared/core/format-duration.js";
+import { describeTimedCanaries } from "../../../../shared/model/canary.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type LivenessLimits, livenessLimits } from "../../../../shared/model/liveness-limits.js";
 import {
@@ -58,8 +59,11 @@ function describeUpdate(context: ServiceContext): string[] {
   const tasks = context.view.tasksOfService(id).filter(({ desired }) => shouldRun(desired));
   const current = tasks.filter((task) => context.isCurrent(task)).length;
   const state = `${current} of ${tasks.length} tasks have revision ${context.service.revision}`;
-  if (update.canaryFrom !== undefined)
-    return [`${update.message}: ${state}; continue with \`service promote\` or \`service abort\``];
+  if (update.canaryFrom !== undefined) {
+    const timed = isUpdatePaused(update) ? undefined : describeTimedCanaries(context.service.frame);
+    const next = timed ?? "continue with `service promote` or `service abort`";
+    return [`${update.message}: ${state}; ${next}`];
+  }
   if (isUpdatePaused(update)) {
     return [
       `${update.message}: ${state}; continue with \`service update\` or \`service rollback\``,

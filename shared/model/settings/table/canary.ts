@@ -1,6 +1,6 @@
 /** The settings of canaries. */
 import { group } from "../setting.js";
-import { numeric, PERCENTAGE, type Syntax } from "../syntax.js";
+import { DURATION, numeric, PERCENTAGE, type Syntax } from "../syntax.js";
 
 /** A matcher of Caddy reads neither `*` nor braces as text. */
 const NAME_AND_VALUE = /^(?<name>[A-Za-z0-9][\w-]{0,63})(?:=|: ?)(?<value>[\w.~@+=:/-]{1,128})$/;
@@ -47,6 +47,17 @@ export const CANARY = group(
     maxErrors: {
       summary: "Abort the canaries above this percentage of failed requests",
       syntax: PERCENTAGE,
+      role: "operator",
+    },
+    promoteAfter: {
+      summary:
+        "Promote the canaries once they have worked for this time, and abort them if they fail",
+      syntax: DURATION,
+      role: "operator",
+    },
+    abortAfter: {
+      summary: "Abort the canaries unless they are promoted within this time",
+      syntax: DURATION,
       role: "operator",
     },
   },

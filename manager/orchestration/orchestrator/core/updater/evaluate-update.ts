@@ -43,7 +43,7 @@ export function evaluateUpdate(
   const failedTask = excessFailure(progress, rules);
   if (failedTask !== undefined)
     return afterFailure(failureOf(failedTask), service, rules, findObstacle);
-  // Only a user ends a hold at canaries that run.
+  // Only a user, or `planHold`, ends a hold at canaries that run.
   if (update.canaryFrom !== undefined) return { kind: "continue" };
   const decision = completion(progress, rules);
   const missing = decision.kind === "complete" ? findMissingPrimary?.() : undefined;

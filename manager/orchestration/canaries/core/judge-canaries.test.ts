@@ -2,8 +2,9 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { CANARY_LABELS } from "../../../../shared/model/canary.js";
-import { type Counts, NO_REQUESTS } from "./sum-traffic.js";
-import { judgeCanaries, type Verdict } from "./verdict.js";
+import type { Counts } from "../../../../shared/model/traffic.js";
+import { judgeCanaries, type Verdict } from "./judge-canaries.js";
+import { NO_REQUESTS } from "./sum-traffic.js";
 
 function judge(
   limit: number | undefined,

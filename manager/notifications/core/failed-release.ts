@@ -1,0 +1,57 @@
+/** A failed release is one notification, however many of its services fail, and whether or not it is undone. */
+import type { Release } from "../../../shared/docker-api/release.js";
+import { canaryRevision } from "../../../shared/model/canary.js";
+import { wasRequestedByUser } from "../../../shared/model/rollback.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
+import {
+  isRollback,
+  isUpdatePaused,
+} from "../../orchestration/orchestrator/core/updater/update-settings.js";
+import { findRecord } from "../../records/core/read-records.js";
+import { releasesOf } from "../../releases/core/read-releases.js";
+import { servicesOf } from "../../releases/core/stack-content.js";
+import { runningWatch } from "../../releases/watch/core/watched-services.js";
+import type { StoreView } from "../../store/core/view.js";
+
+/** A stack that is removed and deployed again repeats its numbers. */
+export function releaseOccurrence(release: Release): unknown {
+  return [release.Stack, release.Number, release.StartedAt];
+}
+
+/** The release that reports a failure of this service, or has reported it. */
+export function reportingRelease(view: StoreView, service: Service): Release | undefined {
+  const stack = service.frame.Labels?.[STACK_LABEL];
+  if (stack === undefined) return undefined;
+  const running = findRecord(view, "deployment", stack)?.facts.release;
+  if (running !== undefined) return running;
+  const newest = releasesOf(view, stack).at(-1);
+  const released = newest?.Services.find(({ Name }) => Name === serviceName(service.frame));
+  if (newest?.Outcome === "failed" && released?.Revision === service.revision) return newest;
+  const hasEndedHold = released?.HasCanaries === true && canaryRevision(service) === undefined;
+  return hasEndedHold && runningWatch(view, stack) !== undefined ? newest : undefined;
+}
+
+/** @returns undefined if the release was only interrupted, and none of its updates has failed */
+export function describeFailedRelease(view: StoreView, release: Release): string | undefined {
+  const cause =
+    release.Outcome === "failed"
+      ? (release.Message ?? "the cause is unknown")
+      : failedUpdate(view, release);
+  if (cause === undefined) return undefined;
+  if (release.RollbackOf !== undefined)
+    return `The rollback of ${release.Stack} to release ${release.RollbackOf} failed: ${cause}`;
+  // The command that stores the failure also begins the undo.
+  const target = findRecord(view, "deployment", release.Stack)?.facts.release.RollbackOf;
+  const undo = target === undefined ? "is not undone" : `the stack returns to release ${target}`;
+  return `Release ${release.Number} of ${release.Stack} failed, and ${undo}: ${cause}`;
+}
+
+function failedUpdate(view: StoreView, release: Release): string | undefined {
+  for (const { frame, update } of servicesOf(view, release.Stack)) {
+    if (update === undefined || update.startedAtMs < Date.parse(release.StartedAt)) continue;
+    if (isUpdatePaused(update) || (isRollback(update) && !wasRequestedByUser(update)))
+      return `${serviceName(frame)}: ${update.message}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,168 @@
+/**
+ * The watch of a release: an operation that begins when a deployment has succeeded, and judges the services
+ * that it changed. The watch changes no service. It reports a failure, and its caller begins the undo.
+ */
+import { OPERATIONS_FORMAT, type OperationUser } from "../../../shared/docker-api/operation.js";
+import type { Release } from "../../../shared/docker-api/release.js";
+import { assert } from "../../../shared/errors/assert.js";
+import { canaryRevision, hasTimedCanaries } from "../../../shared/model/canary.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
+import type { WatchState } from "../../../shared/records/watch.js";
+import type { LeaderLoop } from "../../loops/leader-loops.js";
+import {
+  changedOperations,
+  findOperation,
+  runningOperations,
+} from "../../operations/core/read-operations.js";
+import { OperationKeeper } from "../../operations/operation-keeper.js";
+import type { OperationKind } from "../../operations/operation-kind.js";
+import {
+  beginOperation,
+  endOperation,
+  reportProgress,
+  updateOperation,
+} from "../../operations/operation-records.js";
+import { findRecord } from "../../records/core/read-records.js";
+import { updateRecord } from "../../records/write-records.js";
+import { isReadableByManagers } from "../../store/core/manager-formats.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { Transaction } from "../../store/store-access.js";
+import { releaseKey } from "../core/read-releases.js";
+import { servicesOf, stackContent } from "../core/stack-content.js";
+import { BaselineKeeper, type BaselineKeeperOptions } from "./baseline-keeper.js";
+import { absentNodes } from "./core/disturbances.js";
+import {
+  type Failure,
+  type LastLines,
+  planWatch,
+  type RunningWatch,
+  type WatchWrites,
+  withoutVerdict,
+} from "./core/plan-watch.js";
+import { runningWatch, servicesToWatch, WATCH_KIND } from "./core/watched-services.js";
+
+export interface NewWatch {
+  readonly id: string;
+  /** The transaction has stored it, with the outcome `succeeded` or `canaries`. */
+  readonly release: Pick<Release, "Number" | "Stack">;
+  readonly by: OperationUser;
+  readonly undoes: boolean;
+}
+
+export interface FailedWatch extends Failure, LastLines {
+  readonly stack: string;
+  readonly number: number;
+  readonly by: OperationUser;
+}
+
+export interface WatchOptions extends BaselineKeeperOptions {
+  readonly lastLines: (services: string[], signal: AbortSignal) => Promise<string[]>;
+  /** The release is the stack's newest, and no deployment runs. */
+  readonly onFailed: (
+    tx: Transaction,
+    failed: FailedWatch,
+  ) => { readonly undoId?: string | undefined; readonly notes: readonly string[] };
+}
+
+/** @returns false if there is nothing to watch, or a user must decide on canaries */
+export function beginWatch(tx: Transaction, { by, id, release: key, undoes }: NewWatch): boolean {
+  const { atMs, view } = tx;
+  const { release } = releaseRecord(view, key).facts;
+  if (release.IsTooLarge === true || !isReadableByManagers(view, OPERATIONS_FORMAT)) return false;
+  const holding = servicesOf(view, release.Stack).filter(
+    (service) => canaryRevision(service) !== undefined,
+  );
+  if (!holding.every(({ frame }) => hasTimedCanaries(frame))) return false;
+  const earlier = runningWatch(view, release.Stack);
+  const services = servicesToWatch(view, release, earlier?.watch, atMs);
+  if (services.length === 0 && holding.length === 0) return false;
+  if (earlier?.watch !== undefined)
+    endOperation(
+      tx,
+      earlier.operation.ID,
+      withoutVerdict(earlier.watch, `release ${release.Number} has replaced it`),
+    );
+  // A host that was lost during the deployment is left out, so that the planner takes it for a new loss.
+  const absent = absentNodes(view)
+    .filter((node) => node.updatedAtMs < Date.parse(release.StartedAt))
+    .map((node) => node.id);
+  const watch = { number: release.Number, undoes, services, hosts: { absent }, ...startOf(tx) };
+  beginOperation(tx, { id, kind: WATCH_KIND, subject: release.Stack, by, watch });
+  return true;
+}
+
+/** Create them for each term. */
+export function watchLoops(options: WatchOptions): LeaderLoop[] {
+  return [new OperationKeeper(watchKind(options), options), new BaselineKeeper(options)];
+}
+
+function watchKind(options: WatchOptions): OperationKind<WatchWrites, string[], LastLines> {
+  const termStartMs = options.clock.nowMs();
+  return {
+    name: "watches of releases",
+    allSubjects: (view) => runningOperations(view, WATCH_KIND).map(({ operation }) => operation.ID),
+    affectedSubjects: (_view, event) => changedOperations(event, WATCH_KIND),
+    followsEveryCommit: () => false,
+    plan(input, id) {
+      const facts = findWatch(input.view, id);
+      const periods = options.traffic()?.periods ?? [];
+      return (
+        facts && planWatch({ ...input, periods, leadsForMs: input.nowMs - termStartMs }, facts)
+      );
+    },
+    write: (tx, step, id) => write(tx, step, id, options),
+    carryOut: async (services, signal) => ({
+      lastLines: await options.lastLines(services, signal),
+    }),
+  };
+}
+
+function write(tx: Transaction, step: WatchWrites, id: string, { onFailed }: WatchOptions): void {
+  const facts = findWatch(tx.view, id);
+  assert(facts !== undefined, "only a running watch has steps");
+  const { operation, watch } = facts;
+  const stack = operation.Subject;
+  switch (step.write) {
+    case "rows":
+      return reportProgress(tx, id, { rows: step.rows });
+    case "hosts":
+      return updateOperation(tx, id, { watch: { ...watch, hosts: step.hosts } });
+    case "end":
+      return endOperation(tx, id, step.ending);
+    case "live": {
+      const record = releaseRecord(tx.view, { Stack: stack, Number: watch.number });
+      const { Services } = stackContent(tx.view, stack);
+      updateRecord<"release">(tx, record, {
+        release: { ...record.facts.release, Outcome: "succeeded", Services },
+      });
+      return updateOperation(tx, id, { watch: { ...watch, ...startOf(tx) } });
+    }
+    case "fail": {
+      const { failure } = step;
+      const { notes, undoId } = onFailed(tx, {
+        ...failure,
+        stack,
+        number: watch.number,
+        by: operation.By,
+      });
+      const message = [failure.message, ...failure.lastLines, ...notes].join("\n");
+      return endOperation(tx, id, { state: "failed", message, nextId: undoId });
+    }
+  }
+}
+
+function startOf({ atMs, view }: Transaction): Pick<WatchState, "sequence" | "sinceMs"> {
+  return { sinceMs: atMs, sequence: view.sequence + 1 };
+}
+
+function findWatch(view: StoreView, id: string): RunningWatch | undefined {
+  const facts = findOperation(view, id);
+  if (facts?.watch === undefined || facts.operation.State !== "running") return undefined;
+  return { ...facts, watch: facts.watch };
+}
+
+function releaseRecord(view: StoreView, release: NewWatch["release"]): StoredRecord<"release"> {
+  const record = findRecord(view, "release", releaseKey(release));
+  assert(record !== undefined, `release ${releaseKey(release)} is not stored`);
+  return record;
+}

@@ -1,0 +1,42 @@
+/** What the cluster remembers in order to judge a release after it is live. Times are on the wall clock. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { Flag, Text, TextList, Uint64 } from "../docker-api/schema.js";
+
+const WatchedService = Type.Object({
+  name: Text,
+  /** The release that changed the service. It is an earlier one if the watch of that release was cut short. */
+  changedIn: Uint64,
+  /** The last release without this change. The first release of a stack has none. */
+  former: Type.Optional(Uint64),
+  durationMs: Type.Number(),
+});
+export type WatchedService = Static<typeof WatchedService>;
+
+const WatchedHosts = Type.Object({
+  /** The ids of the nodes that are not ready, or are drained. */
+  absent: TextList,
+  /** The last host that left or returned, and when the services had their tasks again. */
+  change: Type.Optional(
+    Type.Object({ hostname: Text, recoveredAtMs: Type.Optional(Type.Number()) }),
+  ),
+});
+export type WatchedHosts = Static<typeof WatchedHosts>;
+
+/** The state of an operation of the kind `watch`. */
+export const WatchState = Type.Object({
+  number: Uint64,
+  undoes: Flag,
+  services: Type.Array(WatchedService),
+  hosts: WatchedHosts,
+  /** When the release became live, or began to wait for its canaries, and the store's sequence number then. */
+  sinceMs: Type.Number(),
+  sequence: Uint64,
+});
+export type WatchState = Static<typeof WatchState>;
+
+/** The routes of a stack that answer with errors even without a new release. Most stacks have none. */
+export const BaselineFacts = Type.Object({
+  routes: Type.Array(Type.Object({ address: Text, requests: Uint64, errors: Uint64 })),
+});
+export type BaselineFacts = Static<typeof BaselineFacts>;

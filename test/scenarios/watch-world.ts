@@ -1,0 +1,147 @@
+/** A preset of `World`: the stack `shop` with its watches, steady visitors, and the notifications. Nothing is undone. */
+import { onTestFinished } from "vitest";
+
+import { EventLog } from "../../manager/monitoring/events/event-log.js";
+import { NotificationLog } from "../../manager/notifications/notification-log.js";
+import { findOperation } from "../../manager/operations/core/read-operations.js";
+import { updateRecord } from "../../manager/records/write-records.js";
+import { releaseRecords } from "../../manager/releases/core/read-releases.js";
+import { beginDeployment, endDeployment } from "../../manager/releases/deployments.js";
+import { beginWatch, type FailedWatch, watchLoops } from "../../manager/releases/watch/watch.js";
+import { RecentTraffic } from "../../manager/routes/traffic/recent-traffic.js";
+import type { Transaction } from "../../manager/store/store-access.js";
+import type { Operation } from "../../shared/docker-api/operation.js";
+import type { DeploymentEnd, ReleaseSource } from "../../shared/docker-api/release.js";
+import { spreadErrors } from "../samples/traffic.js";
+import { testLogger } from "../setup/bug-watch.js";
+import { runCommand } from "./commands.js";
+import { World } from "./world.js";
+
+const BY = { User: "ci", Role: "operator", Address: "local", Agent: "skep" } as const;
+/** Nothing declares that it needs `db`. */
+const SOURCE: ReleaseSource = {
+  Dialect: "compose",
+  Files: [],
+  Profiles: [],
+  Services: [
+    { Name: "proxy", DependsOn: [{ Name: "web", Condition: "service_started", Restarts: false }] },
+  ],
+};
+const PERIOD_MS = 5_000;
+
+export class WatchWorld {
+  readonly world: World;
+  readonly failures: FailedWatch[] = [];
+  readonly notifications: string[] = [];
+  /** The errors of each client, by route. Each route has 100 requests in a period. */
+  readonly #visits = new Map<string, number[]>();
+  #traffic: RecentTraffic;
+  #term = new AbortController();
+  #deployments = 0;
+  #watchId = "";
+
+  private constructor(world: World) {
+    this.world = world;
+    this.#traffic = this.#lead();
+    this.#count();
+    const events = new EventLog(world);
+    new NotificationLog(events, world.store, world.clock).onAdded = ({ event, message }) => {
+      if (event === "deployment.failed") this.notifications.push(message);
+    };
+    onTestFinished(async () => {
+      this.#term.abort();
+      await world.stop();
+    });
+  }
+
+  /** Release 1 is live, and only `db` runs on n3. */
+  static async start(): Promise<WatchWorld> {
+    const shop = new WatchWorld(await World.start("watch"));
+    await shop.run("nodes 2", "node n3 disk=ssd");
+    await shop.deploy(
+      "create db stack=shop image=v1 ready=5432 constraint=disk=ssd",
+      "create web stack=shop image=v1 route=web.test:80 constraint=disk!ssd",
+      "create proxy stack=shop image=v1 route=proxy.test:80 constraint=disk!ssd",
+      "create worker stack=shop image=v1 route=worker.test:80 constraint=disk!ssd",
+    );
+    return shop;
+  }
+
+  /** The watch that began last. */
+  get watch(): Operation {
+    return findOperation(this.world.view, this.#watchId)!.operation;
+  }
+
+  async run(...commands: readonly string[]): Promise<void> {
+    for (const command of commands) await runCommand(this.world, command);
+  }
+
+  /** From now on, this percentage of the route's requests fails. */
+  visit(address: string, percentage: number, clients = 4): void {
+    this.#visits.set(address, spreadErrors(percentage, clients));
+  }
+
+  /** Ends the slot's task 8 s after each start. */
+  async crash(slot: string, times: number, command = "fail"): Promise<void> {
+    for (let crash = 0; crash < times; crash++)
+      await this.run("wait 8s", `${command} ${slot}`, "wait 5200ms");
+  }
+
+  async deploy(...commands: readonly string[]): Promise<void> {
+    await this.deployWith({ Outcome: "succeeded" }, ...commands);
+  }
+
+  async deployWith(end: DeploymentEnd, ...commands: readonly string[]): Promise<void> {
+    const deployer = { stack: "shop", id: `deployment${++this.#deployments}`, by: BY };
+    await this.write((tx) => beginDeployment(tx, deployer, { Source: SOURCE }));
+    await this.run(...commands, "wait 7s");
+    await this.write((tx) => {
+      const { IsStored, Release: release } = endDeployment(tx, deployer, end);
+      if (!IsStored || release === undefined || end.Outcome !== "succeeded") return;
+      const id = `watch${release.Number}`;
+      if (beginWatch(tx, { id, release, by: BY, undoes: true })) this.#watchId = id;
+    });
+  }
+
+  async write(change: (tx: Transaction) => unknown): Promise<void> {
+    await Promise.all([this.world.store.update((tx) => void change(tx)), this.world.wait(10)]);
+  }
+
+  async changeLeader(): Promise<void> {
+    this.#term.abort();
+    this.#term = new AbortController();
+    await this.world.changeLeader();
+    this.#traffic = this.#lead();
+  }
+
+  #lead(): RecentTraffic {
+    const { clock, store } = this.world;
+    const traffic = new RecentTraffic(clock);
+    const loops = watchLoops({
+      store,
+      clock,
+      logger: testLogger,
+      traffic: () => traffic,
+      lastLines: async (services) => services.map((name) => `the last line of ${name}`),
+      onFailed: (tx, failed) => {
+        this.failures.push(failed);
+        const record = releaseRecords(tx.view, failed.stack).at(-1)!;
+        updateRecord<"release">(tx, record, {
+          release: { ...record.facts.release, Outcome: "failed", Message: failed.message },
+        });
+        return { undoId: "undo", notes: ["a note"] };
+      },
+    });
+    for (const loop of loops) void loop.run({ signal: this.#term.signal });
+    return traffic;
+  }
+
+  #count(): void {
+    for (const [address, errorsByClient] of this.#visits) {
+      const errors = errorsByClient.reduce((sum, count) => sum + count);
+      this.#traffic.add({ address, requests: 100, errors, errorsByClient, latencies: [] });
+    }
+    this.#traffic.endPeriod();
+    this.world.clock.after(PERIOD_MS, () => this.#count());
+  }
+}
