@@ -82,7 +82,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: "the watch outlasts a manual change",
     file: "manager/releases/watch/core/plan-watch.ts",
-    find: "stackContent(view, stack).digest !== digest",
+    find: "isStackChanged(view, newest, watch)",
     replace: "false",
     caughtBy: "manager/releases/watch/watch.test.ts",
   },
