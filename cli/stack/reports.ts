@@ -3,6 +3,7 @@ import type { DeploymentResult } from "../../shared/docker-api/release.js";
 import type { RouteList } from "../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
+import { describeTimedCanaries } from "../../shared/model/canary.js";
 import { routesOf } from "../../shared/model/route.js";
 import { isAddressJob } from "../../shared/model/schedule.js";
 import { serviceName } from "../../shared/model/service.js";
@@ -60,7 +61,7 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
         if (line !== undefined) printLine(stdout, line);
       }
       printLine(stdout, resultLine(result));
-      printHolds(context, flags, result);
+      printHolds(context, flags, { result, specs });
       await printAddresses(context, stack);
       if (routes === undefined) printRoutes(context, specs);
       else reportAwaited(context, routes, { isQuiet: false });
@@ -82,7 +83,7 @@ export function dockerReport(context: CommandContext, flags: Flags): DeployRepor
       await warnOfChains(context, specs);
       const routes = await awaitedRoutes(context, flags, specs);
       if (routes !== undefined) reportAwaited(context, routes, { isQuiet });
-      printHolds(context, flags, result);
+      printHolds(context, flags, { result, specs });
     },
   };
 }
@@ -108,12 +109,15 @@ function reportAwaited(
 }
 
 /** Without `--quiet`, the progress has said so. */
-function printHolds({ stderr }: CommandContext, flags: Flags, { Release }: DeploymentResult): void {
+function printHolds(
+  { stderr }: CommandContext,
+  flags: Flags,
+  { result, specs }: Omit<DeployedStack, "stack">,
+): void {
   if (flags.quiet !== true || flags.detach === true) return;
-  for (const { HasCanaries, Name } of Release?.Services ?? [])
-    if (HasCanaries === true)
-      printLine(
-        stderr,
-        `An update holds at its canaries: run \`skep service promote ${Name}\` or \`skep service abort ${Name}\``,
-      );
+  for (const { Name } of result.Release?.Services.filter(({ HasCanaries }) => HasCanaries) ?? []) {
+    const timed = describeTimedCanaries(specs.find((spec) => spec.Name === Name) ?? {});
+    const next = timed ?? `run \`skep service promote ${Name}\` or \`skep service abort ${Name}\``;
+    printLine(stderr, `An update holds at its canaries: ${next}`);
+  }
 }

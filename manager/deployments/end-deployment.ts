@@ -5,7 +5,10 @@ import type { Random } from "../../shared/ports/random.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
 import { endOperation } from "../operations/operation-records.js";
 import { findRecord } from "../records/core/read-records.js";
-import { endLease } from "../releases/deployments.js";
+import { releasesOf } from "../releases/core/read-releases.js";
+import { endLease, historyOf } from "../releases/deployments.js";
+import { runningWatch } from "../releases/watch/core/watched-services.js";
+import { beginWatch } from "../releases/watch/watch.js";
 import type { Transaction } from "../store/store-access.js";
 import type { DeploymentEnding } from "./core/deployment-step.js";
 import { undoRelease } from "./undo-release.js";
@@ -23,9 +26,24 @@ export function endDeploymentOperation(
     endLease(tx, lease, { Outcome: outcome, Message: message, LastLines: [...lastLines] });
 
   if (outcome === "succeeded" || outcome === "detached") {
-    endOperation(tx, id, { state: "succeeded" });
+    const isWatched = outcome === "succeeded" && operation.Kind === "deploy";
+    const stored = historyOf(tx.view, stack).find((entry) => entry.id === id);
+    if (isWatched && stored !== undefined)
+      beginWatch(tx, {
+        id: newId(random),
+        release: stored.release,
+        by,
+        undoes: state.undo !== "never",
+      });
+    // After a deployment that has changed nothing, the watch of the release goes on.
+    const watch = runningWatch(tx.view, stack);
+    const isCurrent = watch?.watch?.number === releasesOf(tx.view, stack).at(-1)?.Number;
+    endOperation(tx, id, {
+      state: "succeeded",
+      nextId: isWatched && isCurrent ? watch?.operation.ID : undefined,
+    });
   } else if (outcome === "failed" && state.failure !== undefined) {
-    const failed = { policy: state.undo, failure: state.failure, ready: state.readyWithData };
+    const failed = { policy: state.undo, failure: state.failure };
     const { notes, undoId } = undoRelease(
       tx,
       { stack, id: newId(random), by },

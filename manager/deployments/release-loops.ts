@@ -1,12 +1,25 @@
 /** The leader's loops for the releases of stacks. */
+import { newId } from "../../shared/model/ids.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import { OperationKeeper } from "../operations/operation-keeper.js";
 import { LeaseKeeper } from "../releases/lease-keeper.js";
+import { watchLoops } from "../releases/watch/watch.js";
 import type { StoreAccess } from "../store/store-access.js";
+import { readLastLines } from "./ask-nodes.js";
 import { type DeploymentOptions, Deployments } from "./deployments.js";
+import { failWatchedRelease } from "./undo-release.js";
 
 export function releaseLoops(
   options: DeploymentOptions & { readonly store: StoreAccess },
 ): LeaderLoop[] {
-  return [new LeaseKeeper(options), new OperationKeeper(new Deployments(options), options)];
+  return [
+    new LeaseKeeper(options),
+    new OperationKeeper(new Deployments(options), options),
+    ...watchLoops({
+      ...options,
+      traffic: () => options.manager.routers?.traffic,
+      lastLines: (services, signal) => readLastLines(options, services, signal),
+      onFailed: (tx, failed) => failWatchedRelease(tx, failed, newId(options.random)),
+    }),
+  ];
 }

@@ -1,6 +1,9 @@
 /** Begins the rollback of a release that has failed, in the transaction that stores the failure. */
+import { assert } from "../../shared/errors/assert.js";
+import { PROGRESS_TIMEOUT_MS } from "../../shared/model/release.js";
+import { updateRecord } from "../records/write-records.js";
 import { undoTarget } from "../releases/core/history.js";
-import { stackContent } from "../releases/core/stack-content.js";
+import { releaseRecords } from "../releases/core/read-releases.js";
 import {
   beginDeployment,
   type Deployer,
@@ -9,10 +12,11 @@ import {
 } from "../releases/deployments.js";
 import { releasedSpecs } from "../releases/release-records.js";
 import { startDeployment } from "../releases/start-deployment.js";
+import type { FailedWatch } from "../releases/watch/watch.js";
 import type { Transaction } from "../store/store-access.js";
 import { chooseUndo, type FailedRelease } from "./core/choose-undo.js";
 
-export interface Undo {
+interface Undo {
   /** The id of the rollback, if one has begun. */
   readonly undoId?: string;
   readonly notes: readonly string[];
@@ -29,7 +33,7 @@ export function undoRelease(
   const release = history.at(-1)?.release;
   const target = undoTarget(history);
   if (failed.policy === "never" || release === undefined) return { notes: [] };
-  // The result of the deployment tells its client about these cases.
+  // The client reads these causes from the result of the deployment.
   if (
     target === undefined ||
     target.Services.length === 0 ||
@@ -37,14 +41,36 @@ export function undoRelease(
   )
     return { notes: [] };
 
-  const { keeps, notes, undoes } = chooseUndo(
-    failed,
-    { release, specs: stackContent(tx.view, deployer.stack).specs },
-    { release: target, specs: releasedSpecs(tx.view, target) },
-  );
+  const input = {
+    view: tx.view,
+    atMs: tx.atMs,
+    release,
+    target,
+    targetSpecs: releasedSpecs(tx.view, target),
+  };
+  const { keeps, notes, undoes } = chooseUndo(failed, input);
   if (!undoes) return { notes };
   const rollback = { To: target.Number };
   beginDeployment(tx, deployer, { Rollback: rollback, UndoOf: release.Number });
   startDeployment(tx, deployer, { Rollback: rollback, TimeoutMs: timeoutMs }, keeps);
   return { undoId: deployer.id, notes };
+}
+
+/** Marks the newest release of a stack as failed after its watch, and undoes it. */
+export function failWatchedRelease(tx: Transaction, failed: FailedWatch, undoId: string): Undo {
+  const { by, lastLines, message, services, stack, undoes } = failed;
+  const record = releaseRecords(tx.view, stack).at(-1);
+  assert(record?.facts.release.Number === failed.number, "only the newest release fails its watch");
+  // A later deployment that changed nothing may have confirmed a release with canaries.
+  const { WasRunning: _confirmed, ...release } = record.facts.release;
+  updateRecord<"release">(tx, record, {
+    release: { ...release, Outcome: "failed", Message: message, LastLines: [...lastLines] },
+  });
+  const failure = { message, services: [...services] };
+  return undoRelease(
+    tx,
+    { stack, id: undoId, by },
+    { policy: undoes ? "default" : "never", failure },
+    PROGRESS_TIMEOUT_MS,
+  );
 }

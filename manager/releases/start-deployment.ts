@@ -31,6 +31,8 @@ export function startDeployment(
     Undo: undo = "default",
     Wanted: wanted,
   } = start;
+  // The keeper of operations has this word for all of its subjects.
+  if (id === "all") throw new InvalidArgumentError('a deployment cannot have the id "all"');
   const earlier = findOperation(tx.view, id);
   if (earlier?.deployment !== undefined && earlier.operation.Subject === stack)
     return earlier.operation;
@@ -54,7 +56,6 @@ export function startDeployment(
     keeps: [...keeps],
     stage: 0,
     deployed: [],
-    readyWithData: [],
   };
   return beginOperation(tx, {
     id,

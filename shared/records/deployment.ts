@@ -36,8 +36,6 @@ export const DeploymentState = Type.Object({
   stage: Uint64,
   /** The services that the present stage has reached. */
   deployed: Type.Array(DeployedService),
-  /** The services with volumes of which a new task has become ready. */
-  readyWithData: TextList,
   failure: Type.Optional(DeploymentFailure),
 });
 export type DeploymentState = Static<typeof DeploymentState>;

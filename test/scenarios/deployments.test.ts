@@ -110,6 +110,19 @@ services:
   });
 });
 
+test.each([
+  ["once", expect.stringContaining("is still running")],
+  ["server", ""],
+])(
+  "a service without restarts is awaited only if it has completed before (%s)",
+  async (first, stderr) => {
+    for (const image of [first, "endless"]) await shop.deployed(web(image, "restart: 'no'"));
+    expect((await shop.deploy(web("next", "restart: 'no'"), "--timeout 10s")).stderr).toEqual(
+      stderr,
+    );
+  },
+);
+
 describe("through the API", () => {
   const PATH = "/skep/v1/stacks/myshop/deployments/one";
   const Labels = { [STACK_LABEL]: "myshop" };

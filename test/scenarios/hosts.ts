@@ -1,6 +1,6 @@
 /**
  * Simulated hosts: a stand-in for dispatcher, agents and engines. The image determines how a
- * container behaves: `crash` exits with code 1 after a second, `once` exits with 0 after a second,
+ * container behaves: `crash` exits with code 1 after a second, `crash-later` after 8, `once` exits with 0 after a second,
  * `missing` cannot be pulled, and all others run until they are stopped. With a health check,
  * `warms-up-20s` passes it from its 20th second, `sick` never, and all others from the first check.
  */
@@ -215,6 +215,7 @@ function nextStep(
       return report(STEP_MS, started(Healthcheck));
     case "running":
       if (image === "crash") return report(RUN_MS, ended(1));
+      if (image === "crash-later") return report(8 * RUN_MS, ended(1));
       if (image === "once") return report(RUN_MS, ended(0));
       return undefined;
     default:

@@ -1,6 +1,7 @@
 // What `skep deploy` undoes by default, and what it leaves.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
+import { runningOperations } from "../../manager/operations/core/read-operations.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 
 let shop: ReleasedProject;
@@ -58,6 +59,48 @@ test("a release stays if only a service fails that it has not changed", async ()
   expect([status, await shop.image()]).toEqual([1, "web:2"]);
 });
 
+test("a release stays if the routers have no node", async () => {
+  shop.swarm.keepRouters();
+  const route = "x-route: 'shop.test:80,tls=off'";
+  await shop.deployed(web("web:1", route));
+  await shop.output("router update -d --constraint-add node.hostname==n2");
+  await shop.swarm.report("n2", {}, "down");
+  expect((await shop.deploy(web("web:2", route))).stderr).toContain("has not changed the routers");
+  expect(await shop.image()).toBe("web:2");
+});
+
+describe("after a release is live", () => {
+  beforeEach(async () => {
+    await shop.deployed(web("web:1"));
+  });
+
+  test("a worker that keeps crashing undoes it within a minute", async () => {
+    await shop.deployed(web("crash-later"));
+    await shop.swarm.clock.advance(55_000);
+    expect((await shop.history()).slice(1)).toEqual([
+      "2 failed web",
+      "3 succeeded automatic rollback to 1",
+    ]);
+    expect(await shop.output("history -p myshop 2")).toContain("exit code 1");
+  });
+
+  test.each([
+    ["crash-later", "", 1, "Release 2 of myshop has failed, and was rolled back to release 1."],
+    ["crash-later", "--rollback=false", 1, "To undo it, run: skep rollback -p myshop 1"],
+    ["web:2", "", 0, ""],
+  ])("--watch waits for the verdict on %s %s", async (image, flags, status, stderr) => {
+    const run = await shop.deploy(web(image, "x-watch: 1m"), `--watch ${flags}`);
+    expect(run).toMatchObject({ status, stderr: expect.stringContaining(stderr) });
+    expect(runningOperations(shop.state, "watch")).toEqual([]);
+  });
+
+  test("a repeated pipeline gets the verdict too", async () => {
+    await shop.deployed(web("crash-later"));
+    const { stderr } = await shop.deploy(web("crash-later"), "--watch");
+    expect(stderr).toContain("Release 2 of myshop has failed, and was rolled back to release 1.");
+  });
+});
+
 describe("a service with a volume", () => {
   const file = (db: string, image: string, name = "db"): string =>
     `${web(image)}  ${name}: { image: "${db}", volumes: [data:/data] }\nvolumes: { data: {} }`;
@@ -69,6 +112,13 @@ describe("a service with a volume", () => {
     const { stderr } = await shop.deploy(file("db:2", "crash"));
     expect(stderr).toContain("db stays as it is, because its new image has become ready");
     await shop.output("rollback -p myshop");
+    expect(await imagesOf("db", "web")).toEqual(["db:2", "web:1"]);
+  });
+
+  test("stays if an interrupted deployment has brought its image", async () => {
+    await shop.deployInterrupted(file("db:2", "web:1"));
+    await shop.swarm.clock.advance(30_000);
+    await shop.deploy(file("db:2", "crash"));
     expect(await imagesOf("db", "web")).toEqual(["db:2", "web:1"]);
   });
 

@@ -37,7 +37,8 @@ export async function followDeployment(
       ...report.progress,
       onInterrupt: "detach",
     });
-    if (watch.State === "failed") throw await followFailure(context, watch, followed, result);
+    if (watch.State === "failed")
+      throw await followFailure(context, watch, followed, await lease.end());
     reportResult(context, watch);
   }
   await report.deployed({ stack: lease.stack, specs, result });
@@ -72,13 +73,13 @@ async function followFailure(
   result: DeploymentResult | undefined,
 ): Promise<PartialFailureError> {
   const { NextID: undoId, Subject: stack } = failed;
-  const number = result?.Release?.Number;
+  // A deployment that has stored nothing gets the newest release, which may already be the undo.
+  const number = result?.Release?.UndoOf ?? result?.Release?.Number;
   const summary = `${number === undefined ? "The release" : `Release ${number}`} of ${stack} has failed`;
   const history = `see \`skep history -p ${stack}\``;
   const failure = (...lines: string[]): PartialFailureError =>
     new PartialFailureError([resultOf(failed), ...lines]);
   if (undoId === undefined) {
-    if (failed.Kind === "watch") return failure(`${summary}: ${history}.`);
     if (result?.IsStored !== true) return failure();
     if (result.RollbackTo !== undefined)
       return failure(

@@ -2,21 +2,26 @@
 import type { UndoPolicy } from "../../../shared/docker-api/deployment.js";
 import type { Release, ReleasedService } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { writtenSources } from "../../../shared/model/hand-overs.js";
-import { serviceName } from "../../../shared/model/service.js";
+import { hasReadinessSettings } from "../../../shared/model/readiness.js";
+import { isRouted } from "../../../shared/model/route.js";
 import { shortName } from "../../../shared/model/stack.js";
 import type { DeploymentFailure } from "../../../shared/records/deployment.js";
+import type { StoreView } from "../../store/core/view.js";
+import { hasServed } from "../../volumes/core/volume-use.js";
 
 export interface FailedRelease {
   readonly policy: UndoPolicy;
   readonly failure: DeploymentFailure;
-  /** The services of which a new task has become ready. */
-  readonly ready: readonly string[];
 }
 
-interface ReleaseWithSpecs {
+interface UndoInput {
+  readonly view: StoreView;
+  readonly atMs: number;
   readonly release: Release;
-  readonly specs: readonly ServiceSpec[];
+  readonly target: Release;
+  readonly targetSpecs: readonly ServiceSpec[];
 }
 
 interface UndoChoice {
@@ -26,14 +31,11 @@ interface UndoChoice {
   readonly notes: readonly string[];
 }
 
-export function chooseUndo(
-  { failure, policy, ready }: FailedRelease,
-  failed: ReleaseWithSpecs,
-  target: ReleaseWithSpecs,
-): UndoChoice {
-  const { Services, Source, Stack: stack } = failed.release;
+export function chooseUndo({ failure, policy }: FailedRelease, input: UndoInput): UndoChoice {
+  const { release, target, targetSpecs } = input;
+  const { Services, Source, Stack: stack } = release;
   const isChanged = ({ Digest }: ReleasedService): boolean =>
-    !target.release.Services.some((former) => former.Digest === Digest);
+    !target.Services.some((former) => former.Digest === Digest);
   if (policy === "default") {
     const suspects =
       failure.services.length > 0
@@ -48,26 +50,22 @@ export function chooseUndo(
   }
 
   const servers = Services.filter(({ RunsOnce }) => RunsOnce !== true);
-  const opened = failed.specs.filter(
-    (spec) => ready.includes(serviceName(spec)) && servers.some(({ Name }) => Name === spec.Name),
-  );
+  const wasRemoved = (former: ServiceSpec): boolean =>
+    !Services.some(({ Name }) => Name === former.Name);
   const keeps: string[] = [];
-  for (const spec of opened) {
-    const name = serviceName(spec);
-    const formerWriters = target.specs.filter((former) => mayHaveUpgraded(spec, former));
-    if (formerWriters.some(({ Name }) => Name === name)) keeps.push(name);
-    // The service was renamed, and its former self would open the same data.
-    else if (formerWriters.some((former) => !Services.some(({ Name }) => Name === former.Name)))
-      return notUndone(describeUpgrade(stack, name));
+  for (const { Name: name } of servers) {
+    const ready = readyTemplates(input, name);
+    const outdated = targetSpecs.filter((former) =>
+      ready.some((template) => mayHaveUpgraded(template, former)),
+    );
+    if (outdated.some(({ Name }) => Name === name)) keeps.push(name);
+    // The service was renamed, and would open the same data under its former name.
+    else if (outdated.some(wasRemoved)) return notUndone(describeUpgrade(stack, name));
   }
-  const hasRemoved = target.release.Services.some(
-    (former) => !Services.some(({ Name }) => Name === former.Name),
-  );
-  if (
-    keeps.length > 0 &&
-    !hasRemoved &&
-    servers.filter(isChanged).every(({ Name }) => keeps.includes(Name))
-  )
+  const hasOtherChanges =
+    targetSpecs.some(wasRemoved) ||
+    servers.filter(isChanged).some(({ Name }) => !keeps.includes(Name));
+  if (keeps.length > 0 && !hasOtherChanges)
     return notUndone(keeps.map((name) => describeUpgrade(stack, name)).join("; "));
   const notes = keeps.map(
     (name) =>
@@ -76,14 +74,29 @@ export function chooseUndo(
   return { undoes: true, keeps, notes };
 }
 
-function mayHaveUpgraded(
-  { TaskTemplate: present }: ServiceSpec,
-  { TaskTemplate: former }: ServiceSpec,
-): boolean {
+/** The templates with which a task of the service has become ready since the target, in whichever deployment. */
+function readyTemplates({ atMs, target, view }: UndoInput, name: string): TaskSpec[] {
+  const service = view.serviceByName(name);
+  if (service === undefined) return [];
+  const sinceMs = Date.parse(target.EndedAt ?? target.StartedAt);
+  const templates = new Set<TaskSpec>();
+  for (const task of view.tasksOfService(service.id)) {
+    const template = view.revision(service.id, task.revision)?.template;
+    if (template === undefined || task.ranAtMs === undefined || task.createdAtMs < sinceMs)
+      continue;
+    const [test = "NONE"] = template.ContainerSpec?.Healthcheck?.Test ?? [];
+    const isChecked = test !== "NONE" || hasReadinessSettings(template) || isRouted(service.frame);
+    // A database without a check runs for a moment even if it refuses the data of another version.
+    if (isChecked || hasServed(task, atMs)) templates.add(template);
+  }
+  return [...templates];
+}
+
+function mayHaveUpgraded(present: TaskSpec, { TaskTemplate: former }: ServiceSpec): boolean {
   const hasSameData = writtenSources(present).some((source) =>
     writtenSources(former).includes(source),
   );
-  return hasSameData && present?.ContainerSpec?.Image !== former?.ContainerSpec?.Image;
+  return hasSameData && present.ContainerSpec?.Image !== former?.ContainerSpec?.Image;
 }
 
 function describeUpgrade(stack: string, name: string): string {

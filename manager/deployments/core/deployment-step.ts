@@ -7,7 +7,7 @@ import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { DeploymentState } from "../../../shared/records/deployment.js";
 import type { ServiceStates } from "../../../shared/rollout/core/rollout.js";
 import type { Progress } from "../../operations/core/progress.js";
-import type { PlanningInput, Step } from "../../operations/core/step.js";
+import { type PlanningInput, type Step, waitUpTo } from "../../operations/core/step.js";
 import type { Action, StagedPlan } from "./stage.js";
 
 /** Routers report outside the store, and a silent node changes nothing in it. */
@@ -91,13 +91,27 @@ export function waitedMs({ nowMs, seen }: StageInput): number {
   return nowMs - seen.progressAtMs;
 }
 
+/** @returns undefined once this wait has lasted for the time, however long the stage has */
+export function waitAtMost(
+  input: StageInput,
+  reason: string,
+  limitMs: number,
+): DeploymentStep | undefined {
+  return waitUpTo(input, reason, limitMs) && waitFor(input, reason);
+}
+
+/** Fails the deployment in a way that an undo would not repair. */
+export function failAndKeep(message: string, reasonToKeep: string): DeploymentStep {
+  return { kind: "change", state: { failure: { message, services: [], reasonToKeep } } };
+}
+
 /** @param reason completes "waiting: " */
 export function waitFor(input: StageInput, reason: string): DeploymentStep {
   const row = { Name: WAITING_ROW, Text: reason, IsRoutine: waitedMs(input) < ROUTINE_WAIT_MS };
   return (
     showRows(input, [...serviceRows(input.operation), row]) ?? {
       kind: "wait",
-      name: "stage",
+      name: reason,
       wakeInMs: POLL_MS,
     }
   );

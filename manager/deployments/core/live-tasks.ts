@@ -3,15 +3,15 @@ import { MINUTE_MS, NS_PER_MS } from "../../../shared/core/time.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { writtenSources } from "../../../shared/model/hand-overs.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
-import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import { shortName } from "../../../shared/model/stack.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import { fail } from "../../operations/core/step.js";
+import { presentLifetime } from "../../releases/core/migrations.js";
 import { releasesOf } from "../../releases/core/read-releases.js";
 import type { StoreView } from "../../store/core/view.js";
-import { type DeploymentStep, type StageInput, waitedMs, waitFor } from "./deployment-step.js";
+import { type DeploymentStep, type StageInput, waitAtMost } from "./deployment-step.js";
 
 /** A stop may take this much longer than its grace period: for requests under way, and until a silent node is down. */
 const STOP_MARGIN_MS = 5 * MINUTE_MS;
@@ -48,9 +48,10 @@ export function untilStopped(
       Math.max(longest, templateOf(input.view, task)?.ContainerSpec?.StopGracePeriod ?? 0),
     0,
   );
-  if (waitedMs(input) >= graceNs / NS_PER_MS + STOP_MARGIN_MS)
-    fail(`${which} do not stop: deploy again once they have`);
-  return waitFor(input, `until ${which} have stopped`);
+  return (
+    waitAtMost(input, `until ${which} have stopped`, graceNs / NS_PER_MS + STOP_MARGIN_MS) ??
+    fail(`${which} do not stop: deploy again once they have`)
+  );
 }
 
 /**
@@ -63,13 +64,12 @@ export function untilMigrated(input: StageInput, name: string): DeploymentStep |
     isRunningJob(view, job),
   );
   if (migration === undefined) return undefined;
-  if (waitedMs(input) >= state.timeoutMs)
+  const reason = `until the running job ${shortName(operation.Subject, migration)} has ended`;
+  return (
+    waitAtMost(input, reason, state.timeoutMs) ??
     fail(
       `the job ${migration} is still running, and a deployment does not cut it off: wait for it, or end it with \`skep service rm ${migration}\``,
-    );
-  return waitFor(
-    input,
-    `until the running job ${shortName(operation.Subject, migration)} has ended`,
+    )
   );
 }
 
@@ -84,8 +84,15 @@ function withDependents(view: StoreView, stack: string, name: string): string[] 
 
 function isRunningJob(view: StoreView, name: string): boolean {
   const service = view.serviceByName(name);
-  if (service === undefined || !isJob(service.frame) || isScheduled(service.frame)) return false;
-  return liveTasksOf(view, service.id).some(({ desired }) => desired === "complete");
+  if (service === undefined || presentLifetime(view, service) !== "once") return false;
+  // A server may have `restart: "no"` too, but none of its tasks has completed.
+  const hasEnded = view
+    .tasksOfService(service.id)
+    .some(({ status }) => status.state === "complete");
+  if (!isJob(service.frame) && !hasEnded) return false;
+  return liveTasksOf(view, service.id).some(
+    ({ desired }) => desired === "complete" || desired === "running",
+  );
 }
 
 function templateOf(view: StoreView, { revision, serviceId }: Task): TaskSpec | undefined {

@@ -45,7 +45,8 @@ export function observeStage(
     known.set(name, justDeployed(before, service));
     if (service?.write !== "keep") nextAtMs = Math.max(nextAtMs, nowMs + INTERVAL_MS);
   }
-  if (nowMs < nextAtMs) return { ...seen, states: known, nextAtMs };
+  const progressAtMs = known.size > seen.states.size ? nowMs : seen.progressAtMs;
+  if (nowMs < nextAtMs) return { ...seen, states: known, nextAtMs, progressAtMs };
 
   const observations = observeServices(view, state.deployed, atMs);
   const states = observedAll(known, (name) => observations.get(name), nowMs, atMs);
@@ -55,7 +56,7 @@ export function observeStage(
     stage: state.stage,
     states,
     progress,
-    progressAtMs: progress > seen.progress ? nowMs : seen.progressAtMs,
+    progressAtMs: progress > seen.progress ? nowMs : progressAtMs,
     nextAtMs: nowMs + INTERVAL_MS + taskCount * INTERVAL_PER_TASK_MS,
     sequence: view.sequence,
   };

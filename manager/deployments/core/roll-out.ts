@@ -1,11 +1,7 @@
 /** The stage that deploys services, each when those that it depends on are ready, and waits until all tasks run. */
 import { goDuration, NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { OperationRow } from "../../../shared/docker-api/operation.js";
-import { writtenSources } from "../../../shared/model/hand-overs.js";
-import { hasReadinessSettings } from "../../../shared/model/readiness.js";
-import { isRouted } from "../../../shared/model/route.js";
 import { shortName } from "../../../shared/model/stack.js";
-import { isReady } from "../../../shared/model/task.js";
 import type { DeploymentFailure } from "../../../shared/records/deployment.js";
 import { nextStep, type RolloutStep } from "../../../shared/rollout/core/next-step.js";
 import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
@@ -21,21 +17,12 @@ import {
 import { liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
 import type { Stage, StagedService } from "./stage.js";
 
-/** A task without a check counts as ready for its data once it has run for this time. */
-const UNCHECKED_START_MS = 5 * SECOND_MS;
-
 export function planRollout(input: StageInput, services: readonly StagedService[]): DeploymentStep {
   const { operation, plan, seen, state } = input;
   if (plan.isDetached) {
     const service = services[state.deployed.length];
     return service === undefined ? nextStage(input) : deploy(input, service);
   }
-  const ready = services
-    .filter((service) => hasNewlyOpenedData(input, service))
-    .map(({ name }) => name);
-  if (ready.length > 0)
-    return { kind: "change", state: { readyWithData: [...state.readyWithData, ...ready] } };
-
   const step = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
   const [next] = step.next;
   if (next !== undefined) return deploy(input, next);
@@ -76,25 +63,6 @@ export function deploy(input: StageInput, service: StagedService): DeploymentSte
     };
   // The old tasks would otherwise share their volumes with the new ones.
   return untilStopped(input, liveTasksOf(view, replaces), `the removed tasks of ${name}`) ?? step;
-}
-
-/** A database without a check runs for a moment even if it refuses the data of another version. */
-function hasNewlyOpenedData(
-  { atMs, seen, state, view }: StageInput,
-  { name, write }: StagedService,
-): boolean {
-  if (write !== "put" || !seen.states.has(name) || state.readyWithData.includes(name)) return false;
-  const service = view.serviceByName(name);
-  const template = service && view.revision(service.id, service.revision)?.template;
-  if (service === undefined || template === undefined || writtenSources(template).length === 0)
-    return false;
-  const [test = "NONE"] = template.ContainerSpec?.Healthcheck?.Test ?? [];
-  const isChecked = test !== "NONE" || hasReadinessSettings(template) || isRouted(service.frame);
-  const isProven = isChecked || seen.states.get(name)?.kind === "converged";
-  return view
-    .tasksOfService(service.id)
-    .filter((task) => task.revision === service.revision && isReady(task))
-    .some((task) => isProven || atMs - task.updatedAtMs >= UNCHECKED_START_MS);
 }
 
 /** The rows of earlier stages stay. The cause of a failure is in the operation's message, and not here. */

@@ -17,9 +17,11 @@ import {
 } from "../../../shared/rollout/core/route-waits.js";
 import { fail } from "../../operations/core/step.js";
 import { answerOfService } from "../../orchestration/orchestrator/core/expected-answers.js";
+import { routerService } from "../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../store/core/view.js";
 import {
   type DeploymentStep,
+  failAndKeep,
   nextStage,
   type RouterProbe,
   ROUTINE_WAIT_MS,
@@ -45,13 +47,22 @@ export function planRouteStage(input: StageInput, stage: RouteStage): Deployment
       const list = routesOfServices(input.routes(), stage.services);
       if (!areRoutesSettled(list) && waitedMs(input) < ROUTES_WAIT_MS)
         return waitFor(input, "for routers and certificates");
-      failWith(routeFailures(list));
+      const failures = routeFailures(list);
+      if (failures.length > 0 && list.Routers.every(({ State }) => State !== "ready"))
+        return failWithoutRouter(input, failures.join("\n"));
+      failWith(failures);
       return nextStage(input);
     }
     case "await-address-jobs": {
       const list = routesOfServices(input.routes(), stage.services);
       if (!areAddressJobsSettled(list, waitedMs(input))) return waitFor(input, "for address jobs");
-      failWith(addressJobFailures(list));
+      const failures = addressJobFailures(list);
+      const isChanged = stagedServices(input.plan.stages).some(
+        ({ name, write }) => write !== "keep" && stage.services.includes(name),
+      );
+      if (failures.length > 0 && !isChanged)
+        return failAndKeep(failures.join("\n"), "the deployment has not changed the address jobs");
+      failWith(failures);
       return nextStage(input);
     }
     case "try-routes":
@@ -88,12 +99,7 @@ function planSwitch(input: StageInput): DeploymentStep {
   const held = moves.find(({ To }) => canaryRevision(input.view.serviceByName(To)) !== undefined);
   if (held !== undefined) {
     const message = `an update holds at its canaries: run \`skep service promote ${held.To}\`, and deploy again`;
-    return {
-      kind: "change",
-      state: {
-        failure: { message, services: [], reasonToKeep: "the canaries wait for a decision" },
-      },
-    };
+    return failAndKeep(message, "the canaries wait for a decision");
   }
   return nextStage(input, {
     action: { kind: "serve-routes", change: { Moves: [...moves], Serving: "To" } },
@@ -159,9 +165,12 @@ function tryRoutes(input: StageInput, services: readonly string[]): DeploymentSt
       };
     if (result === undefined) {
       // A new leader has no reports of the routers yet.
-      if (all.length > 0 && waitedMs(input) < ROUTINE_WAIT_MS)
+      if (routerService(input.view) !== undefined && waitedMs(input) < ROUTINE_WAIT_MS)
         return waitFor(input, "for a router");
-      fail("no router is ready, so no route answers; see `skep route ls`");
+      return failWithoutRouter(
+        input,
+        "no router is ready, so no route answers; see `skep route ls`",
+      );
     }
     const probes = result.probes ?? fail(`${url} was not tried: ${result.error?.message ?? ""}`);
     // The loss of a router's host says nothing about the release.
@@ -174,6 +183,14 @@ function tryRoutes(input: StageInput, services: readonly string[]): DeploymentSt
     if (warning !== undefined) log.push({ Text: `WARNING: ${url} ${warning}`, IsWarning: true });
   }
   return nextStage(input, { log });
+}
+
+/** The release is at fault only if it has brought the cluster's first route, or if its routes could not move. */
+function failWithoutRouter({ operation, plan, view }: StageInput, message: string): DeploymentStep {
+  const router = routerService(view);
+  const isNew = router === undefined || router.createdAtMs >= Date.parse(operation.StartedAt);
+  if (isNew || plan.moves.length > 0) fail(message);
+  return failAndKeep(message, "the release has not changed the routers");
 }
 
 /** Readiness compares only new tasks, and a route may move to tasks that already run. */

@@ -5,6 +5,7 @@
 import { NS_PER_MS, SECOND_MS } from "../../core/time.js";
 import type { Service, UpdateStatus } from "../../docker-api/service-spec.js";
 import type { Task } from "../../docker-api/task.js";
+import { describeTimedCanaries } from "../../model/canary.js";
 import { repairTimeMs } from "../../model/readiness.js";
 import { nextRunText, utcTime } from "../../model/schedule-text.js";
 import { canonicalText } from "../../model/stable-hash.js";
@@ -267,11 +268,11 @@ export function describeSchedule({ ScheduleStatus: status }: Service): string | 
 }
 
 /** Says how to go on. @returns undefined unless the update holds at its canaries */
-export function describeHold({
-  Spec: { Name: name = "" },
-  UpdateStatus,
-}: Service): string | undefined {
+export function describeHold({ Spec, UpdateStatus }: Service): string | undefined {
   if (UpdateStatus?.Canaries === undefined) return undefined;
+  const { Name: name = "" } = Spec;
+  const timed = describeTimedCanaries(Spec);
+  if (timed !== undefined) return `the update holds: ${timed}`;
   return `the update holds: run \`skep service promote ${name}\` or \`skep service abort ${name}\``;
 }
 

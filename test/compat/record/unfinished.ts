@@ -50,6 +50,11 @@ async function beginRouteMove(skepd: SkepdProcess): Promise<void> {
   const Services = [{ Name: "shop_new", DependsOn: [], Replicas: 0 }];
   const begin: DeploymentBegin = { Source: { ...first!.Source!, Services } };
   await skepd.request(`${deployment}/begin`, begin);
+  await skepd.request(`${deployment}/files`, {
+    Kind: "config",
+    Name: "shop_site",
+    Data: btoa("new"),
+  });
   const move = { Address: "shop.test", From: "shop_old", To: "shop_new" };
   const routes: RouteSwitch = { Moves: [move], Serving: "From" };
   await skepd.request(`${deployment}/routes`, routes);
