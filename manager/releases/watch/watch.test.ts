@@ -84,10 +84,10 @@ describe("a release fails", () => {
     expect(shop.watch.State).toBe("failed");
   });
 
-  test("only after a deployment that changes nothing has ended", async () => {
-    const shop = await released("update web image=v2");
+  test("only after a deployment that changes nothing has ended, even if that outlasts the watch", async () => {
+    const shop = await released("update web image=v2 watch=1m");
     shop.visit("web.test", 50);
-    await shop.deploy("wait 40s");
+    await shop.deploy("wait 70s");
     expect(shop.failures).toEqual([]);
     await shop.run("wait 2s");
     expect(shop.failures).toMatchObject([{ number: 2, undoes: true }]);
@@ -163,6 +163,14 @@ test.each<[string, Steps]>([
     State: "cancelled",
     Message: `The watch of release 2 ended without a verdict, because ${reason}.`,
   });
+});
+
+test("a service is judged only for its own time", async () => {
+  const shop = await released("update web image=v2 watch=1m", "update db image=v2 watch=2m");
+  await shop.run("wait 1m");
+  shop.visit("web.test", 50);
+  await shop.crash("web.1", 5);
+  expect(shop.watch.State).toBe("succeeded");
 });
 
 test("a service whose watch is off begins none", async () => {

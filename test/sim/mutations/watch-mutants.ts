@@ -40,8 +40,8 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: "the watch judges errors before a lost host is noticed",
     file: "manager/releases/watch/core/judge-services.ts",
-    find: "atMs - ERRORS_COUNT_AFTER_MS",
-    replace: "atMs",
+    find: "toMs - ERRORS_COUNT_AFTER_MS",
+    replace: "toMs",
     caughtBy: "manager/releases/watch/watch.test.ts",
   },
   {

@@ -20,7 +20,7 @@ export function describeCrashes(
     if (ended !== undefined && ended.status.state !== "failed") continue;
     const cause = ended?.status.error === undefined ? "" : `: ${ended.status.error}`;
     const restarts = latestTask(slot)?.restartsAtMs ?? [];
-    if (keepsCrashing(restarts.filter((atMs) => atMs > period.fromMs)))
+    if (keepsCrashing(restarts.filter((atMs) => atMs > period.fromMs && atMs <= period.toMs)))
       return `keeps crashing${cause}`;
     if (ended === undefined || slot.active.length > 0 || hasReadyTask) continue;
     if (ended.updatedAtMs > period.fromMs && period.toMs - ended.updatedAtMs >= CRASHING_MS)

@@ -94,26 +94,31 @@ function judgeService(
 ): Judgement {
   const { atMs, leadsForMs, watch } = input;
   const fromMs = Math.max(watch.sinceMs, (disturbance?.endedAtMs ?? -Infinity) + RECOVERY_MS);
-  const watchedMs = atMs - watch.sinceMs;
-  const reason = fromMs > watch.sinceMs ? disturbance?.reason : undefined;
-  if (watchedMs >= service.durationMs && Math.min(atMs - fromMs, leadsForMs) >= OBSERVED_MS)
-    return { service, kind: "passed" };
-  if (watchedMs >= Math.max(2 * service.durationMs, OBSERVED_MS))
-    return { service, kind: "disturbed", reason: reason ?? "the cluster's leader changed" };
-  const failure = describeFailure(input, service, fromMs);
+  const observedAtMs = Math.max(fromMs, atMs - leadsForMs) + OBSERVED_MS;
+  const passesAtMs = Math.max(watch.sinceMs + service.durationMs, observedAtMs);
+  const endsAtMs = Math.min(
+    passesAtMs,
+    watch.sinceMs + Math.max(2 * service.durationMs, OBSERVED_MS),
+  );
+  // A deployment may have put off the verdict until after the end.
+  const failure = describeFailure(input, service, { fromMs, toMs: Math.min(atMs, endsAtMs) });
   if (failure !== undefined) return { service, kind: "failed", reason: failure };
+  const reason = fromMs > watch.sinceMs ? disturbance?.reason : undefined;
+  if (atMs >= endsAtMs && endsAtMs === passesAtMs) return { service, kind: "passed" };
+  if (atMs >= endsAtMs)
+    return { service, kind: "disturbed", reason: reason ?? "the cluster's leader changed" };
   return { service, kind: "watching", reason: fromMs > atMs ? reason : undefined };
 }
 
 function describeFailure(
   input: JudgingInput,
   { former, name }: WatchedService,
-  fromMs: number,
+  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
 ): string | undefined {
-  const { atMs, related, release, view, watch } = input;
+  const { related, release, view, watch } = input;
   const own = related.find(({ frame }) => frame.Name === name);
   if (own === undefined) return undefined;
-  const crashes = describeCrashes(view.tasksOfService(own.id), { fromMs, toMs: atMs });
+  const crashes = describeCrashes(view.tasksOfService(own.id), { fromMs, toMs });
   if (crashes !== undefined) return `${name} ${crashes}`;
   if (former === undefined) return undefined;
   // Visitors may reach the service through an unchanged proxy. A watched dependent is judged by itself.
@@ -123,7 +128,7 @@ function describeFailure(
     WATCH.read(frame.Labels).duration > 0 &&
     !watch.services.some((other) => other.name === frame.Name);
   return [own, ...related.filter(isProxy)]
-    .map((service) => describeErrors(input, service, fromMs, atMs - ERRORS_COUNT_AFTER_MS))
+    .map((service) => describeErrors(input, service, fromMs, toMs - ERRORS_COUNT_AFTER_MS))
     .find((errors) => errors !== undefined);
 }
 
