@@ -201,6 +201,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     load: async () => (await import("./commands/run.js")).runCommand,
   },
   {
+    kind: "command",
+    name: "scale",
+    summary: "Set the number of replicas of the project's services",
+    load: async () => (await import("./commands/scale.js")).scaleCommand,
+  },
+  {
     kind: "group",
     name: "secret",
     summary: "Manage secrets",

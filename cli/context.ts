@@ -20,6 +20,13 @@ export interface OutputStream {
   readonly columns: number;
 }
 
+export const NO_OUTPUT: OutputStream = {
+  write: () => undefined,
+  drained: () => Promise.resolve(),
+  isTerminal: false,
+  columns: 0,
+};
+
 export interface WindowSize {
   readonly rows: number;
   readonly columns: number;

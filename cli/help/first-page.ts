@@ -6,7 +6,17 @@ export const GET_STARTED: readonly Example[] = [
   ["Deploy the compose.yaml of this directory", "skep deploy"],
 ];
 
-export const EVERY_DAY = ["deploy", "ps", "logs", "exec", "run", "restart", "history", "rollback"];
+export const EVERY_DAY = [
+  "deploy",
+  "ps",
+  "logs",
+  "exec",
+  "run",
+  "restart",
+  "scale",
+  "history",
+  "rollback",
+];
 
 export const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   "Services and stacks": ["service", "stack", "task", "secret", "config", "cp", "port-forward"],

@@ -1,6 +1,7 @@
 /** What `skep run` asks the cluster for: the template of a service, with the changes of the command line. */
 import type { ContainerSpec } from "../../shared/docker-api/container-spec.js";
-import type { CommandContext, OutputStream } from "../context.js";
+import type { CommandContext } from "../context.js";
+import { NO_OUTPUT } from "../context.js";
 import { UsageError } from "../errors.js";
 import { collectVariables, toMap } from "../flags/key-values.js";
 import { cut } from "../flags/parse-line.js";
@@ -15,13 +16,6 @@ import { checkNoSecondServer, noteNewerSpec } from "./deployed-checks.js";
 import type { RunFlags } from "./run-flags.js";
 import type { OneOff } from "./run-one-off.js";
 import { specFromFile } from "./spec-from-file.js";
-
-const NOWHERE: OutputStream = {
-  write: () => undefined,
-  drained: () => Promise.resolve(),
-  isTerminal: false,
-  columns: 0,
-};
 
 interface RunLine {
   readonly service: string;
@@ -47,7 +41,7 @@ export async function oneOffOf(context: CommandContext, line: RunLine): Promise<
   const deployed = flags.build === true ? undefined : found;
   if (deployed !== undefined) await noteNewerSpec(context, stack, deployed);
   // Standard output belongs to the command.
-  const aside = { ...context, stdout: flags.quiet === true ? NOWHERE : context.stderr };
+  const aside = { ...context, stdout: flags.quiet === true ? NO_OUTPUT : context.stderr };
   const { Name = "", TaskTemplate: template = {} } =
     deployed?.Spec ?? (await specFromFile(aside, { existing, flags, service, stack }));
   const container = changed(template.ContainerSpec ?? {}, line, variables);

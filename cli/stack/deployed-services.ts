@@ -46,13 +46,16 @@ export function selectNamed(
   services: readonly Service[],
   names: readonly string[],
 ): readonly Service[] {
-  const named = names.map((name) => {
-    const found = findNamed(stack, services, name);
-    if (found !== undefined) return found;
-    const others = services.map(({ Spec }) => shortName(stack, Spec.Name)).sort();
-    throw new UsageError(
-      `stack ${stack} has no service ${name} (it has ${others.join(", ") || "none"})`,
-    );
-  });
+  const named = names.map((name) => requireNamed(stack, services, name));
   return names.length === 0 ? services : [...new Set(named)];
+}
+
+/** @throws UsageError with the services that the stack has */
+export function requireNamed(stack: string, services: readonly Service[], name: string): Service {
+  const found = findNamed(stack, services, name);
+  if (found !== undefined) return found;
+  const others = services.map(({ Spec }) => shortName(stack, Spec.Name)).sort();
+  throw new UsageError(
+    `stack ${stack} has no service ${name} (it has ${others.join(", ") || "none"})`,
+  );
 }

@@ -28,7 +28,9 @@ export const scaleCommand = defineCommand({
   async run(context, { flags, args }) {
     const scaled: { readonly reference: string; readonly before: Service }[] = [];
     const failures = await collectFailures(args.map(parseScaling), async (scaling) => {
-      scaled.push({ reference: scaling.reference, before: await scale(context, scaling, flags) });
+      const { reference, replicasText } = scaling;
+      const before = await scaleService(context, reference, parseReplicas(replicasText), flags);
+      scaled.push({ reference, before });
     });
     const waitFailures =
       flags.detach === true
@@ -49,7 +51,7 @@ export const scaleCommand = defineCommand({
   },
 });
 
-function parseScaling(input: string): Scaling {
+export function parseScaling(input: string): Scaling {
   const [reference, replicasText = ""] = cut(input, "=");
   if (reference === "" || replicasText === "") {
     throw new UsageError(`invalid scale specifier '${input}' (must be SERVICE=REPLICAS)`);
@@ -58,12 +60,12 @@ function parseScaling(input: string): Scaling {
 }
 
 /** @returns the service as it was before */
-async function scale(
+export async function scaleService(
   context: CommandContext,
-  { reference, replicasText }: Scaling,
+  reference: string,
+  replicas: number,
   flags: FlagValues<typeof FLAGS>,
 ): Promise<Service> {
-  const replicas = parseReplicas(replicasText);
   const before = await inspectService(context.client, reference);
   await applyUpdate(context, {
     before,
@@ -74,7 +76,7 @@ async function scale(
   return before;
 }
 
-function parseReplicas(input: string): number {
+export function parseReplicas(input: string): number {
   try {
     return parseUint(input);
   } catch (cause) {

@@ -20,6 +20,7 @@ export const PROJECT_EXAMPLES = [
   ],
   ["Look into a service that keeps crashing", "skep run --entrypoint sh web"],
   ["Replace the tasks of one service", "skep restart web"],
+  ["Run three replicas of one service", "skep scale web=3"],
   ["List the releases", "skep history"],
   ["Show one release", "skep history 7"],
   ["Undo the last deployment", "skep rollback"],
