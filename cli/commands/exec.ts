@@ -1,5 +1,8 @@
 /** `skep exec`: runs a command in the container of a task, on any host. */
+import { serviceName } from "../../shared/model/service.js";
+import { STACK_LABEL } from "../../shared/model/stack.js";
 import { defineCommand } from "../command.js";
+import type { CommandContext } from "../context.js";
 import { CommandStatusError } from "../errors.js";
 import { PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { repeatable, text } from "../flags/flag.js";
@@ -13,6 +16,7 @@ import {
   wantsTerminal,
   withOwnStatus,
 } from "../operations/attach.js";
+import type { ProjectFlags } from "../stack/project-flags.js";
 import { containerReference, projectTasks, REPLICA_FLAGS } from "./task-reference.js";
 
 export const execCommand = defineCommand({
@@ -39,6 +43,9 @@ export const execCommand = defineCommand({
     withOwnStatus(async () => {
       const { client, input, stdout } = context;
       const [task] = (await projectTasks(context, reference, flags)) ?? [];
+      // The comparison takes a dry run, for which a script should not wait.
+      if (task !== undefined && (context.stderr.isTerminal || "env-file" in flags))
+        await noteEditsOfTask(context, flags, task);
       const isAsCompose = task !== undefined || flags["no-tty"] === true;
       const {
         detach = false,
@@ -74,3 +81,16 @@ export const execCommand = defineCommand({
       if (status !== 0) throw new CommandStatusError(status);
     }),
 });
+
+async function noteEditsOfTask(
+  context: CommandContext,
+  flags: ProjectFlags,
+  id: string,
+): Promise<void> {
+  const { ServiceID = "" } = await context.client.request("GET /tasks/:id", { id });
+  const { Spec: spec } = await context.client.request("GET /services/:id", { id: ServiceID });
+  const stack = spec.Labels?.[STACK_LABEL];
+  if (stack === undefined) return;
+  const { noteIgnoredEdits } = await import("../stack/ignored-edits.js");
+  await noteIgnoredEdits(context, { command: "exec", flags, stack, services: [serviceName(spec)] });
+}

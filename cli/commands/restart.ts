@@ -3,7 +3,7 @@ import { MINUTE_MS } from "../../shared/core/time.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import { canaryCount } from "../../shared/model/canary.js";
 import { isScheduled } from "../../shared/model/schedule.js";
-import { isJob } from "../../shared/model/service.js";
+import { isJob, serviceName } from "../../shared/model/service.js";
 import { shortName } from "../../shared/model/stack.js";
 import { ANY_ARGUMENTS, defineCommand } from "../command.js";
 import { type CommandContext, printLine } from "../context.js";
@@ -39,6 +39,9 @@ export const restartCommand = defineCommand({
       else printLine(context.stdout, `Not running ${shortName(stack, service.Spec.Name)} again`);
     }
     for (const service of chosen) checkRestartable(service);
+    const { noteIgnoredEdits } = await import("../stack/ignored-edits.js");
+    const services = chosen.map(({ Spec }) => serviceName(Spec));
+    await noteIgnoredEdits(context, { command: "restart", flags, stack, services });
     if (flags.detach === true) {
       for (const { ID } of chosen) await restart(context, ID);
       return;

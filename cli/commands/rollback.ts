@@ -28,7 +28,12 @@ export const rollbackCommand = defineCommand({
       );
     const allowsOutdatedVolumes = flags["allow-outdated-volumes"] === true;
     const rollback = { stack, to, flags, allowsOutdatedVolumes };
-    if (flags.plan === true) await planRollback(context, rollback);
-    else await rollBack(context, rollback);
+    if (flags.plan === true) {
+      await planRollback(context, rollback);
+      return;
+    }
+    await rollBack(context, rollback);
+    const { noteIgnoredEdits } = await import("../stack/ignored-edits.js");
+    await noteIgnoredEdits(context, { command: "rollback", flags, stack });
   },
 });

@@ -38,6 +38,9 @@ export const scaleCommand = defineCommand({
   async run(context, { flags, args }) {
     const stack = await deployedStack(context, flags);
     const scalings = readScalings(stack, args);
+    const { noteIgnoredEdits } = await import("../stack/ignored-edits.js");
+    const services = scalings.map(({ fullName }) => fullName);
+    await noteIgnoredEdits(context, { command: "scale", flags, stack: stack.name, services });
     const stated = await statedReplicas(context, flags, stack.name);
     const scale = async ({ fullName, name, replicas }: Scaling): Promise<DeployedService> => {
       const before = await scaleService(context, fullName, replicas, flags);

@@ -1,7 +1,8 @@
 /** What `skep run` asks the cluster for: the template of a service, with the changes of the command line. */
 import type { ContainerSpec } from "../../shared/docker-api/container-spec.js";
+import { serviceName } from "../../shared/model/service.js";
 import type { CommandContext } from "../context.js";
-import { NO_OUTPUT } from "../context.js";
+import { NO_OUTPUT, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { collectVariables, toMap } from "../flags/key-values.js";
 import { cut } from "../flags/parse-line.js";
@@ -10,6 +11,7 @@ import { wantsTerminal } from "../operations/attach.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
 import { currentStack } from "../stack/current-stack.js";
 import { findNamed } from "../stack/deployed-services.js";
+import { noteIgnoredEdits } from "../stack/ignored-edits.js";
 import { readEnvFile } from "../stack/read-env-file.js";
 import { ofStack } from "../stack/stack-objects.js";
 import { checkNoSecondServer, noteNewerSpec } from "./deployed-checks.js";
@@ -39,7 +41,13 @@ export async function oneOffOf(context: CommandContext, line: RunLine): Promise<
   const isBare = line.command.length === 0 && flags.entrypoint === undefined;
   if (found !== undefined && isBare) await checkNoSecondServer(context, found);
   const deployed = flags.build === true ? undefined : found;
-  if (deployed !== undefined) await noteNewerSpec(context, stack, deployed);
+  if (deployed !== undefined) {
+    await noteNewerSpec(context, stack, deployed);
+    const services = [serviceName(deployed.Spec)];
+    await noteIgnoredEdits(context, { command: "run", flags, stack, services });
+    for (const flag of ["build-log", "build-on"])
+      if (flag in flags) printLine(context.stderr, `--${flag} is ignored without --build`);
+  }
   // Standard output belongs to the command.
   const aside = { ...context, stdout: flags.quiet === true ? NO_OUTPUT : context.stderr };
   const { Name = "", TaskTemplate: template = {} } =

@@ -15,13 +15,21 @@ export function changesInFull(step: Step, values: SecretValues): string[] {
 
 /** Digests are cut, and a file is named by its path instead of by its two references. */
 export function changesInShort(step: Step, values: SecretValues): string[] {
-  const all = differencesOf(step).map((difference) => {
-    const file = fileOf(difference);
-    if (file === undefined) return difference;
-    const { Entry: _entry, ...sides } = difference;
-    return { ...sides, Path: `file ${file}` };
-  });
+  const all = differencesOf(step).map(withFileAsPath);
   return changeLines(all, values).map((line) => line.replaceAll(/(@sha256:\w{12})\w{52}/g, "$1"));
+}
+
+/** The keys alone, such as `environment.DEBUG`. */
+export function changedKeys(all: readonly Difference[]): string[] {
+  const visible = withoutConsequences(all).map(withFileAsPath).map(withHiddenValues);
+  return [...new Set(composeDifferences(visible).map(({ Path }) => Path))];
+}
+
+function withFileAsPath(difference: Difference): Difference {
+  const file = fileOf(difference);
+  if (file === undefined) return difference;
+  const { Entry: _entry, ...sides } = difference;
+  return { ...sides, Path: `file ${file}` };
 }
 
 function changeLines(all: readonly Difference[], values: SecretValues): string[] {

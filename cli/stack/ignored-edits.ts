@@ -1,0 +1,72 @@
+/** Says where a project's files differ from its deployed services, for the commands that ignore the files. */
+import { shortName } from "../../shared/model/stack.js";
+import { type CommandContext, NO_OUTPUT, printLine } from "../context.js";
+import { unless } from "../optional-answer.js";
+import { lastSource, readLocalStack } from "./local-stack.js";
+import { planStack } from "./plan-stack.js";
+import type { ProjectFlags } from "./project-flags.js";
+import { changedKeys } from "./service-changes.js";
+
+const KEYS_SHOWN = 5;
+const OF_TASKS = /^TaskTemplate\./;
+
+/** `fields` selects the differences that matter to a command. Without it, all do. */
+const NOTICES = {
+  exec: {
+    fields: OF_TASKS,
+    advice: "The container has the deployed settings. To apply the files, run `skep deploy`.",
+  },
+  restart: {
+    fields: undefined,
+    advice: "A restart keeps the deployed settings. To apply the files, run `skep deploy`.",
+  },
+  rollback: {
+    fields: undefined,
+    advice: "A rollback ignores the files, and the next deployment applies them.",
+  },
+  run: {
+    fields: OF_TASKS,
+    advice: "The command gets the deployed settings. To use the files, add --build.",
+  },
+  scale: {
+    fields: OF_TASKS,
+    advice: "New replicas get the deployed settings. To apply the files, run `skep deploy`.",
+  },
+};
+
+interface IgnoringCommand {
+  readonly command: keyof typeof NOTICES;
+  readonly flags: ProjectFlags;
+  readonly stack: string;
+  /** The full names of the services on which it acts; by default all. */
+  readonly services?: readonly string[];
+}
+
+/** Builds nothing and asks no registry. It prints nothing for files that cannot be deployed. */
+export async function noteIgnoredEdits(
+  context: CommandContext,
+  { command, flags, services, stack }: IgnoringCommand,
+): Promise<void> {
+  const local = readLocalStack(context, flags, stack, await lastSource(context.client, stack));
+  if (local === undefined) return;
+  const planning = planStack(
+    { ...context, stderr: NO_OUTPUT },
+    { ...local, images: new Map(), flags: { "resolve-image": "never" } },
+  );
+  const steps = (await unless("failed", planning))?.plan.Services ?? [];
+  const { advice, fields } = NOTICES[command];
+  const edits: string[] = [];
+  for (const { Differences = [], Plan } of steps) {
+    if (services?.includes(Plan.Name) === false) continue;
+    const keys = changedKeys(Differences.filter(({ Path }) => fields?.test(Path) ?? true));
+    if (keys.length > 0) edits.push(`${shortName(stack, Plan.Name)} (${listed(keys)})`);
+  }
+  if (edits.length === 0) return;
+  printLine(context.stderr, `The project's files differ from the deployed ${edits.join(", ")}.`);
+  printLine(context.stderr, advice);
+}
+
+function listed(keys: readonly string[]): string {
+  const more = keys.length > KEYS_SHOWN ? ` and ${keys.length - KEYS_SHOWN} more` : "";
+  return keys.slice(0, KEYS_SHOWN).join(", ") + more;
+}
