@@ -68,3 +68,15 @@ test("a new task that exits with 0 before it is ready leaves the old one running
   expect((await swarm.service("web")).UpdateStatus?.State).toBe("paused");
   expect(await swarm.tasks("web")).toContainEqual(old);
 });
+
+test("an update to a version that answers 500 fails with the cause, unless it is not compared", async () => {
+  await swarm.skep(`${CREATE} --route shop.test:80 --ready-deadline 3s answers-200`);
+  await swarm.clock.advance(1_000);
+  const update = "service update --quiet --no-resolve-image --image answers-500";
+  const { status, stderr } = await swarm.skep(`${update} web`);
+  expect(status).toBe(1);
+  expect(stderr).toContain(
+    "GET https://shop.test/ answers 500, and the version before answered 200",
+  );
+  expect(await swarm.skep(`${update} --ready-compare off web`)).toMatchObject({ status: 0 });
+});
