@@ -42,6 +42,11 @@ export async function releaseSkepd(commit: string): Promise<string> {
   return join(bundle, "node", "main.js");
 }
 
+/** @returns the command that runs the release's `skep` */
+export async function releaseSkep(commit: string): Promise<[string, string]> {
+  return [process.execPath, join(await releaseSkepd(commit), "..", "..", "cli", "main.js")];
+}
+
 /** @returns the folder of the clone */
 function checkOut(commit: string, scratch: string): string {
   const clone = join(scratch, "clone");

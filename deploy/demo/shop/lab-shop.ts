@@ -43,6 +43,8 @@ export function isWhole({ primary, running }: ShopState): boolean {
 }
 
 export class LabShop {
+  /** The command line, which may be that of another release. */
+  program: Argv = ["skep"];
   readonly lab: Laboratory;
   readonly signal: AbortSignal;
   /** The host that gets commands and requests. Choose another before it fails. */
@@ -80,7 +82,14 @@ export class LabShop {
   async deploy(...variables: readonly string[]): Promise<void> {
     const override = join(scratchFolder(this.lab.dir), "override.yaml");
     writeFileSync(override, OVERRIDE);
-    const deploy = ["skep", "deploy", "-c", join(SHOP_FOLDER, "compose.yaml"), "-c", override];
+    const deploy = [
+      ...this.program,
+      "deploy",
+      "-c",
+      join(SHOP_FOLDER, "compose.yaml"),
+      "-c",
+      override,
+    ];
     await this.#run(BUILDER, [
       "env",
       "DOCKER_BUILDKIT=0",
@@ -114,7 +123,7 @@ export class LabShop {
   }
 
   skep(...words: readonly string[]): Promise<string> {
-    return this.#run(this.manager, ["skep", ...words]);
+    return this.#run(this.manager, [...this.program, ...words]);
   }
 
   waitUntil(awaited: string, holds: (state: ShopState) => boolean): Promise<ShopState> {

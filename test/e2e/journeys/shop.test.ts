@@ -20,7 +20,7 @@ import { describeIf, describeWithLab } from "../../setup/requirements.js";
 import { form, useFaultsLab } from "../cluster/labs.js";
 import { HOSTS } from "../cluster/test-cluster.js";
 import { eventuallyPasses } from "../eventually.js";
-import { LAST_RELEASE, releaseMissing, releaseSkepd } from "../release-package.js";
+import { LAST_RELEASE, releaseMissing, releaseSkep, releaseSkepd } from "../release-package.js";
 
 /** The first run on a machine makes the images, and builds the last release. */
 const SET_UP_TIMEOUT_MS = patienceMs(15 * 60_000);
@@ -69,6 +69,12 @@ describeWithLab("the shop", () => {
       await cluster.lab.start(host, "skepd", program);
     }
 
+    async function withReleasedClient(command: () => Promise<unknown>): Promise<void> {
+      const { program } = shop;
+      shop.program = await releaseSkep(LAST_RELEASE);
+      await command().finally(() => (shop.program = program));
+    }
+
     async function setUpBackups(): Promise<void> {
       const folder = join(cluster.dir, `repository-${Date.now()}`);
       mkdirSync(folder);
@@ -95,7 +101,10 @@ describeWithLab("the shop", () => {
     });
 
     test("is deployed, and backed up", { timeout: SET_UP_TIMEOUT_MS }, async () => {
-      await shop.deploy("VERSION=1");
+      await withReleasedClient(() => shop.deploy("VERSION=1"));
+      await expect(shop.skep("rollback", "-p", "shop", "1")).rejects.toThrow(
+        "skep cluster upgrade",
+      );
       expect(await underOrders(() => Promise.resolve())).toEqual([]);
       await setUpBackups();
       backedUp = await storedItems();
@@ -146,7 +155,9 @@ describeWithLab("the shop", () => {
       const members = await tasksOf("shop_db", "shop_db-etcd");
       expect(await underOrders(() => shop.deploy("VERSION=2"))).toEqual([]);
       expect(await lastOrdersVersion()).toBe("2");
-      expect(await underOrders(() => shop.skep("rollback", "-p", "shop"))).toEqual([]);
+      // A pipeline may still have the client of the last release.
+      const rollBack = () => withReleasedClient(() => shop.skep("rollback", "-p", "shop"));
+      expect(await underOrders(rollBack)).toEqual([]);
       expect(await lastOrdersVersion()).toBe("1");
       expect(await tasksOf("shop_db", "shop_db-etcd")).toBe(members);
     });

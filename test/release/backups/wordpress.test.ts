@@ -119,17 +119,16 @@ describeIf("WordPress", condaObstacle(MINIO), () => {
 
       const { code, stderr } = await deployBadRelease();
       expect([code, stderr]).toEqual([1, expect.stringContaining("unknown directive")]);
-      const [, command = ""] = /To undo it, run: skep (.*)/.exec(stderr) ?? [];
-      const rollback = await skep(...command.split(" "));
-      expectSuccess(rollback);
       const history = (await skep("history", "-p", "blog")).stdout;
-      console.log([stderr, rollback.stdout, rollback.stderr, history].join("\n"));
+      console.log([stderr, history].join("\n"));
 
       const written = [...author.acknowledged];
       expect(await author.posts()).toEqual(expect.arrayContaining(written));
       await serves();
       expect([await specs(), await database()]).toEqual(before);
-      expect(history).toMatch(/succeeded +rollback to 1\n2 .* failed +cron, nginx, wordpress\n/);
+      expect(history).toMatch(
+        /succeeded +automatic rollback to 1\n2 .* failed +cron, nginx, wordpress\n/,
+      );
       expect((await skep(...DEPLOY, BLOG_FILE, "blog")).stdout).toMatch(
         /nothing has changed.*still at release 3/s,
       );

@@ -97,7 +97,7 @@ describeIf("the guides about deployments", obstacle, () => {
       const page = new Page("guides/rollback.md");
       await run("cp production.env .env");
       reader.write("Dockerfile", `${serving("third")}CMD ["sh", "-c", "echo broken; exit 3"]`);
-      await expect(run("skep deploy")).rejects.toThrow("broken");
+      await expect(run("skep deploy --rollback=false")).rejects.toThrow("broken");
       expect(await run(page.next())).toMatch(/\n3 .* failed /);
       expect(await run(page.next())).toContain("a rollback to release 2");
       expect(await run("skep service ls")).toMatch(/shop_web +replicated +1\/1/);

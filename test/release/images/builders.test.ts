@@ -77,7 +77,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       const [base, lib, ...files] = (await cluster.engineOn(engine).output(run)).split("\n");
       expect([base, lib]).toEqual([version, version]);
       expect(files.sort()).toEqual([".dockerignore", ...IGNORE_CASES.map((one) => one[2])].sort());
-      expect(await developer.output(deploy)).toContain("Keeping service shop_app");
+      expect(await developer.output(deploy)).toContain("nothing has changed");
     });
 
     test("an image with attestations runs on all hosts, and skopeo copies it both ways", async () => {

@@ -115,7 +115,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       write("notes.txt", "other");
       git("commit --quiet -am two");
       const output = await deploy(on("host1"));
-      expect(output).toContain("Keeping service site_web");
+      expect(output).toContain("nothing has changed");
       expect(output).toContain("The cluster already has skep.internal/site/web");
       expect(await inspect(".Version.Index")).toBe(before);
     });
@@ -159,7 +159,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
         write("page.txt", "apart");
         expect((await deploy(developer, "--build-log")).match(/^\w{12}: Pushed/gm)).toHaveLength(1);
         await expectOnAll("cat /site/page.txt", "apart");
-        expect(await deploy(developer)).toMatch(/cluster already has .*Keeping service site_web/s);
+        expect(await deploy(developer)).toMatch(/cluster already has .*nothing has changed/s);
       },
     );
 
@@ -204,7 +204,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
       await deploy(developer);
       await expectOnAll("cat /word", "7");
       expect(await skep("secret", "ls", "--quiet")).toBe("");
-      expect(await deploy(developer)).toContain("Keeping service site_web");
+      expect(await deploy(developer)).toContain("nothing has changed");
     });
 
     test("builds for several platforms", async () => {

@@ -110,7 +110,7 @@ describeWithLab("the guide to PostgreSQL", () => {
           "PostgreSQL: starting",
         );
       });
-      expect((await database.deploy(["--timeout=20s"])).code).toBe(1);
+      expect((await database.deploy(["--timeout=20s", "--rollback=false"])).code).toBe(1);
       const ids = await taskIds();
       expect(before.filter(({ task }) => ids.includes(task.ID))).toHaveLength(2);
       expect((await database.primary()).task.ID).toBe(primary.task.ID);

@@ -139,7 +139,7 @@ describeIf("OpenSSH", condaObstacle(RESTIC), () => {
       },
       "is cut off": {
         role: "follower",
-        moment: "Updating service",
+        moment: "update service",
         begin: (host) => cluster.lab.cut(host),
         end: (host) => cluster.lab.mend(host),
       },
@@ -151,7 +151,7 @@ describeIf("OpenSSH", condaObstacle(RESTIC), () => {
       },
       "loses its peers": {
         role: "leader",
-        moment: "Updating service",
+        moment: "update service",
         begin: async (host) => {
           for (const other of others(host)) await cluster.lab.cut(host, other);
         },
