@@ -115,6 +115,8 @@ export const ServicePlan = reply(
     ID: Text,
     /** The service's revision before the change. */
     PresentRevision: Int64,
+    /** Why the new tasks cannot start, with the remedy. */
+    Obstacle: Text,
   },
 );
 export type ServicePlan = Static<typeof ServicePlan>;

@@ -12,7 +12,7 @@ import { isJob } from "./service.js";
 export const DEFAULT_ORDER_LABEL = "skep.default-order";
 
 export const ORDER_KINDS = ["update", "rollback"] as const;
-type OrderKind = (typeof ORDER_KINDS)[number];
+export type OrderKind = (typeof ORDER_KINDS)[number];
 
 /** The managers that read this format of the state also know the label. */
 export const DEFAULT_ORDER_FORMAT = 9;

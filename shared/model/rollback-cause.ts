@@ -2,6 +2,7 @@
 export type RollbackCause =
   | "canary-errors"
   | "canary-timeout"
+  | "cannot-start"
   | "failed-tasks"
   | "not-ready"
   | "user"

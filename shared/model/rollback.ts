@@ -10,7 +10,7 @@ function wasAborted(update: UpdateProgress): boolean {
 
 /** Whether the message has details of the cause that no ended task shows. */
 export function keepsMessage(update: UpdateProgress): boolean {
-  return wasAborted(update) || update.cause === "not-ready";
+  return wasAborted(update) || update.cause === "not-ready" || update.cause === "cannot-start";
 }
 
 export function wasRequestedByUser(update: UpdateProgress): boolean {

@@ -45,6 +45,8 @@ export interface Task {
   readonly generics?: readonly GenericShare[];
   /** Set during a rebalance: the node of the task that this one replaces. */
   readonly relieves?: NodeId;
+  /** Set by a stop-first update: the task that serves until this one is prepared, and then stops. */
+  readonly replaces?: TaskId;
   /** The number of the run of a scheduled job that it belongs to. */
   readonly run?: number;
   /** Set if it takes the place of a task that an operation on its volumes has stopped with this hold. */

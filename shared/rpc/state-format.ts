@@ -139,7 +139,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
   {
     Revision: 12,
     RouteAnswer: 2,
-    Task: 19,
+    Task: 20,
     TaskStatus: 10,
   },
 ];

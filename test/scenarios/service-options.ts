@@ -16,6 +16,7 @@ import type { Placement, RestartPolicy } from "../../shared/docker-api/task-spec
 import { MIN_AVAILABLE_LABEL } from "../../shared/model/availability.js";
 import { CANARY_LABELS } from "../../shared/model/canary.js";
 import { DEFAULT_ORDER_LABEL } from "../../shared/model/default-order.js";
+import { DEFAULT_PARALLELISM_LABEL } from "../../shared/model/default-parallelism.js";
 import { VOLUMES_STAY_LABEL } from "../../shared/model/local-volumes.js";
 import { ROUTE_LABEL } from "../../shared/model/route.js";
 import { READY } from "../../shared/model/settings/table/ready.js";
@@ -93,6 +94,13 @@ const EDITS: Readonly<Record<string, (spec: ServiceSpec, value: string) => Servi
   route: (spec, value) => withLabel(spec, ROUTE_LABEL, value),
   watch: (spec, value) => withLabel(spec, WATCH.labels.duration, value),
   "default-order": (spec, value) => withLabel(spec, DEFAULT_ORDER_LABEL, value),
+  "default-parallelism": (spec, value) => withLabel(spec, DEFAULT_PARALLELISM_LABEL, value),
+  "host-port": (spec, value) => ({
+    ...spec,
+    EndpointSpec: {
+      Ports: [{ TargetPort: 80, PublishedPort: Number(value), PublishMode: "host" }],
+    },
+  }),
   order: (spec, value) => editUpdate(spec, { Order: value as NonNullable<UpdateConfig["Order"]> }),
 };
 

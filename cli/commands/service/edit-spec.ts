@@ -9,6 +9,7 @@ import type {
   TaskSpec,
 } from "../../../shared/docker-api/task-spec.js";
 import { ORDER_KINDS, withChosenOrders } from "../../../shared/model/default-order.js";
+import { withStatedParallelism } from "../../../shared/model/default-parallelism.js";
 import { portKey } from "../../../shared/model/port-key.js";
 import { storedLabel } from "../../../shared/model/settings/find-setting.js";
 import { UsageError } from "../../errors.js";
@@ -26,7 +27,8 @@ import type { UpdateFlags } from "./update-flags.js";
  */
 export function editedSpec(stored: ServiceSpec, flags: UpdateFlags): ServiceSpec {
   const chosen = ORDER_KINDS.filter((kind) => flags[`${kind}-order`] !== undefined);
-  const before = withChosenOrders(stored, chosen);
+  const stated = ORDER_KINDS.filter((kind) => flags[`${kind}-parallelism`] !== undefined);
+  const before = withStatedParallelism(withChosenOrders(stored, chosen), stated);
   const labels = {
     add: flags["label-add"],
     remove: flags["label-rm"]?.flatMap((label) => [label, storedLabel(label)]),

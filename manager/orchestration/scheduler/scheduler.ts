@@ -15,11 +15,12 @@ import { ControlLoop } from "../../loops/control-loop.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
-import { ClusterState, type Decisions, isWaiting, type Refusal } from "./core/cluster-state.js";
+import { ClusterState, type Decisions, isWaiting } from "./core/cluster-state.js";
 import { countWaiting, type WaitingReason } from "./core/count-waiting.js";
 import { observeCommand, observeInSteps } from "./core/observe.js";
 import { placeReplacements } from "./core/place-replacements.js";
 import { assignmentOf, type Placement } from "./core/place-tasks.js";
+import type { Refusal } from "./core/refusals.js";
 
 /** Large enough for efficient log writes, small enough not to block the event loop. */
 const PLACEMENTS_PER_PASS = 4_000;
@@ -62,7 +63,7 @@ export class Scheduler implements LeaderLoop {
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const state = new ClusterState();
+    const state = new ClusterState({ task: (id) => this.#store.committed.task(id) });
     const loop = this.#loop;
     const missed: (readonly StoreEvent[])[] = [];
     const watch = this.#store.watch(({ events }) => {

@@ -39,6 +39,7 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
   service: [
     "skep.backup",
     "skep.default-order",
+    "skep.default-parallelism",
     "skep.dns-challenge",
     "skep.import.cronjob",
     "skep.import.handed-over",

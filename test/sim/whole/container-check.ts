@@ -61,7 +61,9 @@ export class ContainerCheck implements Check {
       if (event.type !== "task" || event.before !== undefined || !event.after) continue;
       const { after: made } = event;
       this.#recordGrace(made);
-      const old = stopped.get(slotName(made));
+      const old = made.replaces
+        ? this.#context.view.task(made.replaces)
+        : stopped.get(slotName(made));
       if (old !== undefined) this.#predecessors.set(made.id, old);
     }
   }
@@ -82,7 +84,8 @@ export class ContainerCheck implements Check {
     if (old === undefined || made === undefined || !this.#context.runs(old)) return;
     const { nodeId } = old;
     if (nodeId === undefined || !this.#context.isReachable(nodeId)) return;
-    const sinceMs = this.#context.nowMs - made.createdMs;
+    const { nowMs, tasks } = this.#context;
+    const sinceMs = nowMs - (tasks.get(old.id)?.stopRequestedMs ?? nowMs);
     // A start does not wait for tasks on a host that was lost, even briefly.
     if (this.#context.nodeUnchangedForMs(nodeId) <= sinceMs + DECIDED_MS) return;
     if (sinceMs > STOP_TIMEOUT_MS + (this.#graceMs.get(old.id) ?? 0)) return;

@@ -7,14 +7,23 @@ import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { genericCapacity, genericDemand } from "../../../shared/model/generic-resources.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
-import type { GenericShare } from "../../../shared/model/task.js";
-import { holdersOn } from "./holdings.js";
+import type { GenericShare, Task } from "../../../shared/model/task.js";
+import { holdersOn, roomSharedBy } from "./holdings.js";
 
 /** The generic resources of this kind that tasks on the node hold. */
 export function genericsOn(view: StoreView, nodeId: NodeId, kind: string): GenericShare[] {
-  return holdersOn(view, nodeId).flatMap(({ generics = [] }) =>
-    generics.filter((share) => share.kind === kind),
-  );
+  const holders = holdersOn(view, nodeId);
+  const shareOf = (task: Task | undefined): GenericShare =>
+    task?.generics?.find((share) => share.kind === kind) ?? { kind, count: 0 };
+  return holders.map((task) => {
+    const { count, names = [] } = shareOf(task);
+    const shared = shareOf(roomSharedBy(task, holders));
+    return {
+      kind,
+      count: Math.max(0, count - shared.count),
+      names: names.filter((name) => shared.names?.includes(name) !== true),
+    };
+  });
 }
 
 /** Assigned generic resources that the node does not have. */

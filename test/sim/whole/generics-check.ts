@@ -59,7 +59,7 @@ export class GenericsCheck implements Check {
     const { view } = this.#context;
     for (const { kind, names = [] } of task.generics ?? []) {
       for (const other of holdersOn(view, nodeId)) {
-        if (other.id === task.id) continue;
+        if (other.id === task.id || other.id === task.replaces) continue;
         const theirs = other.generics?.find((share) => share.kind === kind)?.names ?? [];
         const shared = names.find((name) => theirs.includes(name));
         if (shared === undefined) continue;

@@ -24,14 +24,27 @@ export function holdersOn(view: StoreView, nodeId: NodeId): readonly Task[] {
     .filter((task) => isPlaced(task) && !isTerminal(task.status.state));
 }
 
+/** The task among these whose room the successor shares, because it starts only after that task's end. */
+export function roomSharedBy(successor: Task, tasks: readonly Task[]): Task | undefined {
+  return tasks.find(({ id, nodeId }) => id === successor.replaces && nodeId === successor.nodeId);
+}
+
 export function reservedBy(view: StoreView, tasks: readonly Task[]): Amounts {
-  let [nanoCpus, memoryBytes] = [0, 0];
-  for (const { serviceId, revision } of tasks) {
-    const { Resources: resources } = view.revision(serviceId, revision)?.template ?? {};
-    nanoCpus += resources?.Reservations?.NanoCPUs ?? 0;
-    memoryBytes += resources?.Reservations?.MemoryBytes ?? 0;
+  let nanoCpus = 0;
+  let memoryBytes = 0;
+  for (const task of tasks) {
+    const own = reservationOf(view, task);
+    const shared = reservationOf(view, roomSharedBy(task, tasks));
+    nanoCpus += Math.max(0, own.nanoCpus - shared.nanoCpus);
+    memoryBytes += Math.max(0, own.memoryBytes - shared.memoryBytes);
   }
   return { nanoCpus, memoryBytes };
+}
+
+function reservationOf(view: StoreView, task: Task | undefined): Amounts {
+  const template = task && view.revision(task.serviceId, task.revision)?.template;
+  const { NanoCPUs = 0, MemoryBytes = 0 } = template?.Resources?.Reservations ?? {};
+  return { nanoCpus: NanoCPUs, memoryBytes: MemoryBytes };
 }
 
 export function fitsInto(capacity: Amounts, held: Amounts): boolean {

@@ -18,6 +18,7 @@ import {
   fitsInto,
   holdersOn,
   reservedBy,
+  roomSharedBy,
 } from "./holdings.js";
 
 /** Time from the scheduler's decision to its commit. */
@@ -51,7 +52,9 @@ export class PlacementCheck implements Check {
     if (node === undefined || revision === undefined) return;
     const slackMs = DECIDED_MS + this.#context.cluster.commitMs;
     if (this.#context.nodeUnchangedForMs(node.id) > slackMs) this.#checkNode(task, node, revision);
-    const others = holdersOn(view, node.id).filter(({ id }) => id !== task.id);
+    const others = holdersOn(view, node.id).filter(
+      ({ id }) => id !== task.id && id !== task.replaces,
+    );
     for (const port of portsOf(revision)) {
       const holder = others.find((other) => portsOf(this.#revisionOf(other)).includes(port));
       if (holder === undefined) continue;
@@ -92,7 +95,7 @@ export class PlacementCheck implements Check {
     const there = holdersOn(view, nodeId).filter(
       (other) => other.serviceId === serviceId && shouldRun(other.desired) && !later.has(other),
     );
-    if (there.length <= most) return;
+    if (there.filter((other) => !roomSharedBy(other, there)).length <= most) return;
     const detail = `with ${task.id}, ${nodeId} has ${there.length} of ${serviceId}`;
     this.#context.reportViolation("max replicas per node hold", detail);
   }

@@ -1,6 +1,7 @@
 /** Deployments of routed services, with the default order of `skep deploy`. */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { withDefaultOrder } from "../../../shared/model/default-order.js";
+import { ORDER_KINDS, withDefaultOrder } from "../../../shared/model/default-order.js";
+import { withDefaultParallelism } from "../../../shared/model/default-parallelism.js";
 import { ROUTE_LABEL } from "../../../shared/model/route.js";
 import { isJob } from "../../../shared/model/service.js";
 import { pick } from "../pick.js";
@@ -29,5 +30,6 @@ function routed(spec: ServiceSpec): ServiceSpec {
   const { Order: _update, ...UpdateConfig } = spec.UpdateConfig ?? {};
   const { Order: _rollback, ...RollbackConfig } = spec.RollbackConfig ?? {};
   const Labels = { [ROUTE_LABEL]: `${spec.Name ?? ""}.test:80` };
-  return withDefaultOrder({ ...spec, Labels, UpdateConfig, RollbackConfig });
+  const ordered = withDefaultOrder({ ...spec, Labels, UpdateConfig, RollbackConfig });
+  return withDefaultParallelism(ordered, ORDER_KINDS);
 }

@@ -1,5 +1,5 @@
 /**
- * Checks the tasks in the store: a slot has one active task, or two during a start-first
+ * Checks the tasks in the store: a slot has one active task, or two during a
  * replacement; states only go forward; a task never changes its node; and no task is deleted while
  * it may still run.
  */
@@ -76,7 +76,8 @@ export class SlotCheck implements Check {
     const service = view.service(made.serviceId);
     if (others.length === 0 || service === undefined || !shouldRun(made.desired)) return;
     const moves = [made, ...others].some(({ relieves }) => relieves !== undefined);
-    if (others.length === 1 && (moves || maySucceedStartFirst(service))) return;
+    const waits = made.desired === "ready" && made.replaces === others[0]?.id;
+    if (others.length === 1 && (moves || waits || maySucceedStartFirst(service))) return;
     const detail = `${slotName(made)} has ${made.id} beside ${others.map(({ id }) => id).join()}`;
     this.#context.reportViolation("a slot has one task, or two start-first", detail);
   }

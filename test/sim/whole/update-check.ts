@@ -1,12 +1,14 @@
 /**
  * Checks rolling updates: an update takes down at most `Parallelism` slots, and none with
  * start-first; a paused update waits for the user; an update completes when all tasks are new and
- * were monitored; it stops only after too many failures; and a rollback is never rolled back.
+ * were monitored; no task that could serve stops before its successor's container exists;
+ * it stops only after too many failures; and a rollback is never rolled back.
  */
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { UpdateConfig } from "../../../shared/docker-api/service-spec.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import { DEFAULT_ORDER_LABEL } from "../../../shared/model/default-order.js";
+import { startsTogether } from "../../../shared/model/default-parallelism.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
@@ -29,6 +31,7 @@ const NS_PER_MS = 1e6;
 const DECIDED_MS = 60;
 /** Time from the decisive failure until the update stops, without faults of the leader. */
 const STOPS_WITHIN_MS = 3_000;
+const PREPARED_STATES: readonly string[] = ["ready", "running", "complete"];
 
 export class UpdateCheck implements Check {
   readonly #context: CheckContext;
@@ -128,7 +131,7 @@ export class UpdateCheck implements Check {
    */
   #checkStopped(old: Task, events: readonly StoreEvent[]): void {
     const service = this.#context.view.service(old.serviceId);
-    if (service === undefined || old.status.state !== "running" || old.slot === 0) return;
+    if (service === undefined || old.status.state !== "running") return;
     const eligibility = this.#eligibilityOf(old);
     if (eligibility === "lost") return;
     const remaining = this.#context.view
@@ -137,6 +140,9 @@ export class UpdateCheck implements Check {
       .filter((other) => slotName(other) === slotName(old));
     const [next] = remaining;
     if (next === undefined || this.#isNewer(old, next)) return;
+    const isUpdate = eligibility === "eligible" && next.revision !== old.revision;
+    if (isUpdate) this.#checkPrepared(old, next, service);
+    if (old.slot === 0 || next.replaces === old.id) return;
     const { Order: order = "stop-first" } =
       eligibility === "leaving" ? (service.frame.UpdateConfig ?? {}) : settingsOf(service).config;
     const isMade = events.some(({ type, before, after }) => {
@@ -149,6 +155,25 @@ export class UpdateCheck implements Check {
     if (service.frame.Labels?.[DEFAULT_ORDER_LABEL] && !isPlaced(next) && next.status.error) return;
     const detail = `${old.id} runs at ${slotName(old)} and is stopped (${eligibility}), ${next.id} is ${next.status.state}`;
     this.#context.reportViolation("start-first, the old is stopped once the new runs", detail);
+  }
+
+  #checkPrepared(old: Task, next: Task, service: Service): void {
+    const detail = `${old.id} at ${slotName(old)} is stopped, and ${next.id} is ${next.status.state}`;
+    if (!PREPARED_STATES.includes(next.status.state))
+      this.#context.reportViolation("nothing stops for a successor that cannot start", detail);
+    if (next.replaces === old.id && service.update?.state.endsWith("paused") === true)
+      this.#context.reportViolation("a paused update stops no task first", detail);
+  }
+
+  /** A successor waits beside its old task, and says why it has no node. */
+  #hasBlockedSuccessor({ id }: Service): boolean {
+    const wanted = this.#context.view.tasksOfService(id).filter((task) => shouldRun(task.desired));
+    return wanted.some(
+      (next) =>
+        !isPlaced(next) &&
+        next.status.error !== undefined &&
+        wanted.some((old) => slotName(old) === slotName(next) && old.status.state === "running"),
+    );
   }
 
   /** The node is overcommitted, and no other node can take the replacement. */
@@ -289,6 +314,7 @@ export class UpdateCheck implements Check {
       const detail = `${after.id} becomes ${to}, and should ${config.FailureAction ?? "pause"}`;
       this.#context.reportViolation("an update follows its failure action", detail);
     }
+    if (this.#hasBlockedSuccessor(before)) return;
     const firsts = [...this.#progress.of(before).firsts.values()];
     const failed = firsts.filter((first) => hasFailed(first, monitorMs)).length;
     // The fate of tasks on lost nodes is unknown.
@@ -321,8 +347,9 @@ function settingsOf({ frame, update }: Service): Settings {
   const isRollback = update?.state.startsWith("rollback_") === true;
   const config: UpdateConfig = (isRollback ? frame.RollbackConfig : frame.UpdateConfig) ?? {};
   const { Parallelism: parallelism = 1, Delay: delay = 0, Monitor: monitor = 0 } = config;
+  const together = startsTogether(frame, isRollback ? "rollback" : "update");
   return {
-    parallelism: parallelism === 0 ? Number.POSITIVE_INFINITY : parallelism,
+    parallelism: parallelism === 0 || together ? Number.POSITIVE_INFINITY : parallelism,
     delayMs: delay / NS_PER_MS,
     monitorMs: monitor / NS_PER_MS,
     maxFailureRatio: config.MaxFailureRatio ?? 0,

@@ -14,6 +14,7 @@ import {
   type ExplainContext,
 } from "../../../orchestration/explain/core/explain-service.js";
 import { describeHeldStops } from "../../../orchestration/explain/core/held-stops.js";
+import { planObstacle } from "../../../orchestration/explain/core/plan-obstacle.js";
 import type { PlannedStep } from "../../../orchestration/explain/core/planned-steps.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { waitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
@@ -37,12 +38,14 @@ export function dryRunChange(
   const activeTasks = simulation.view
     .tasksOfService(serviceId)
     .filter(({ desired, status }) => shouldRun(desired) && !isTerminal(status.state));
-  const { steps, outlook } = dryRun(simulation, serviceId, input.observations);
+  const result = dryRun(simulation, serviceId, input.observations);
+  const { steps, outlook } = result;
   const { view } = simulation;
   const service = view.service(serviceId);
   assert(service !== undefined, `service ${serviceId} disappeared during the dry run`);
   if (outlook === "waiting")
     Warnings.push(...describeHeldStops(contextFor(simulation, service, input.observations)));
+  const Obstacle = planObstacle(view, service, before, result);
   const plannedSteps = showSteps(view, serviceId, steps);
   const unchangedSteps = before === undefined ? [] : stepsWithoutChange(input, serviceId);
   return {
@@ -55,6 +58,7 @@ export function dryRunChange(
     Totals: totalsOf(steps, activeTasks.length),
     Unchanged: canonicalText(plannedSteps) === canonicalText(unchangedSteps),
     Warnings,
+    ...(Obstacle !== undefined && { Obstacle }),
   };
 }
 

@@ -26,7 +26,7 @@ export function actionReason(action: Action, context: ServiceContext): string {
         ? `canary of revision ${action.task.revision}; the update then holds`
         : createReason(action.task.slot, context);
     case "replace-task": {
-      const old = view.task(action.taskId);
+      const old = view.task(action.successor.replaces ?? action.taskId);
       if (old === undefined) return "";
       if (action.successor.move !== undefined) return "rebalanced to a node with fewer tasks";
       return replaceReason(old, action.successor.revision, context);
@@ -142,6 +142,8 @@ function surplusReason(task: Task, context: ServiceContext): string {
 /** Two tasks in one slot: one replaces the other. */
 function replacementReason(task: Task, newest: Task, context: ServiceContext): string {
   if (newest.id === task.id) return "superseded before it was running";
+  if (newest.replaces === task.id && newest.status.state === "ready")
+    return "its replacement is prepared";
   if (isReady(newest) || newest.status.state === "complete") {
     return "its replacement is running";
   }

@@ -14,6 +14,7 @@ import { actionChanges } from "../../orchestrator/core/action-changes.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
 import { reconcileService } from "../../orchestrator/core/reconcile-service.js";
 import { ServiceContext } from "../../orchestrator/core/service-context.js";
+import type { Succession } from "../../orchestrator/core/updater/successor-room.js";
 import { isUpdatePaused } from "../../orchestrator/core/updater/update-settings.js";
 import { PlanRecorder } from "./plan-recorder.js";
 import type { Outlook, PlannedStep } from "./planned-steps.js";
@@ -23,6 +24,8 @@ import type { SimulatedState } from "./simulated-state.js";
 export interface DryRunResult {
   readonly steps: readonly PlannedStep[];
   readonly outlook: Outlook;
+  /** The update fails, because this successor has no node or not its volumes. */
+  readonly blocked?: Succession;
 }
 
 /**
@@ -46,17 +49,23 @@ export function dryRun(
   const recorder = new PlanRecorder(simulation.view.tasksOfService(serviceId));
   let timers = observations.timersOf(serviceId);
   let taskReads = 0;
+  let blocked: Succession | undefined;
+  const result = (outlook: Outlook): DryRunResult => ({
+    steps: recorder.steps,
+    outlook,
+    ...(blocked && { blocked }),
+  });
   simulation.update(({ view, apply }) => {
     simulateShutdowns(view, serviceId, simulation.time.atMs).forEach(apply);
   });
   for (;;) {
-    const { steps } = recorder;
     taskReads += TASK_READS_PER_PASS + simulation.view.tasksOfService(serviceId).length;
-    if (taskReads > TASK_READS_MAX || steps.length >= STEPS_MAX) return { steps, outlook: "more" };
+    if (taskReads > TASK_READS_MAX || recorder.stepCount >= STEPS_MAX) return result("more");
     const { view, time } = simulation;
     const ready = observations.readyTimesAt(time.nowMs);
     const plan = reconcileService(view, serviceId, time, timers, ready);
     timers = plan.timers;
+    blocked ??= plan.blocked;
     const executed = executeActions(simulation, serviceId, plan.actions, recorder);
     const allocated = simulation.allocate();
     const placed = simulation.schedule();
@@ -68,11 +77,8 @@ export function dryRun(
     if (executed || allocated || placed || reported) continue;
     const { held = [], wakeInMs } = plan;
     if (wakeInMs === undefined)
-      return {
-        steps,
-        outlook: held.length > 0 ? "waiting" : outlookOf(simulation.view, serviceId),
-      };
-    if (simulation.elapsedMs + wakeInMs > HORIZON_MS) return { steps, outlook: "more" };
+      return result(held.length > 0 ? "waiting" : outlookOf(simulation.view, serviceId));
+    if (simulation.elapsedMs + wakeInMs > HORIZON_MS) return result("more");
     simulation.advance(wakeInMs);
   }
 }

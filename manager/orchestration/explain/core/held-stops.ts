@@ -1,4 +1,5 @@
 /** Says what waits for a service's minimum of ready tasks. */
+import { stoppedTask } from "../../orchestrator/core/admit-stops.js";
 import { NO_TIMERS, reconcileService } from "../../orchestrator/core/reconcile-service.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import { actionReason } from "./action-reason.js";
@@ -12,7 +13,7 @@ export function describeHeldStops(context: ServiceContext): string[] {
   if (availability === undefined) return [];
   const { held = [] } = reconcileService(view, service.id, time, NO_TIMERS);
   return held.slice(0, SHOWN_MAX).flatMap((action) => {
-    const task = "taskId" in action ? view.task(action.taskId) : undefined;
+    const task = stoppedTask(action, context);
     if (task === undefined) return [];
     const reason = actionReason(action, context) || "an operation on its volumes";
     return `${availability.describe()}, so ${taskName(view, task)} is not stopped yet (${reason})`;

@@ -16,8 +16,15 @@ import type { PlannedAction, PlannedStep } from "./planned-steps.js";
 interface Step {
   readonly afterMs: number;
   readonly awaits: PlannedStep["awaits"];
-  readonly actions: PlannedAction[];
+  readonly entries: Entry[];
 }
+
+/** Later actions may amend an entry, or withdraw it. */
+interface Entry {
+  action: PlannedAction | undefined;
+}
+
+const NO_ROOM = "no room to start first";
 
 export class PlanRecorder {
   readonly #steps: Step[] = [];
@@ -27,15 +34,14 @@ export class PlanRecorder {
   readonly #unplaced = new Map<TaskId, (toNode: Task) => void>();
   /** Tasks created during the dry run, with the time of their step. */
   readonly #createdAtMs = new Map<TaskId, number>();
-  /** Tasks that are replaced start-first: the replacement entry covers their stop. */
-  readonly #replaced = new Map<
-    TaskId,
-    { readonly newTaskId: TaskId; readonly stopsFirst: () => void }
-  >();
+  /** The entry of each task that the dry run has created. */
+  readonly #entries = new Map<TaskId, Entry>();
+  /** The successors of tasks that stop later: the entry of the replacement covers that stop. */
+  readonly #successors = new Map<TaskId, TaskId>();
 
   /** @param tasks of the service, at the start of the dry run */
   constructor(tasks: readonly Task[]) {
-    this.#current = { afterMs: 0, awaits: "nothing", actions: [] };
+    this.#current = { afterMs: 0, awaits: "nothing", entries: [] };
     for (const task of tasks.filter(waitsForNode)) {
       this.#unplaced.set(task.id, ({ id: taskId, revision, nodeId: toNodeId }) => {
         const slot = slotKey(task);
@@ -46,7 +52,16 @@ export class PlanRecorder {
   }
 
   get steps(): readonly PlannedStep[] {
-    return this.#steps;
+    return this.#steps
+      .map(({ entries, ...step }) => ({
+        ...step,
+        actions: entries.map(({ action }) => action).filter((action) => action !== undefined),
+      }))
+      .filter(({ actions }) => actions.length > 0);
+  }
+
+  get stepCount(): number {
+    return this.#steps.length;
   }
 
   /** The next step depends on status reports of agents. */
@@ -56,7 +71,7 @@ export class PlanRecorder {
 
   /** Starts the step for the actions that are executed now. */
   beginStep(afterMs: number): void {
-    this.#current = { afterMs, awaits: this.#awaits, actions: [] };
+    this.#current = { afterMs, awaits: this.#awaits, entries: [] };
   }
 
   /** Call before the action is executed. */
@@ -69,8 +84,16 @@ export class PlanRecorder {
         return;
       }
       case "replace-task": {
-        const old = context.view.task(action.taskId);
-        if (old !== undefined) this.#recordReplacement(old, action, newTaskId, reason);
+        const old = context.view.task(action.successor.replaces ?? action.taskId);
+        if (old === undefined) return;
+        const isFallback = old.id !== action.taskId && this.#unplaced.has(action.taskId);
+        if (isFallback) this.#withdraw(action.taskId);
+        this.#recordReplacement(
+          old,
+          action,
+          newTaskId,
+          isFallback ? `${reason}; ${NO_ROOM}` : reason,
+        );
         return;
       }
       case "start-task": {
@@ -82,13 +105,9 @@ export class PlanRecorder {
         return;
       }
       case "stop-task":
-      case "remove-task": {
-        const replaced = this.#replaced.get(action.taskId);
-        if (replaced === undefined)
-          this.#recordTaskChange(context.view.task(action.taskId), "stop", reason);
-        else if (this.#unplaced.has(replaced.newTaskId)) replaced.stopsFirst();
+      case "remove-task":
+        this.#recordStop(action.taskId, reason, context.view);
         return;
-      }
       case "observe-update":
       case "roll-back":
         this.#add({ kind: "update", reason });
@@ -118,7 +137,7 @@ export class PlanRecorder {
 
   #recordReplacement(
     old: Task,
-    { order, successor: { slot, revision } }: Extract<Action, { kind: "replace-task" }>,
+    { order, successor: { replaces, revision, slot } }: Extract<Action, { kind: "replace-task" }>,
     newTaskId: TaskId,
     reason: string,
   ): void {
@@ -128,10 +147,29 @@ export class PlanRecorder {
       return;
     }
     const from = isPlaced(old) && old.nodeId !== undefined ? { fromNodeId: old.nodeId } : {};
-    const amend = this.#addCreation({ kind: "replace", ...creation, order, ...from }, newTaskId);
-    const stopsFirst = (): void =>
-      amend({ order: "stop-first", reason: `${reason}; no room to start first` });
-    if (order === "start-first") this.#replaced.set(old.id, { newTaskId, stopsFirst });
+    this.#addCreation({ kind: "replace", ...creation, order, ...from }, newTaskId);
+    if (order === "start-first" || replaces !== undefined) this.#successors.set(old.id, newTaskId);
+  }
+
+  #recordStop(taskId: TaskId, reason: string, view: StoreView): void {
+    const successorId = this.#successors.get(taskId);
+    const entry = successorId && this.#entries.get(successorId);
+    if (successorId !== undefined && entry?.action !== undefined) {
+      const { action } = entry;
+      if (action.order === "start-first" && this.#unplaced.has(successorId))
+        entry.action = { ...action, order: "stop-first", reason: `${action.reason}; ${NO_ROOM}` };
+      return;
+    }
+    const replacedId = this.#entries.get(taskId)?.action?.taskId;
+    const isWithdrawn = replacedId !== undefined && view.task(replacedId)?.desired === "running";
+    if (isWithdrawn) this.#withdraw(taskId);
+    else this.#recordTaskChange(view.task(taskId), "stop", reason);
+  }
+
+  /** A successor that is given up while its old task serves changes nothing for the user. */
+  #withdraw(taskId: TaskId): void {
+    const entry = this.#entries.get(taskId);
+    if (entry !== undefined) entry.action = undefined;
   }
 
   #recordTaskChange(task: Task | undefined, kind: "start" | "stop", reason: string): void {
@@ -141,24 +179,20 @@ export class PlanRecorder {
     this.#add({ kind, slot: slotKey(task), taskId, revision, ...at, reason });
   }
 
-  /** @returns a function that amends the entry */
-  #addCreation(action: PlannedAction, newTaskId: TaskId): (change: Partial<PlannedAction>) => void {
+  #addCreation(action: PlannedAction, newTaskId: TaskId): void {
     this.#createdAtMs.set(newTaskId, this.#current.afterMs);
-    const { actions } = this.#current;
-    const index = actions.length;
-    this.#add(action);
-    const amend = (change: Partial<PlannedAction>): void => {
-      actions[index] = { ...(actions[index] ?? action), ...change };
-    };
-    this.#unplaced.set(newTaskId, ({ nodeId }) => {
-      if (nodeId !== undefined) amend({ toNodeId: nodeId });
+    const entry = this.#add(action);
+    this.#entries.set(newTaskId, entry);
+    this.#unplaced.set(newTaskId, ({ nodeId: toNodeId }) => {
+      if (toNodeId !== undefined) entry.action &&= { ...entry.action, toNodeId };
     });
-    return amend;
   }
 
-  #add(action: PlannedAction): void {
-    if (this.#current.actions.length === 0) this.#steps.push(this.#current);
-    this.#current.actions.push(action);
+  #add(action: PlannedAction): Entry {
+    if (this.#current.entries.length === 0) this.#steps.push(this.#current);
+    const entry = { action };
+    this.#current.entries.push(entry);
+    return entry;
   }
 }
 

@@ -143,14 +143,14 @@ export class SimulatedState {
 
   /** Builds the node loads in steps; otherwise the first pass of the scheduler does so at once. */
   *loadScheduler(): Generator<undefined, void> {
-    const scheduler = new ClusterState();
+    const scheduler = new ClusterState(this.#state);
     yield* observeInSteps(scheduler, this.#state);
     this.#scheduler = scheduler;
   }
 
   #schedulerState(): ClusterState {
     if (this.#scheduler === undefined) {
-      this.#scheduler = new ClusterState();
+      this.#scheduler = new ClusterState(this.#state);
       observeAll(this.#scheduler, this.#state);
     }
     return this.#scheduler;

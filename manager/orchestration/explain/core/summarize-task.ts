@@ -2,6 +2,7 @@
 import { formatDuration } from "../../../../shared/core/format-duration.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { roleOf } from "../../../../shared/model/primary.js";
+import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
@@ -90,6 +91,8 @@ function startCondition(task: Task, context: ServiceContext): string {
     return `starts in ${formatDuration(waitMs)} (${why})`;
   }
   const { view, service } = context;
+  if (predecessorOf(view, task) !== undefined)
+    return "the previous task serves until this one is prepared";
   const slot = slotOf(slotKey(task), tasksOfSlot(view, service.id, slotKey(task)));
   return isOccupied(slot, context) ? "starts when the previous task has stopped" : "about to start";
 }

@@ -48,7 +48,8 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
       if (old === undefined || !shouldRun(old.desired)) return [];
       if (!nodeExists(view, action.successor.move?.to ?? action.successor.slot)) return [];
       const created = create(view, { ...action.successor, run: old.run }, context, old);
-      if (action.order === "stop-first") return [stop(old, "shutdown"), created];
+      const stopsNow = action.order === "stop-first" && action.successor.replaces !== old.id;
+      if (stopsNow) return [stop(old, "shutdown"), created];
       return activeTasks(view, serviceId, { slot: slotKey(old), run: old.run }).length === 1
         ? [created]
         : [];
@@ -207,6 +208,7 @@ function create(
       desired: task.desired,
       status: initialStatus(view, serviceId, task.revision, atMs),
       ...placementOf(view, { serviceId, atMs }, task),
+      ...(task.replaces !== undefined && { replaces: task.replaces }),
       ...(restartsAtMs.length === 0 ? {} : { restartsAtMs }),
       ...(expectedAnswers && { expectedAnswers }),
       ...(task.run !== undefined && { run: task.run, ...addressEnvironment(view, serviceId) }),

@@ -22,6 +22,8 @@ export interface NewTask {
   /** `ready` if the task must wait for its restart delay or for its predecessor to stop. */
   readonly desired: "ready" | Goal;
   readonly restarts: RestartHistory;
+  /** The task that serves until the new one is prepared. */
+  readonly replaces?: TaskId;
   /** Set by the rebalancer: the new task is bound to the node `to`. */
   readonly move?: { readonly from: NodeId; readonly to: NodeId };
   /** Set for the successor of a task that an operation stops. It waits on that task's node. */
@@ -48,7 +50,10 @@ export type Action =
   | {
       readonly kind: "replace-task";
       readonly taskId: TaskId;
-      /** With `start-first` the old task keeps running until the new one runs. */
+      /**
+       * With `start-first` the old task keeps running until the new one runs. With `stop-first` it
+       * stops at once, unless the successor names it in `replaces`.
+       */
       readonly order: "stop-first" | "start-first";
       readonly successor: NewTask;
     }

@@ -28,10 +28,12 @@ export function admitStops(planned: readonly Action[], context: ServiceContext):
   return { actions, held };
 }
 
-function stoppedTask(action: Action, { view }: ServiceContext): Task | undefined {
+/** The task that the action stops, now or once its successor is prepared. */
+export function stoppedTask(action: Action, { view }: ServiceContext): Task | undefined {
   if (!("taskId" in action) || action.kind === "start-task") return undefined;
-  if (action.kind === "replace-task" && action.order === "start-first") return undefined;
-  return view.task(action.taskId);
+  if (action.kind !== "replace-task") return view.task(action.taskId);
+  if (action.order === "start-first") return undefined;
+  return view.task(action.successor.replaces ?? action.taskId);
 }
 
 /** The override of an update does not extend to a drain or a move that waits at the same time. */

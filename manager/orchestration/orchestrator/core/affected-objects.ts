@@ -11,9 +11,8 @@ import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { servicesOnShare } from "../../../volumes/core/distributed.js";
 import { VolumeIndex } from "../../../volumes/core/volume-index.js";
-import { isRefused } from "./make-room.js";
 import { affectsEligibility } from "./node-eligibility.js";
-import { slotKey, tasksOfSlot } from "./slot.js";
+import { isRefused, slotKey, tasksOfSlot } from "./slot.js";
 import { holdsOfTasks } from "./volume-stops.js";
 
 /** Objects to reconcile. */
@@ -83,6 +82,7 @@ function affectedByTask(
         (isTerminal(state) && !isTerminal(before.status.state)) ||
         (changesReadiness(before, after) &&
           (followsReadiness(after.serviceId) || hasPredecessor(after, view))) ||
+        (after.replaces !== undefined && state === "ready") ||
         wasRefused(before, after, view) ||
         advancesStop(before, after, view) ||
         placedOnUnavailable(before, after, view);
@@ -132,7 +132,7 @@ function advancesStop(before: Task, after: Task, view: StoreView): boolean {
   return Mounts.length > 0 && holdsOfTasks(view, serviceId).has(id);
 }
 
-/** There is no room for the task of a rebalance, or of another start-first replacement. */
+/** There is no room for the task of a rebalance, or of another replacement whose old task still runs. */
 function wasRefused(before: Task, after: Task, view: StoreView): boolean {
   if (after.status.error === before.status.error) return false;
   return after.relieves !== undefined || (isRefused(after) && hasPredecessor(after, view));

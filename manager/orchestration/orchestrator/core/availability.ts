@@ -11,6 +11,7 @@ import { isCanary } from "../../../../shared/model/canary.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
+import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { absentTasks } from "./absent-tasks.js";
 import { type SlotKey, slotKey } from "./slot.js";
@@ -22,7 +23,7 @@ export class Availability {
   readonly #name: string;
   /** The tasks that may be serving. All others can always be stopped. */
   readonly #protected = new Map<TaskId, SlotKey>();
-  /** Those that are known to serve, and that no operation on volumes is about to stop. A slot counts once. */
+  /** Those that are known to serve, and that no update or operation on volumes is about to stop. A slot counts once. */
   readonly #counted = new Map<SlotKey, readonly TaskId[]>();
 
   /** Undefined for a service without a minimum. */
@@ -35,13 +36,20 @@ export class Availability {
     this.#name = serviceName(service.frame);
     const absent = absentTasks(view, service.id);
     const claims = claimsOfTasks(view, service.id);
-    for (const task of view.tasksOfService(service.id)) {
+    const tasks = view.tasksOfService(service.id);
+    const replaced = new Set(
+      tasks
+        .filter(({ desired, status }) => desired === "ready" && !isTerminal(status.state))
+        .map(({ replaces }) => replaces),
+    );
+    for (const task of tasks) {
       const node = task.nodeId && view.node(task.nodeId);
       // Canaries may be aborted at any time, and writes to an outdated copy are lost.
       if (!mayBeAvailable(task, node) || isCanary(service, task) || usesWrongCopy(view, task))
         continue;
       if (node?.spec.DrainIgnoresMinAvailable || claims.get(task.id) === "forced") continue;
       this.#protected.set(task.id, slotKey(task));
+      if (replaced.has(task.id)) continue;
       if (isAvailable(task, node) && !claims.has(task.id) && !(task.id in absent))
         this.#counted.set(slotKey(task), [...this.#countedIn(slotKey(task)), task.id]);
     }

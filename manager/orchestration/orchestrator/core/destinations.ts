@@ -9,8 +9,10 @@ import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { type Demand, demandOf } from "../../scheduler/core/demand.js";
-import { classAccepts, nodeAccepts } from "../../scheduler/core/filters.js";
+import type { FilterFailure } from "../../scheduler/core/filter-failure.js";
+import { classAccepts, filterFailures, nodeAccepts } from "../../scheduler/core/filters.js";
 import { NodeLoad } from "../../scheduler/core/node-load.js";
+import { withMemberVolumes } from "../../scheduler/core/revision-state.js";
 
 export class Destinations {
   readonly #view: StoreView;
@@ -50,6 +52,16 @@ export class Destinations {
     return (
       classAccepts(load, demand, this.#serviceId) && nodeAccepts(load, demand, this.#serviceId)
     );
+  }
+
+  /** Why the node rejects this waiting task of the revision; empty if it accepts it. */
+  failures(node: Node, task: Task): readonly FilterFailure[] {
+    if (this.#demand === undefined) return [];
+    const service = this.#view.service(this.#serviceId);
+    const template = this.#view.revision(this.#serviceId, task.revision)?.template ?? {};
+    const demand =
+      task.nodeId === undefined ? withMemberVolumes(this.#demand, service, template) : this.#demand;
+    return filterFailures(this.#loadOf(node), demand, this.#serviceId);
   }
 
   /** Active tasks of all services on the node. */

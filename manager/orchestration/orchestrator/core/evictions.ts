@@ -53,11 +53,12 @@ function evict(task: Task, context: ServiceContext): readonly Action[] {
 
 /**
  * The old task stays until its start-first replacement runs. If no other node can take the
- * replacement, the old task is stopped anyway, or the node would stay overcommitted for ever.
+ * replacement, the old task is stopped anyway, or the node would stay overcommitted for ever. A
+ * stop-first successor may keep failing, so the old task does not wait for it.
  */
 function stopIfReplacementIsStuck(task: Task, successor: Task): readonly Action[] {
   const isStuck = successor.status.state === "pending" && successor.status.error !== undefined;
-  return isStuck ? [{ kind: "stop-task", taskId: task.id }] : [];
+  return isStuck || successor.replaces === task.id ? [{ kind: "stop-task", taskId: task.id }] : [];
 }
 
 function contextOf(task: Task, context: ServiceContext): ServiceContext {

@@ -14,6 +14,7 @@ import {
   reservationOf,
   subtractResources,
 } from "../../../../shared/model/resources.js";
+import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -70,6 +71,8 @@ export function tasksBeyondCapacity(view: StoreView, nodeId: NodeId): readonly T
   const excess: Task[] = [];
   const active = view.tasksOfNode(nodeId).filter((task) => shouldRun(task.desired));
   for (const task of active.filter(holdsResources).sort(byAge)) {
+    // A successor needs its room only after its predecessor has stopped.
+    if (predecessorOf(view, task)?.nodeId === nodeId) continue;
     const template = view.revision(task.serviceId, task.revision)?.template ?? {};
     const reserved = reservationOf(template);
     const { generics = [] } = task;

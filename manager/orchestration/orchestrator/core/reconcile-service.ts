@@ -5,6 +5,7 @@
  */
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
+import { predecessorOf } from "../../../../shared/model/successor.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -26,6 +27,7 @@ import { groupBySlot, type Slot } from "./slot.js";
 import { removeSlot, type SlotGroup, type SlotPlan } from "./slot-plan.js";
 import { NO_SETTLED_TIMES, planUpdate, type SettledTimes } from "./updater/plan-update.js";
 import { isNeededByUpdate } from "./updater/slot-progress.js";
+import type { Succession } from "./updater/successor-room.js";
 
 /** Times that the leader remembers per service between plans. A new leader starts with none. */
 export interface ServiceTimers {
@@ -42,6 +44,8 @@ export interface ServicePlan {
   readonly actions: readonly Action[];
   /** The actions that wait for the minimum of ready tasks. */
   readonly held?: readonly Action[];
+  /** The successor without a node or its volumes, for which these actions fail the update. */
+  readonly blocked?: Succession;
   /** Reconcile again after this time (ms). */
   readonly wakeInMs?: number;
   /** Reconcile again at this time of the wall clock, for a schedule. */
@@ -67,7 +71,7 @@ export function reconcileService(
     return oneOff
       ? { actions: [{ kind: "remove-one-off" }], timers }
       : removeService(slots, limit, absences.actions);
-  const readySince = trackReady(tasks, timers, time);
+  const readySince = trackReady(view, tasks, timers, time);
   const context = new ServiceContext(view, service, time, readySince);
   if (oneOff !== undefined) {
     const { lease, ...plan } = planOneOff(context, oneOff, timers.lease);
@@ -102,6 +106,7 @@ export function reconcileService(
   const { actions, held } = admitStops(planned, context);
   return {
     actions,
+    ...(update.blocked && { blocked: update.blocked }),
     held: [...held, ...(update.held ?? [])],
     ...(wakes.length === 0 ? {} : { wakeInMs: wakes.reduce((a, b) => Math.min(a, b)) }),
     timers: { readySince, settledTimes: update.settledTimes },
@@ -136,11 +141,15 @@ function removeService(
   return { actions: [...first, ...slots.flatMap(removeSlot), ...deleted], timers: NO_TIMERS };
 }
 
+/** The time for which a successor waits for a stop begins when that stop is ordered. */
 function trackReady(
+  view: StoreView,
   tasks: readonly Task[],
   timers: ServiceTimers,
   { nowMs }: PlanTime,
 ): ReadonlyMap<TaskId, number> {
-  const waiting = tasks.filter((task) => task.desired === "ready");
+  const waiting = tasks.filter(
+    (task) => task.desired === "ready" && predecessorOf(view, task) === undefined,
+  );
   return new Map(waiting.map((task) => [task.id, timers.readySince.get(task.id) ?? nowMs]));
 }

@@ -1,19 +1,21 @@
 /**
  * Keeps one slot running: restarts a task that ended according to its policy, replaces a task whose
  * node is lost or no longer eligible, starts a prepared task when its delay is over, and finishes
- * start-first replacements.
+ * replacements whose old task still runs.
  */
+import { hasDefaultOrder } from "../../../../shared/model/default-order.js";
 import { readinessCheck } from "../../../../shared/model/readiness.js";
 import { isRouter } from "../../../../shared/model/router.js";
+import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
-import { makeRoom } from "./make-room.js";
+import { admitStops } from "./admit-stops.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { stopTimeoutMs } from "./orchestration-settings.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
 import type { ServiceContext } from "./service-context.js";
-import { hasStopped, type Slot, slotKey } from "./slot.js";
+import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";
 import type { VolumePlace } from "./slot-placement.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
@@ -30,8 +32,6 @@ export const NO_REPAIR: Repair = { actions: [] };
 
 /** The placement of another service's task causes no event for this one. */
 const PEER_WAIT_MS = 100;
-/** Another task may take the room for which a replacement waits, which causes no event either. */
-const ROOM_WAIT_MS = 1_000;
 
 export function repairSlot(slot: Slot, context: ServiceContext): Repair {
   const newest = slot.active.at(-1);
@@ -39,6 +39,8 @@ export function repairSlot(slot: Slot, context: ServiceContext): Repair {
   const stopping = planStop(slot, context);
   if (stopping !== undefined) return stopping.length === 0 ? NO_REPAIR : { actions: stopping };
   if (slot.active.length === 1) return repairTask(newest, slot, context);
+  const predecessor = predecessorOf(context.view, newest);
+  if (predecessor !== undefined) return stopWhenPrepared(predecessor, newest, slot, context);
   return finishReplacement(newest, slot.active.slice(0, -1), slot, context);
 }
 
@@ -60,7 +62,44 @@ export function fillSlots({
   });
 }
 
-/** Two active tasks: the newer replaces the older. */
+/**
+ * Stop-first: the old task serves until its successor's container exists. A successor that is
+ * withdrawn leaves the slot as it was, and the updater decides on it again.
+ */
+function stopWhenPrepared(old: Task, next: Task, slot: Slot, context: ServiceContext): Repair {
+  const withdrawal = { actions: [stop(next)] };
+  if (!isStillWanted(old, next, context)) return withdrawal;
+  const canServe = !isTerminal(old.status.state) && context.eligibilityOf(old) === "eligible";
+  if (canServe) {
+    if (isTerminal(next.status.state)) return restartOrFinish(next, slot, context);
+    if (placeIfWaiting(next, context)?.wait?.for === "peer")
+      return { actions: [], wakeInMs: PEER_WAIT_MS };
+    if (!isPrepared(next, context)) return NO_REPAIR;
+    const delayMs = remainingDelayMs(next, context);
+    if (delayMs > 0) return { actions: [], wakeInMs: delayMs };
+  }
+  // A slot that waited for the minimum would use up the turn of the member that has failed since.
+  const { actions } = admitStops([stop(old)], context);
+  return actions.length > 0 ? { actions } : withdrawal;
+}
+
+function isStillWanted(old: Task, next: Task, context: ServiceContext): boolean {
+  const { revision, update } = context.service;
+  if (update?.state === "paused" || update?.state === "rollback_paused") return false;
+  if (next.revision !== revision || context.isCurrent(old)) return false;
+  if (isTerminal(next.status.state)) return true;
+  const place = placeIfWaiting(next, context);
+  if (place !== undefined && isBoundWrongly(next, place)) return false;
+  return context.eligibilityOf(next) === "eligible";
+}
+
+/** The task's container exists, on a node that can be ordered to start it. */
+function isPrepared({ nodeId, status }: Task, { view }: ServiceContext): boolean {
+  const node = nodeId && view.node(nodeId);
+  return status.state === "ready" && node?.status.state === "ready";
+}
+
+/** Start-first: the older tasks stop once the newest is ready. */
 function finishReplacement(
   newest: Task,
   older: readonly Task[],
@@ -80,13 +119,19 @@ function finishReplacement(
   // The service changed again before the newer task ran: the running task stays and is replaced
   // again later.
   if (!stillNeeded) return { actions: [stop(newest)] };
-  const room = older.map((old) => makeRoom(old, newest, context));
-  if (room.includes("stop")) return { actions: older.map(stop) };
+  if (older.some((old) => holdsUpDrain(old, newest, context))) return { actions: older.map(stop) };
   const deadlinesMs = older
     .flatMap((old) => context.drainDeadlineInMs(old) ?? [])
     .filter((ms) => ms > 0);
-  if (room.includes("check-again")) deadlinesMs.push(ROOM_WAIT_MS);
   return withWakeUp(deadlinesMs, repairTask(newest, slot, context));
+}
+
+/** Under the default order, a task that must leave its node does not wait for room elsewhere. */
+function holdsUpDrain(old: Task, next: Task, context: ServiceContext): boolean {
+  if (!isRefused(next) || next.relieves !== undefined) return false;
+  return (
+    context.eligibilityOf(old) === "leaving" && hasDefaultOrder(context.service.frame, "update")
+  );
 }
 
 /** Without a readiness check, a short task may end before it is reported as running. */
@@ -165,7 +210,7 @@ function restartOrFinish(task: Task, slot: Slot, context: ServiceContext): Repai
   const policy = context.policyOf(task);
   const decision = context.decideRestart(task, context.time.atMs);
   if (decision.kind === "finish") {
-    // A start-first replacement that must not be restarted stays active as a record of the failure,
+    // A replacement that must not be restarted stays active as a record of the failure,
     // next to the old task.
     return slot.active.length > 1 ? NO_REPAIR : { actions: [stop(task)] };
   }
@@ -243,7 +288,9 @@ function successor(
   restarts: RestartHistory,
   context: ServiceContext,
 ): NewTask {
-  return { slot: slotKey(task), revision: context.revisionAfter(task), desired, restarts };
+  const next = { slot: slotKey(task), revision: context.revisionAfter(task), desired, restarts };
+  const predecessor = predecessorOf(context.view, task);
+  return predecessor === undefined ? next : { ...next, desired: "ready", replaces: predecessor.id };
 }
 
 function replace(task: Task, order: "stop-first" | "start-first", next: NewTask): Repair {

@@ -22,7 +22,9 @@ import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
 import { isGlobal, isJob, type Service } from "../../../../shared/model/service.js";
+import { SUCCESSOR_FORMAT } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Goal } from "./action.js";
 import { Availability } from "./availability.js";
@@ -60,6 +62,7 @@ export class ServiceContext {
   readonly #isJob: boolean;
   #availability: Availability | undefined;
   #primary: { readonly task: Task | undefined } | undefined;
+  #preparesSuccessors: boolean | undefined;
   #backOff: RestartBackOff | undefined;
   #holds: ReadonlyMap<TaskId, string> | undefined;
 
@@ -150,6 +153,11 @@ export class ServiceContext {
   /** Undefined for a service without a minimum. It describes the state before the plan. */
   get availability(): Availability | undefined {
     return (this.#availability ??= Availability.of(this.view, this.service));
+  }
+
+  /** Whether all managers let a task serve until its stop-first successor is prepared. */
+  get preparesSuccessors(): boolean {
+    return (this.#preparesSuccessors ??= isReadableByManagers(this.view, SUCCESSOR_FORMAT));
   }
 
   hasPrimary({ active }: Slot): boolean {

@@ -4,7 +4,7 @@
  * change of desired state, because creation times come from clocks that may jump.
  */
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -104,4 +104,11 @@ export function latestTask(slot: Slot): Task | undefined {
  */
 export function hasStopped(task: Task): boolean {
   return isTerminal(task.status.state) || (!isPlaced(task) && !shouldRun(task.desired));
+}
+
+/** The allocator or the scheduler has found no room for the task. */
+export function isRefused(task: Task): boolean {
+  const { error, state } = task.status;
+  if (error === undefined || isTerminal(state) || !shouldRun(task.desired)) return false;
+  return !isPlaced(task) && !isHeldBack(task);
 }

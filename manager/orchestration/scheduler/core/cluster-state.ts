@@ -12,19 +12,20 @@ import type { Node } from "../../../../shared/model/node.js";
 import { holdsResources } from "../../../../shared/model/resources.js";
 import type { Revision } from "../../../../shared/model/revision.js";
 import type { Service } from "../../../../shared/model/service.js";
+import type { TaskLookup } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { hasMembers } from "../../../volumes/core/members.js";
 import type { Demand } from "./demand.js";
 import { couldUnblock, freesCapacity, hasEnded, hasSameLoad } from "./event-effects.js";
-import { explainBoundRefusal } from "./explain-bound-refusal.js";
 import { avoidanceSettings } from "./failure-log.js";
-import { explainRefusal } from "./filters.js";
 import { NodeIndex } from "./node-index.js";
 import type { NodeLoad } from "./node-load.js";
-import { placeBoundTasks, type Placement, placeTasks } from "./place-tasks.js";
+import { placeBoundTasks, type Placement } from "./place-tasks.js";
+import { type Refusal, refusalsOf } from "./refusals.js";
 import { RevisionState } from "./revision-state.js";
 import { nodesOfStackVolumes } from "./stack-volumes.js";
+import { Successions } from "./successions.js";
 import { TaskKind } from "./task-kind.js";
 
 /** A change of one object in the store; a subset of the store's own event type. */
@@ -35,12 +36,6 @@ export type SchedulerEvent =
   | { readonly type: "service"; readonly before?: Service; readonly after?: Service }
   | { readonly type: "task"; readonly before?: Task; readonly after?: Task }
   | { readonly type: "revision"; readonly before?: Revision; readonly after?: Revision };
-
-/** Tasks for which no node was found, and the reason. */
-export interface Refusal {
-  readonly taskIds: readonly TaskId[];
-  readonly reason: string;
-}
 
 /** The inputs of a placement decision for one revision. */
 export interface PlacementFacts {
@@ -79,6 +74,17 @@ export class ClusterState {
   #strategy: PlacementStrategy = "spread";
   #avoidance = avoidanceSettings(undefined);
   readonly #pendingPlacements = new Map<TaskId, PendingPlacement>();
+  readonly #successions: Successions;
+
+  /** @param tasks the state whose events are observed, in which successors find their predecessors */
+  constructor(tasks: TaskLookup = { task: () => undefined }) {
+    this.#successions = new Successions({
+      index: this.#index,
+      tasks,
+      demandOf: (task) => this.#revisionOf(task).demand,
+      kindOf: (task) => this.#kindOf(this.#revisionOf(task)),
+    });
+  }
 
   observe(event: SchedulerEvent): void {
     switch (event.type) {
@@ -124,6 +130,10 @@ export class ClusterState {
    * @param wallMs current wall clock, for comparison with task timestamps
    */
   decide(limit: number, wallMs: number): Decisions {
+    return this.#successions.withSharedRoom(() => this.#decide(limit, wallMs));
+  }
+
+  #decide(limit: number, wallMs: number): Decisions {
     const placements: Placement[] = [];
     const refusals: Refusal[] = [];
     for (const revision of this.#ready) {
@@ -136,7 +146,7 @@ export class ClusterState {
       } else if (placed.length < count) {
         this.#ready.delete(revision);
         this.#blocked.add(revision);
-        refusals.push(...this.#refusals(revision));
+        refusals.push(...refusalsOf(revision, this.#index, this.#services.get(revision.serviceId)));
       }
     }
     return { placements, refusals };
@@ -182,14 +192,25 @@ export class ClusterState {
 
   #place(revision: RevisionState, count: number, wallMs: number): readonly Placement[] {
     const { bound, waiting } = revision;
-    const boundPlacements = bound.size === 0 ? [] : this.#placeBound(revision, count);
-    this.#markPlaced(bound, boundPlacements);
-    if (waiting.size === 0 || boundPlacements.length >= count) return boundPlacements;
-    const otherPlacements = this.#placeAnywhere(revision, count - boundPlacements.length, wallMs);
-    this.#markPlaced(waiting, otherPlacements);
-    return boundPlacements.length === 0
-      ? otherPlacements
-      : [...boundPlacements, ...otherPlacements];
+    let placements: readonly Placement[] = [];
+    const place = (
+      tasks: Map<TaskId, Task>,
+      how: (limit: number) => readonly Placement[],
+    ): void => {
+      if (tasks.size === 0 || placements.length >= count) return;
+      const placed = how(count - placements.length);
+      this.#markPlaced(tasks, placed);
+      placements = placements.concat(placed);
+    };
+    const inOldRoom = (tasks: Map<TaskId, Task>, demand: Demand, limit: number): Placement[] => {
+      const group = { kind: this.#kindOf(revision), demand, tasks: [...tasks.values()] };
+      return this.#successions.placeInOldRoom(group, limit);
+    };
+    place(bound, (limit) => this.#placeBound(revision, limit));
+    place(bound, (limit) => inOldRoom(bound, revision.demand, limit));
+    place(waiting, (limit) => this.#placeAnywhere(revision, limit, wallMs));
+    place(waiting, (limit) => inOldRoom(waiting, revision.unboundDemand, limit));
+    return placements;
   }
 
   #placeBound(revision: RevisionState, count: number): readonly Placement[] {
@@ -201,15 +222,15 @@ export class ClusterState {
   #placeAnywhere(revision: RevisionState, count: number, wallMs: number): readonly Placement[] {
     const { unboundDemand: demand, waiting } = revision;
     const avoided = revision.failures.avoided(wallMs, this.#avoidance);
-    const tasks = count < waiting.size ? take(waiting.keys(), count) : [...waiting.keys()];
+    const tasks = [...(count < waiting.size ? take(waiting.values(), count) : waiting.values())];
     const strategy = this.#strategy;
     const preferred = nodesOfStackVolumes(revision.serviceId, this.#index, {
       services: this.#services,
       templateOf: ({ id, revision: current }) =>
         this.#revisions.get(id)?.find(({ number }) => number === current)?.revision.template ?? {},
     });
-    const group = { kind: this.#kindOf(revision), demand, tasks, avoided, preferred, strategy };
-    return placeTasks(this.#index, group);
+    const group = { kind: this.#kindOf(revision), demand, avoided, preferred, strategy };
+    return this.#successions.placeInFreeRoom(group, tasks);
   }
 
   #markPlaced(waiting: Map<TaskId, Task>, placed: readonly Placement[]): void {
@@ -220,23 +241,6 @@ export class ClusterState {
       this.#pendingPlacements.set(taskId, { nodeId, task: placedTask });
       waiting.delete(taskId);
     }
-  }
-
-  /** Skips tasks that already have this reason, to avoid useless writes. */
-  #refusals(revision: RevisionState): Refusal[] {
-    const { serviceId, unboundDemand: demand, waiting, bound } = revision;
-    const ofBound = [...bound.values()].flatMap((task) => {
-      const node = task.nodeId && this.#index.get(task.nodeId);
-      if (!node) return [];
-      const service = this.#services.get(serviceId);
-      const { cause, reason } = explainBoundRefusal(node, task, revision, service);
-      revision.refusalCause = cause;
-      return refusalOf([task], reason);
-    });
-    if (waiting.size === 0) return ofBound;
-    const { cause, reason } = explainRefusal(this.#index.all(), demand, serviceId);
-    revision.refusalCause = cause;
-    return [...ofBound, ...refusalOf([...waiting.values()], reason)];
   }
 
   #observeNode(before: Node | undefined, after: Node | undefined): void {
@@ -261,6 +265,7 @@ export class ClusterState {
   }
 
   #observeTask(before: Task | undefined, after: Task | undefined): void {
+    if (after !== undefined) this.#successions.observe(after);
     const id = (after ?? before)?.id;
     const pending = id === undefined ? undefined : this.#pendingPlacements.get(id);
     if (id !== undefined && pending !== undefined) {
@@ -298,6 +303,7 @@ export class ClusterState {
 
   /** A task that is first seen after its end still counts as a failure. */
   #addTask(task: Task): void {
+    this.#successions.observe(task);
     this.#countTask(task, 1);
     if (isTerminal(task.status.state)) this.#revisionOf(task).failures.record(task);
     else if (isWaiting(task)) this.#addWaiting(task);
@@ -380,12 +386,6 @@ export class ClusterState {
 /** The task waits for a node, or for confirmation of its own. That of a hold inherits its place. */
 export function isWaiting(task: Task): boolean {
   return task.status.state === "pending" && shouldRun(task.desired) && task.holdId === undefined;
-}
-
-/** Leaves out tasks that already have this reason. */
-function refusalOf(tasks: readonly Task[], reason: string): Refusal[] {
-  const changed = tasks.filter((task) => task.status.error !== reason);
-  return changed.length === 0 ? [] : [{ taskIds: changed.map((task) => task.id), reason }];
 }
 
 function* take<T>(items: Iterable<T>, count: number): Iterable<T> {

@@ -2,6 +2,7 @@
  * The scheduler's state of one revision: its requirements and its waiting tasks. Fields are created
  * lazily, because most stored revisions have no tasks.
  */
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import type { NetworkId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { Network } from "../../../../shared/model/network.js";
@@ -59,15 +60,7 @@ export class RevisionState {
   /** That of the tasks in `waiting`. A member among them has no volume yet, since one that has is bound to its node. */
   get unboundDemand(): Demand {
     const service = this.#services.get(this.serviceId);
-    if (service === undefined) return this.demand;
-    const sources = commonMemberSources(service, this.revision.template);
-    if (sources.length === 0) return this.demand;
-    const anyMember = { service, slot: 1 };
-    return {
-      ...this.demand,
-      newVolumesOn: (node) =>
-        sources.flatMap((source) => mountedName(source, anyMember, node) ?? []),
-    };
+    return withMemberVolumes(this.demand, service, this.revision.template);
   }
 
   /** Tasks that may go to any eligible node. */
@@ -92,4 +85,20 @@ export class RevisionState {
   removeWaiting(taskId: TaskId): boolean {
     return (this.#waiting?.delete(taskId) ?? false) || (this.#bound?.delete(taskId) ?? false);
   }
+}
+
+/** Adds the volumes that a new member of the service must create on its node. */
+export function withMemberVolumes(
+  demand: Demand,
+  service: Service | undefined,
+  template: TaskSpec,
+): Demand {
+  if (service === undefined) return demand;
+  const sources = commonMemberSources(service, template);
+  if (sources.length === 0) return demand;
+  const anyMember = { service, slot: 1 };
+  return {
+    ...demand,
+    newVolumesOn: (node) => sources.flatMap((source) => mountedName(source, anyMember, node) ?? []),
+  };
 }

@@ -153,6 +153,7 @@ function copyTask(task: Task): { -readonly [Field in keyof Task]: Task[Field] } 
     addresses: task.addresses,
     generics: task.generics,
     relieves: task.relieves,
+    replaces: task.replaces,
     run: task.run,
     holdId: task.holdId,
     environment: task.environment,

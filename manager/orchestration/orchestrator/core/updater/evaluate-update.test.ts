@@ -15,6 +15,8 @@ const RULES: UpdateSettings = {
   maxFailureRatio: 0,
   failureAction: "pause",
   order: "stop-first",
+  isDefaultOrder: false,
+  startsTogether: false,
 };
 
 const outdated: SlotProgress = { kind: "outdated" };

@@ -21,19 +21,26 @@ export type UpdateDecision =
   | { readonly kind: "continue"; readonly wakeInMs?: number }
   | { readonly kind: "complete" }
   | { readonly kind: "pause"; readonly message: string }
-  | { readonly kind: "roll-back"; readonly message: string; readonly cause?: "not-ready" };
+  | { readonly kind: "roll-back"; readonly message: string; readonly cause?: Failure["cause"] };
+
+interface UpdateChecks {
+  /** Called before the completion. */
+  readonly findMissingPrimary?: () => MissingPrimary | undefined;
+  /** Why a successor gets no node or not its volumes; undefined if all of them may. */
+  readonly describeBlocked?: () => string | undefined;
+  readonly describeRejection?: (task: Task) => string;
+}
 
 /**
  * @param findObstacle why the previous spec cannot be restored; called before a rollback. Undefined
  * if it can.
- * @param findMissingPrimary called before the completion
  */
 export function evaluateUpdate(
   service: Service,
   progress: readonly SlotProgress[],
   rules: UpdateSettings,
   findObstacle: () => string | undefined,
-  findMissingPrimary?: () => MissingPrimary | undefined,
+  { describeBlocked, describeRejection, findMissingPrimary }: UpdateChecks = {},
 ): UpdateDecision {
   const { update } = service;
   if (isUpdatePaused(update)) return { kind: "none" };
@@ -42,7 +49,12 @@ export function evaluateUpdate(
   }
   const failedTask = excessFailure(progress, rules);
   if (failedTask !== undefined)
-    return afterFailure(failureOf(failedTask), service, rules, findObstacle);
+    return afterFailure(failureOf(failedTask, describeRejection), service, rules, findObstacle);
+  const blocked = rules.failureAction === "continue" ? undefined : describeBlocked?.();
+  if (blocked !== undefined) {
+    const failure = { reason: `because ${blocked}`, cause: "cannot-start" } as const;
+    return afterFailure(failure, service, rules, findObstacle);
+  }
   // Only a user, or `planHold`, ends a hold at canaries that run.
   if (update.canaryFrom !== undefined) return { kind: "continue" };
   const decision = completion(progress, rules);
@@ -55,13 +67,15 @@ export function evaluateUpdate(
 
 interface Failure {
   readonly reason: string;
-  readonly cause?: "not-ready";
+  readonly cause?: "cannot-start" | "not-ready";
 }
 
-function failureOf({ id, status: { error = "not ready", notReady } }: Task): Failure {
-  return notReady
-    ? { reason: `because task ${id} is ${error}`, cause: "not-ready" }
-    : { reason: `due to failure or early termination of task ${id}` };
+function failureOf(task: Task, describeRejection: UpdateChecks["describeRejection"]): Failure {
+  const { error = "not ready", notReady, state } = task.status;
+  if (notReady) return { reason: `because task ${task.id} is ${error}`, cause: "not-ready" };
+  const reason = `due to failure or early termination of task ${task.id}`;
+  if (state !== "rejected" || describeRejection === undefined) return { reason };
+  return { reason: `${reason}: ${describeRejection(task)}`, cause: "cannot-start" };
 }
 
 /** The latest failure, if failures exceed the allowed ratio. */

@@ -55,8 +55,10 @@ export function nextSlots(
   const ordered = [...broken, ...candidates.filter((slot) => serves(slot, availability))];
   const spare = availability.ready - availability.minimum;
   const { revision } = context.service;
-  const updated = states.filter(({ slot }) =>
-    [...slot.active, ...slot.past].some((task) => task.revision === revision),
+  const updated = states.filter(
+    ({ progress, slot }) =>
+      progress.kind !== "outdated" &&
+      [...slot.active, ...slot.past].some((task) => task.revision === revision),
   );
   // Members that have lost their quorum become ready only together, whatever the parallelism.
   if (updated.length === 0)

@@ -5,6 +5,7 @@
  * progress is stored in the tasks and on the service, so that a new leader can continue.
  */
 import type { TaskId } from "../../../../../shared/model/ids.js";
+import type { Service } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { aliasConflict } from "../../../../store/core/alias-conflict.js";
@@ -14,16 +15,19 @@ import { type Action, type NewTask, NO_RESTART_HISTORY } from "../action.js";
 import { isOccupied } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
 import type { Slot, SlotKey } from "../slot.js";
+import { describeObstacle, describeRejection } from "./describe-obstacle.js";
 import { evaluateUpdate, progressAfter, type UpdateDecision } from "./evaluate-update.js";
 import { missingPrimary } from "./missing-primary.js";
 import { nextSlots, type SlotState } from "./next-slots.js";
 import { firstSeenMs, isOutdated, slotProgress } from "./slot-progress.js";
+import type { Succession } from "./successor-room.js";
 import {
   isUpdateInProgress,
   isUpdatePaused,
   type UpdateSettings,
   updateSettings,
 } from "./update-settings.js";
+import { planWaitingSuccessors, type WaitingSuccessors } from "./waiting-successors.js";
 
 /** When this leader first saw each new task running or ended (monotonic clock). */
 export type SettledTimes = ReadonlyMap<TaskId, number>;
@@ -34,6 +38,8 @@ export interface UpdatePlan {
   readonly actions: readonly Action[];
   /** Replacements that wait because the service is below its minimum. */
   readonly held?: readonly Action[];
+  /** Set if `actions` fail the update, and this successor has no node or not its volumes. */
+  readonly blocked?: Succession | undefined;
   /** Slots affected by `actions`: nothing else may change them in this plan. */
   readonly affectedSlots: ReadonlySet<SlotKey>;
   readonly settledTimes: SettledTimes;
@@ -65,14 +71,25 @@ export function planUpdate(
     progress: slotProgress(slot, context, { settledMs, rules }),
   }));
   const progress = states.map((state) => state.progress);
+  const waiting = planWaitingSuccessors(states, context, rules);
   const decision = evaluateUpdate(
     context.service,
     progress,
     rules,
     () => rollbackObstacle(context),
-    () => missingPrimary(context, progress, rules),
+    {
+      findMissingPrimary: () => missingPrimary(context, progress, rules),
+      describeBlocked: () =>
+        waiting.blocked &&
+        describeObstacle(context.view, serviceAfterFailure(context, rules), waiting.blocked),
+      describeRejection: (task) => describeRejection(context.view, task),
+    },
   );
-  return executeDecision(decision, { states, context, rules, settledTimes });
+  return executeDecision(decision, { states, context, rules, settledTimes, waiting });
+}
+
+function serviceAfterFailure({ service }: ServiceContext, rules: UpdateSettings): Service {
+  return rules.failureAction === "rollback" ? { ...service, ...service.previous } : service;
 }
 
 /**
@@ -101,6 +118,7 @@ interface UpdateInput {
   readonly states: readonly SlotState[];
   readonly context: ServiceContext;
   readonly rules: UpdateSettings;
+  readonly waiting: WaitingSuccessors;
   readonly settledTimes: SettledTimes;
 }
 
@@ -120,8 +138,18 @@ function executeDecision(decision: UpdateDecision, input: UpdateInput): UpdatePl
       const advance = replaceNext(input);
       return { ...advance, ...earliestWakeUp(advance.wakeInMs, decision.wakeInMs) };
     }
-    case "complete":
     case "pause": {
+      const update = progressAfter(decision, service.update, time.atMs);
+      // No further task stops for a successor: the next plan withdraws them.
+      const preparing = input.states.filter(({ slot }) => slot.active[1]?.replaces !== undefined);
+      return {
+        ...NOTHING,
+        blocked: input.waiting.blocked,
+        affectedSlots: new Set(preparing.map(({ slot }) => slot.key)),
+        actions: [{ kind: "observe-update", basis: service.version, update }],
+      };
+    }
+    case "complete": {
       const update = progressAfter(decision, service.update, time.atMs);
       return { ...NOTHING, actions: [{ kind: "observe-update", basis: service.version, update }] };
     }
@@ -131,6 +159,7 @@ function executeDecision(decision: UpdateDecision, input: UpdateInput): UpdatePl
       const affectedSlots = new Set(input.states.map(({ slot }) => slot.key));
       return {
         ...NOTHING,
+        blocked: input.waiting.blocked,
         affectedSlots,
         actions: [{ kind: "roll-back", basis: service.version, update }],
       };
@@ -138,23 +167,25 @@ function executeDecision(decision: UpdateDecision, input: UpdateInput): UpdatePl
   }
 }
 
-function earliestWakeUp(
-  a: number | undefined,
-  b: number | undefined,
-): { readonly wakeInMs?: number } {
-  const times = [a, b].filter((ms) => ms !== undefined);
+function earliestWakeUp(...candidates: readonly (number | undefined)[]): {
+  readonly wakeInMs?: number;
+} {
+  const times = candidates.filter((ms) => ms !== undefined);
   return times.length === 0 ? {} : { wakeInMs: Math.min(...times) };
 }
 
-function replaceNext({ states, context, rules, settledTimes }: UpdateInput): UpdatePlan {
+function replaceNext({ states, context, rules, settledTimes, waiting }: UpdateInput): UpdatePlan {
   const { inProgress, wakeInMs } = slotsInProgress(states, rules);
   const { held = [], slots: chosen, ...next } = nextSlots(states, inProgress, context, rules);
   return {
-    actions: chosen.map((slot) => replaceTask(slot, context, rules)),
+    actions: [
+      ...waiting.fallbacks.values(),
+      ...chosen.map((slot) => replaceTask(slot, context, rules)),
+    ],
     held: held.map((slot) => replaceTask(slot, context, rules)),
-    affectedSlots: new Set(chosen.map((slot) => slot.key)),
+    affectedSlots: new Set([...waiting.fallbacks.keys(), ...chosen.map((slot) => slot.key)]),
     settledTimes,
-    ...earliestWakeUp(wakeInMs, next.wakeInMs),
+    ...earliestWakeUp(wakeInMs, next.wakeInMs, waiting.wakeInMs),
   };
 }
 
@@ -187,6 +218,10 @@ function replaceTask(slot: Slot, context: ServiceContext, { order }: UpdateSetti
     const successor = newTask(slot, "running", context);
     return { kind: "replace-task", taskId: old.id, order: "start-first", successor };
   }
+  if (context.preparesSuccessors && canKeepServing(old, context)) {
+    const successor = { ...newTask(slot, "ready", context), replaces: old.id };
+    return { kind: "replace-task", taskId: old.id, order: "stop-first", successor };
+  }
   const mustWait =
     isOccupied(slot, context) ||
     (!isTerminal(old.status.state) &&
@@ -194,6 +229,11 @@ function replaceTask(slot: Slot, context: ServiceContext, { order }: UpdateSetti
       context.eligibilityOf(old) !== "lost");
   const successor = newTask(slot, mustWait ? "ready" : "running", context);
   return { kind: "replace-task", taskId: old.id, order: "stop-first", successor };
+}
+
+function canKeepServing(task: Task, context: ServiceContext): boolean {
+  const isRunning = task.desired === "running" && task.status.state === "running";
+  return isRunning && context.eligibilityOf(task) === "eligible";
 }
 
 function newTask(slot: Slot, desired: NewTask["desired"], context: ServiceContext): NewTask {

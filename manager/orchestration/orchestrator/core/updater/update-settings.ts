@@ -3,6 +3,8 @@
  */
 import { NS_PER_MS } from "../../../../../shared/core/time.js";
 import type { UpdateConfig } from "../../../../../shared/docker-api/service-spec.js";
+import { hasDefaultOrder } from "../../../../../shared/model/default-order.js";
+import { startsTogether } from "../../../../../shared/model/default-parallelism.js";
 import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
 
 export interface UpdateSettings {
@@ -16,14 +18,22 @@ export interface UpdateSettings {
   readonly maxFailureRatio: number;
   readonly failureAction: NonNullable<UpdateConfig["FailureAction"]>;
   readonly order: NonNullable<UpdateConfig["Order"]>;
+  /** The order gives way to stop-first where a new task has no room. */
+  readonly isDefaultOrder: boolean;
+  /** No user has stated a parallelism, and all new tasks start at once where there is room. */
+  readonly startsTogether: boolean;
 }
 
 export function updateSettings({ frame, update }: Service): UpdateSettings {
   const config: UpdateConfig =
     (isRollback(update) ? frame.RollbackConfig : frame.UpdateConfig) ?? {};
   const { FailureAction: action = "pause", Parallelism: parallelism = 0 } = config;
+  const kind = isRollback(update) ? "rollback" : "update";
+  const together = startsTogether(frame, kind);
   return {
-    parallelism: parallelism === 0 ? Number.MAX_SAFE_INTEGER : parallelism,
+    isDefaultOrder: hasDefaultOrder(frame, kind),
+    startsTogether: together,
+    parallelism: parallelism === 0 || together ? Number.MAX_SAFE_INTEGER : parallelism,
     delayMs: (config.Delay ?? 0) / NS_PER_MS,
     monitorMs: (config.Monitor ?? 0) / NS_PER_MS,
     maxFailureRatio: config.MaxFailureRatio ?? 0,

@@ -1,0 +1,94 @@
+/** Says why a successor cannot start, with the host and the remedy. */
+import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
+import { type Node, nodeAvailability, nodeHostname } from "../../../../../shared/model/node.js";
+import { type Service, serviceName } from "../../../../../shared/model/service.js";
+import { isHeldBack, type Task } from "../../../../../shared/model/task.js";
+import type { Volume } from "../../../../../shared/records/volume.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import { namesakesOf } from "../../../../volumes/core/read-volumes.js";
+import { moveCommand } from "../../../../volumes/core/volume-commands.js";
+import { volumesOfSlot } from "../../../../volumes/core/volume-users.js";
+import { slotKey } from "../slot.js";
+import { type Succession, SuccessorRoom } from "./successor-room.js";
+
+/** The message is stored with the service. */
+const NODES_SHOWN = 3;
+
+/** @param task was rejected by its node */
+export function describeRejection(view: StoreView, { nodeId, status }: Task): string {
+  const node = nodeId && view.node(nodeId);
+  const host = node === undefined ? "its node" : nodeHostname(node);
+  const error = status.error ?? status.message;
+  return `${host} cannot create its container (${error}): correct the service, or provide what is missing on ${host}`;
+}
+
+/** @param service with the revision that it has when the user follows the advice */
+export function describeObstacle(
+  view: StoreView,
+  service: Service,
+  succession: Succession,
+): string {
+  const { next, old } = succession;
+  const { error = "", state } = next.status;
+  if (isHeldBack(next)) return `a new task cannot get its volumes: ${error}`;
+  if (state === "new")
+    return `a new task has no address (${error}): scale a service down, or use a larger network`;
+  const room = new SuccessorRoom(view, service.id, next.revision);
+  const candidates = room.candidates(next);
+  const lackOf = (node: Node): string => {
+    const reasons = room.failures(node, succession).map(({ reason }) => reason);
+    return reasons.join(" and ") || "has no room to start it before the old task stops";
+  };
+  const [home] = candidates;
+  const slot = slotKey(next);
+  const isBound = next.nodeId !== undefined && typeof slot === "number";
+  const volumes = isBound ? volumesOfSlot(view, service, slot, next.revision) : [];
+  const [volume] = volumes;
+  if (home !== undefined && volume !== undefined) {
+    const target = view
+      .nodes()
+      .filter((node) => volumes.every((own) => !hasNamesake(view, own, node)))
+      .find((node) => node.id !== home.id && room.failures(node, succession).length === 0);
+    const remedy =
+      target === undefined || isPaused(home)
+        ? roomRemedy([home])
+        : moveRemedy(view, service, volume, target);
+    return `a new task needs volume "${volume.name}" on ${nodeHostname(home)}, which ${lackOf(home)}: ${remedy}`;
+  }
+  const shown = [
+    ...candidates.filter(({ id }) => id === old.nodeId),
+    ...candidates.filter(({ id }) => id !== old.nodeId),
+  ].slice(0, NODES_SHOWN);
+  const lacks = shown.map((node) => `${nodeHostname(node)} ${lackOf(node)}`);
+  if (candidates.length > shown.length) lacks.push(`and ${candidates.length - shown.length} more`);
+  return `no node can take a new task (${lacks.join("; ")}): ${roomRemedy(shown)}`;
+}
+
+/** A node has room for only one volume of a name. */
+function hasNamesake(view: StoreView, volume: Volume, node: Node): boolean {
+  const present = namesakesOf(view, volume.name).byNode.get(node.id);
+  return present !== undefined && present.volume.key !== volume.key;
+}
+
+function isPaused(node: Node): boolean {
+  return nodeAvailability(node) === "pause";
+}
+
+function roomRemedy(nodes: readonly Node[]): string {
+  const paused = nodes.find(isPaused);
+  return paused === undefined
+    ? "change what the service asks for, or provide it on a host"
+    : `run \`skep node update --availability active ${nodeHostname(paused)}\`, and try again`;
+}
+
+/** A move is refused while a constraint excludes its target. Removing one restarts no task. */
+function moveRemedy(view: StoreView, service: Service, volume: Volume, target: Node): string {
+  const { Placement } = view.revision(service.id, service.revision)?.template ?? {};
+  const flags = (Placement?.Constraints ?? [])
+    .filter((constraint) => !matchesNode(parseConstraints([constraint]), target))
+    .map((constraint) => `--constraint-rm '${constraint}'`);
+  const move = moveCommand(view, volume, nodeHostname(target));
+  if (flags.length === 0) return `run ${move}, and try again`;
+  const update = `\`skep service update ${flags.join(" ")} ${serviceName(service.frame)}\``;
+  return `run ${update} and ${move}, and try again`;
+}
