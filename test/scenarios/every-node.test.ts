@@ -74,7 +74,12 @@ test("a node never has more active tasks than the update order allows, and tasks
       const allowed = story.order === "start-first" ? 2 : 1;
       let most = 0;
       world.store.watch(() => {
-        for (const slot of slotsOf(world)) most = Math.max(most, slot.active.length);
+        for (const { active } of slotsOf(world)) {
+          // A stop-first successor is only prepared beside the task that it replaces.
+          const [old, next] = active;
+          const isPreparing = next?.desired === "ready" && next.replaces === old?.id;
+          most = Math.max(most, isPreparing ? active.length - 1 : active.length);
+        }
       });
       for (const command of story.events) await runEvent(world, command);
       await world.stop();

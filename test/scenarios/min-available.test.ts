@@ -11,7 +11,8 @@ test("an update of more tasks than one command holds takes all spare ones, and n
   const world = await World.start("large minimum");
   const create =
     "create db replicas=520 image=v1 min-available=10 order=stop-first parallelism=0 failure-action=continue";
-  for (const line of ["nodes 3", create, "wait 1s", "update db image=missing", "wait 1s"])
+  const update = "update db image=sick health-cmd=/alive";
+  for (const line of ["nodes 3", create, "wait 1s", update, "wait 1s"])
     await runCommand(world, line);
   expect(world.view.tasks().filter(isReady)).toHaveLength(10);
   await world.stop();

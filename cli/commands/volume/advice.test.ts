@@ -279,3 +279,23 @@ describe("for a volume without backups, explain", () => {
     expect(await succeed("service explain db")).toContain("db.1 failed on a removed node: ");
   });
 });
+
+test.each(["pause", "rollback"])(
+  "an update that pins a service away from its volume advises the move, with the action %s",
+  async (action) => {
+    world = await OperationWorld.startWithApi();
+    await succeed(
+      `service create -d --no-resolve-image --update-monitor 1ms --update-failure-action ${action} --name db --constraint node.hostname==n1 --mount src=data,dst=/data db`,
+    );
+    write("n1", "rows");
+    const { id } = taskOf(1);
+    const pin =
+      "service update --constraint-rm node.hostname==n1 --constraint-add node.hostname==n2 db";
+    const message = await refusal(pin);
+    if (action === "rollback") await runAdvice(message, "service update", skep);
+    expect(taskOf(1).id).toBe(id);
+    await runAdvice(message, "volume move", skep);
+    await succeed(pin);
+    expect(replica(1)).toBe("n2 rows");
+  },
+);

@@ -43,7 +43,7 @@ describeWithEngine("skep deploy", (engineSocket) => {
     return await dockerCommand(engineSocket)!.output(exec);
   }
 
-  test("a shipped folder looks like its bind mount, and follows a change", async () => {
+  test("a shipped folder looks like its bind mount, follows a change, and outlasts a mistyped image", async () => {
     using folder = new ProjectFolder({
       "compose.yaml": service("    volumes: [./conf:/etc:ro]"),
       "conf/empty": "",
@@ -64,6 +64,14 @@ describeWithEngine("skep deploy", (engineSocket) => {
     folder.write("conf/sub/page", "second");
     await shared().skep.output([...DEPLOY, folder.composeFile]);
     expect(await within("/etc/show")).toBe("second");
+
+    // The container is not stopped for an image that the host cannot get.
+    const serving = await runningContainer();
+    folder.write("compose.yaml", service("").replace("busybox:1", "busybox:mistyped"));
+    const { code, stderr } = await shared().skep.run([...DEPLOY, folder.composeFile]);
+    expect(code).toBe(1);
+    expect(stderr).toContain("cannot create its container (No such image: skep/busybox:mistyped");
+    expect(await runningContainer()).toBe(serving);
   });
 
   test("options reach the container, also after an update by the official CLI", async () => {

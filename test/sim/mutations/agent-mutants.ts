@@ -25,8 +25,8 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a routed task waits for the room of its predecessor",
-    file: "manager/orchestration/orchestrator/core/repair-slot.ts",
-    find: 'room.includes("stop")',
+    file: "manager/orchestration/orchestrator/core/updater/waiting-successors.ts",
+    find: 'need === "old-room"',
     replace: "false",
     caughtBy: "cluster simulation",
   },

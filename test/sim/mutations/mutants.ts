@@ -11,6 +11,7 @@ import { MINIMUM_MUTANTS } from "./minimum-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
 import { VERSION_MUTANTS } from "./version-mutants.js";
+import { SUCCESSOR_MUTANTS } from "./successor-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";
 import { WATCH_MUTANTS } from "./watch-mutants.js";
 
@@ -25,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CLUSTER_MUTANTS,
   ...MANAGERS_MUTANTS,
   ...NETWORK_MUTANTS,
+  ...SUCCESSOR_MUTANTS,
   ...VOLUME_MUTANTS,
   ...WATCH_MUTANTS,
   ...MINIMUM_MUTANTS,

@@ -29,10 +29,10 @@ export interface DryRunResult {
 }
 
 /**
- * Tasks read in total, about 40 ms of work on what may be the leader's event loop. Enough for a
- * rolling update of a hundred replicas, one at a time; a longer plan is truncated.
+ * Tasks read in total, on what may be the leader's event loop, where 15,000 take about 40 ms. Each step
+ * of a stop-first update needs three passes. A longer plan is truncated.
  */
-const TASK_READS_MAX = 15_000;
+const TASK_READS_MAX = 22_500;
 /** Minimum cost of a pass. */
 const TASK_READS_PER_PASS = 20;
 /** Upper bound on the length of the answer. */

@@ -1,5 +1,5 @@
 /** Reads from a dry run why a change of a service cannot succeed. */
-import { describeNodeShortage } from "../../../../shared/model/node-shortage.js";
+import { minAvailable } from "../../../../shared/model/availability.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -20,15 +20,25 @@ export function planObstacle(
   before: Service | undefined,
   { blocked, outlook }: DryRunResult,
 ): string | undefined {
-  if (before === undefined) {
-    const template = view.revision(service.id, service.revision)?.template ?? {};
-    const hasMembers = commonMemberSources(service, template).length > 0;
-    const perNode = hasMembers ? 1 : template.Placement?.MaxReplicas;
-    return describeNodeShortage(service.frame, perNode, view.nodes().length);
-  }
+  // A service that already runs may have lost a node, and must still be updatable.
+  if (before === undefined) return describeNodeShortage(view, service);
   const waitsForEver = outlook === "waiting" && service.revision !== before.revision;
   const succession = blocked ?? (waitsForEver ? findWaiting(view, service) : undefined);
   return succession && describeObstacle(view, before, succession);
+}
+
+/** Members that need each other, as those of a database do, may never become ready while one has no node. */
+function describeNodeShortage(view: StoreView, service: Service): string | undefined {
+  const template = view.revision(service.id, service.revision)?.template ?? {};
+  const needsOwnNodes = commonMemberSources(service, template).length > 0;
+  if (!needsOwnNodes && minAvailable(service.frame) === 0) return undefined;
+  const perNode = needsOwnNodes ? 1 : (template.Placement?.MaxReplicas ?? 0);
+  if (perNode === 0) return undefined;
+  const replicas = service.frame.Mode?.Replicated?.Replicas ?? 0;
+  const needed = Math.ceil(replicas / perNode);
+  const present = view.nodes().length;
+  if (needed <= present) return undefined;
+  return `it needs ${needed} nodes for its ${replicas} replicas, and the cluster has ${present}: add hosts with \`skep cluster add HOST\`, or use --detach if they are about to join`;
 }
 
 /** The update does not fail for this successor, because its order or its failure action lets it wait. */
