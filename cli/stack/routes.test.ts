@@ -36,6 +36,10 @@ async function routesOf(cluster = swarm): Promise<string | undefined> {
   return (await cluster.service("shop_web")).Spec.Labels?.["skep.route"];
 }
 
+async function unstatedParallelisms(): Promise<string | undefined> {
+  return (await swarm.service("shop_web")).Spec.Labels?.["skep.default-parallelism"];
+}
+
 async function deployWithFiles(users = USERS): Promise<string> {
   await swarm.api.post("/secrets/create", { Name: "others", Data: btoa(USERS) });
   const { stderr, stdout } = await swarm.deploy(WITH_FILES, "--detach", { "/app/users": users });
@@ -115,6 +119,19 @@ test("`skep deploy` starts first where `stack deploy` did not, which replaces no
   expect(orders()).toEqual([1, "stop-first", "stop-first", 1]);
   await skepDeploy(web("x-route: a.test:80"));
   expect(orders()).toEqual([1, "start-first", "start-first", 1]);
+  expect(await unstatedParallelisms()).toBe("update,rollback");
+  await swarm.skep("service update --detach --update-parallelism 1 shop_web");
+  expect(await unstatedParallelisms()).toBe("rollback");
+});
+
+test.each([
+  ["order: start-first", "update"],
+  ["order: start-first, parallelism: 1", undefined],
+  ["order: start-first, delay: 1s", undefined],
+  ["order: stop-first", undefined],
+])("with %s, the tasks start together in: %s", async (keys, expected) => {
+  await skepDeploy(web(`deploy: { update_config: { ${keys} } }`));
+  expect(await unstatedParallelisms()).toBe(expected);
 });
 
 test.each([

@@ -247,6 +247,8 @@ export class OperationWorld {
       this.#report(tx, node);
       for (const task of tx.view.tasksOfNode(node.id).filter(holdsResources)) {
         const { desired, id: taskId, serviceId, status } = task;
+        if (task.replaces !== undefined && desired === "ready" && status.state !== "ready")
+          tx.apply({ kind: "observe-task", taskId, status: { ...status, state: "ready" } });
         if (desired === "ready" || desired === status.state) continue;
         if (desired === "running" && this.api) this.#createVolumes(tx, node, task);
         const started =

@@ -292,7 +292,8 @@ test.each(["pause", "rollback"])(
     const pin =
       "service update --constraint-rm node.hostname==n1 --constraint-add node.hostname==n2 db";
     const message = await refusal(pin);
-    if (action === "rollback") await runAdvice(message, "service update", skep);
+    if (action === "pause") await runAdvice(message, "service rollback", skep);
+    await runAdvice(message, "service update", skep);
     expect(taskOf(1).id).toBe(id);
     await runAdvice(message, "volume move", skep);
     await succeed(pin);

@@ -1,6 +1,8 @@
 /** Says why a successor cannot start, with the host and the remedy. */
+import { shellWord } from "../../../../../shared/core/shell-word.js";
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../../../shared/model/node.js";
+import { compareRevisions } from "../../../../../shared/model/revision.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { isHeldBack, type Task } from "../../../../../shared/model/task.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
@@ -49,11 +51,11 @@ export function describeObstacle(
       .nodes()
       .filter((node) => volumes.every((own) => !hasNamesake(view, own, node)))
       .find((node) => node.id !== home.id && room.failures(node, succession).length === 0);
-    const remedy =
-      target === undefined || isPaused(home)
-        ? roomRemedy([home])
-        : moveRemedy(view, service, volume, target);
-    return `a new task needs volume "${volume.name}" on ${nodeHostname(home)}, which ${lackOf(home)}: ${remedy}`;
+    const problem = `a new task needs volume "${volume.name}" on ${nodeHostname(home)}, which ${lackOf(home)}`;
+    if (target === undefined || isPaused(home)) return `${problem}: ${roomRemedy([home])}`;
+    const move = moveCommand(view, volume, nodeHostname(target));
+    const commands = [...unpinCommands(view, service, old, target), move];
+    return `${problem}: run ${commands.join(", then ")}, and try again`;
   }
   const shown = [
     ...candidates.filter(({ id }) => id === old.nodeId),
@@ -81,14 +83,32 @@ function roomRemedy(nodes: readonly Node[]): string {
     : `run \`skep node update --availability active ${nodeHostname(paused)}\`, and try again`;
 }
 
-/** A move is refused while a constraint excludes its target. Removing one restarts no task. */
-function moveRemedy(view: StoreView, service: Service, volume: Volume, target: Node): string {
-  const { Placement } = view.revision(service.id, service.revision)?.template ?? {};
-  const flags = (Placement?.Constraints ?? [])
-    .filter((constraint) => !matchesNode(parseConstraints([constraint]), target))
-    .map((constraint) => `--constraint-rm '${constraint}'`);
-  const move = moveCommand(view, volume, nodeHostname(target));
-  if (flags.length === 0) return `run ${move}, and try again`;
-  const update = `\`skep service update ${flags.join(" ")} ${serviceName(service.frame)}\``;
-  return `run ${update} and ${move}, and try again`;
+/**
+ * A move starts the old task's revision on the target, so neither its constraints nor those of the service
+ * may exclude that node. The commands that remove them restart no task.
+ */
+function unpinCommands(view: StoreView, service: Service, old: Task, target: Node): string[] {
+  const name = serviceName(service.frame);
+  const excluding = (revision: number, node: Node): string[] => {
+    const { Constraints = [] } = view.revision(service.id, revision)?.template.Placement ?? {};
+    return Constraints.filter((constraint) => !matchesNode(parseConstraints([constraint]), node));
+  };
+  const home = old.nodeId && view.node(old.nodeId);
+  const difference = compareRevisions(
+    view.revision(service.id, old.revision),
+    view.revision(service.id, service.revision),
+  );
+  const isOutdated =
+    difference === "container" ||
+    (home !== undefined && excluding(service.revision, home).length > 0);
+  const rollsBack = isOutdated && excluding(old.revision, target).length > 0;
+  const constraints = excluding(rollsBack ? old.revision : service.revision, target);
+  if (constraints.length === 0) return [];
+  const removed = constraints.map(quotedIfNeeded).join(" --constraint-rm ");
+  const update = `\`skep service update --constraint-rm ${removed} ${name}\``;
+  return rollsBack ? [`\`skep service rollback --to ${old.revision} ${name}\``, update] : [update];
+}
+
+function quotedIfNeeded(text: string): string {
+  return /^[\w.=-]+$/.test(text) ? text : shellWord(text);
 }
