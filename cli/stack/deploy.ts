@@ -6,7 +6,6 @@ import { secretValuesOf } from "../flags/show-values.js";
 import { commitOf } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
-import { checkNodeCount } from "./check-node-count.js";
 import { moveWarnings } from "./core/route-moves.js";
 import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
 import { type PlannedDeployment, planStack, stackPlanPage } from "./plan-stack.js";
@@ -43,7 +42,6 @@ export async function deploy(
     readFile: (path) => context.readFile(path),
   });
   await checkManager(context);
-  if (flags.detach !== true) await checkNodeCount(context.client, stack);
   const [images, commit] = await Promise.all([
     provideImages(context, builds, flags),
     commitOf(context, project.workTree),

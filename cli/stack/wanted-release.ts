@@ -9,6 +9,7 @@ import type { SecretSpec } from "../../shared/docker-api/secret.js";
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { PlannedFile } from "../../shared/docker-api/stack-plan.js";
 import { withDefaultOrder } from "../../shared/model/default-order.js";
+import { withDefaultParallelism } from "../../shared/model/default-parallelism.js";
 import type { Dependency } from "../../shared/rollout/core/dependency.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
@@ -46,14 +47,11 @@ export async function wantedRelease(
     registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
   });
   const services: WantedService[] = [];
-  for (const { dependencies, isLongRunning, spec: read } of await resolveServices(
+  for (const { dependencies, isLongRunning, name, spec: read } of await resolveServices(
     NAMES_AS_IDS,
     stack.services,
   )) {
-    const spec = withBuiltImage(
-      project.routedOrder === undefined ? read : withDefaultOrder(read),
-      images,
-    );
+    const spec = withBuiltImage(withUpdateDefaults(project, name, read), images);
     const auth = resolver.registryAuth(spec);
     services.push({
       Spec: await resolver.withDigest(spec),
@@ -129,6 +127,17 @@ function releasedDependency(
   { condition, name, restarts }: Dependency,
 ): ReleaseDependency {
   return { Name: scopedName(stack.name, name), Condition: condition, Restarts: restarts };
+}
+
+function withUpdateDefaults(project: Project, key: string, spec: ServiceSpec): ServiceSpec {
+  if (project.routedOrder === undefined) return spec;
+  const ordered = withDefaultOrder(spec);
+  const deploy = project.model.services?.get(key)?.deploy;
+  // Tasks that must not start together in an update must not do so in a rollback either.
+  const { delay, parallelism } = deploy?.update_config ?? {};
+  if (parallelism !== undefined || delay !== undefined) return ordered;
+  const isRollbackStated = deploy?.rollback_config?.parallelism !== undefined;
+  return withDefaultParallelism(ordered, isRollbackStated ? ["update"] : ["update", "rollback"]);
 }
 
 function withBuiltImage(spec: ServiceSpec, images: BuiltImages): ServiceSpec {

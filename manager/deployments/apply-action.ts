@@ -27,6 +27,7 @@ import { switchRoutes } from "../routes/route-owners.js";
 import type { Transaction } from "../store/store-access.js";
 import { wantedFile, wantedService } from "./core/derive-stages.js";
 import type { Action, StagedService } from "./core/stage.js";
+import { applyImageCheck } from "./image-check.js";
 
 export interface Actor extends Deployer {
   readonly random: Random;
@@ -36,6 +37,11 @@ export interface Actor extends Deployer {
 export function applyAction(tx: Transaction, actor: Actor, action: Action): LogLine[] {
   const { random, stack } = actor;
   switch (action.kind) {
+    case "begin-image-check":
+    case "renew-image-check":
+    case "end-image-check":
+      applyImageCheck(tx, actor, action);
+      return [];
     case "serve-routes":
       switchRoutes(tx, stack, action.change);
       return [];

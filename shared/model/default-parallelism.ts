@@ -8,9 +8,6 @@ import { ORDER_KINDS, type OrderKind } from "./default-order.js";
 /** Which parallelisms of the service are not stated: `update`, `rollback`, or both with a comma. */
 export const DEFAULT_PARALLELISM_LABEL = "skep.default-parallelism";
 
-/** The managers that read this format of the state also know the label. */
-export const DEFAULT_PARALLELISM_FORMAT = 10;
-
 export function startsTogether(frame: ServiceFrame, kind: OrderKind): boolean {
   const unstated = frame.Labels?.[DEFAULT_PARALLELISM_LABEL]?.split(",") ?? [];
   return unstated.includes(kind) && canStartTogether(frame, kind);

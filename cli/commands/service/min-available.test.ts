@@ -115,7 +115,7 @@ test("a deployment refuses a new group of members for which the cluster has too 
   const file = `services: { db: { image: v1, x-min-available: 2, deploy: ${deploy} } }`;
   for (const flags of ["--plan", "--detach=false --timeout 5s"])
     expect((await swarm.deploy(file, flags)).stderr).toContain(
-      "shop_db needs 4 nodes for its 4 replicas, and the cluster has 3",
+      "shop_db: it needs 4 nodes for its 4 replicas, and the cluster has 3",
     );
   expect(swarm.api.store.committed.services()).toEqual([]);
   expect(await swarm.deploy(file, "--detach")).toMatchObject({ status: 0 });

@@ -1,8 +1,6 @@
-// What the dry run says of successors that cannot start, and updates among earlier releases.
+// Deployments and updates whose new tasks cannot start.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
-import { deploymentRefusal } from "../../../shared/model/deployment-refusal.js";
 import { checkedCommands, runAdvice } from "../../../test/setup/advice.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 
@@ -19,39 +17,60 @@ afterEach(() => swarm[Symbol.asyncDispose]());
 const skep = (line: string) => swarm.skep(line);
 const { refusal, succeed } = checkedCommands(skep);
 
-async function planOf(line: string): Promise<ServicePlan> {
-  const { stderr, stdout } = await skep(`service plan ${line.replace(" ", " --format json ")}`);
-  expect(stdout, stderr).not.toBe("");
-  return JSON.parse(stdout) as ServicePlan;
+function file(deploy: string, { image = "v1", name = "db" } = {}): string {
+  const service = `{ image: ${image}, volumes: ["data:/data"], deploy: { ${deploy} } }`;
+  return `{ services: { ${name}: ${service} }, volumes: { data: {} } }`;
 }
 
-test.each([
-  "--update-failure-action rollback",
-  "--update-failure-action continue",
-  "--update-order start-first",
-])("a successor that cannot get to its volume is a reason to refuse, with %s", async (flags) => {
-  await succeed(`${CREATE} ${ON_N1} ${VOLUME} ${flags} v1`);
-  expect(deploymentRefusal([await planOf("update --env-add A=1 db")])).toBeUndefined();
-  const plan = await planOf(
-    "update --constraint-rm node.hostname==n1 --constraint-add node.hostname==n2 db",
-  );
-  expect(deploymentRefusal([plan])).toBe(
-    'service db: a new task needs volume "data" on n1, which has node.hostname n1, not n2: run `skep service update --constraint-rm node.hostname==n1 db`, then `skep volume move --stop --to n2 data`, and try again',
-  );
-});
+function on(host: string): string {
+  return `placement: { constraints: [node.hostname==${host}] }`;
+}
+
+/** @returns the error of a deployment that must leave the services as they are */
+async function refusedDeployment(compose: string, flags = ""): Promise<string> {
+  const before = swarm.api.store.committed.services();
+  const { status, stderr } = await swarm.deploy(compose, flags);
+  expect(status, stderr).toBe(1);
+  expect(swarm.api.store.committed.services()).toEqual(before);
+  return stderr;
+}
+
+test.each(["failure_action: rollback", "failure_action: continue", "order: start-first"])(
+  "a deployment is refused if a successor cannot get to its volume, with %s",
+  async (keys) => {
+    await swarm.deploy(file(on("n1")));
+    expect(await refusedDeployment(file(`${on("n2")}, update_config: { ${keys} }`))).toContain(
+      'a new task needs volume "shop_data" on n1, which has node.hostname n1, not n2: run `skep service update --constraint-rm node.hostname==n1 shop_db`, then `skep volume move --stop --to n2 shop_data`, and try again',
+    );
+  },
+);
 
 test("members of a replicated volume need nodes of their own", async () => {
-  const create = `create --no-resolve-image --name db ${VOLUME} --label skep.volumes.replicated=true`;
-  expect(deploymentRefusal([await planOf(`${create} --replicas 3 v1`)])).toBeUndefined();
-  expect(deploymentRefusal([await planOf(`${create} --replicas 4 v1`)])).toContain("needs 4 nodes");
+  const members = (count: number) =>
+    file(`replicas: ${count}, labels: [skep.volumes.replicated=true]`);
+  expect(await refusedDeployment(members(4))).toContain("needs 4 nodes");
+  expect(await swarm.deploy(members(3))).toMatchObject({ status: 0 });
 });
 
-test("a new service without a node is refused only if another is removed for it", async () => {
-  const plan = await planOf(
-    "create --no-resolve-image --name db --constraint node.hostname==n9 v1",
-  );
-  expect(deploymentRefusal([plan])).toBeUndefined();
-  expect(deploymentRefusal([plan], new Set(["db"]))).toContain("none of its tasks can start");
+test.each([
+  ["another mode", file(`mode: global, ${on("n1")}`, { image: "missing" }), "n1 cannot create"],
+  ["another name", file("", { image: "missing", name: "pg" }), "n1 cannot create"],
+  ["another name and no node", file(on("n9"), { name: "pg" }), "none of its tasks can start"],
+])(
+  "a service is not removed for a successor with %s that cannot start",
+  async (_, compose, error) => {
+    await swarm.deploy(file(on("n1")));
+    expect(await refusedDeployment(compose, "--prune")).toContain(error);
+  },
+);
+
+test("the check of an image outlasts the lease of its task, until the timeout", async () => {
+  await swarm.deploy(file(on("n1")));
+  swarm.hosts.disconnect(swarm.nodeId("n1"));
+  const error = await refusedDeployment(file(`mode: global, ${on("n1")}`), "--timeout 70s");
+  expect(error).toContain("has not got the image in time");
+  // The silent host still has the tasks of the service and of the one check.
+  expect(swarm.api.store.committed.tasks()).toHaveLength(2);
 });
 
 test("an update on a paused node advises its activation", async () => {

@@ -110,9 +110,16 @@ describe("a second deployment", () => {
     expect(status).toBe(1);
     expect(stderr).toContain("db: service update paused: ");
     expect(stderr).toContain("No such image: missing");
-    expect(stderr).toContain("  No task of shop_db is running now.\n");
+    expect(stderr).not.toContain("No task of shop_db is running now");
     expect(stderr).toContain("web: not deployed, because it needs db (healthy)\n");
     expect(await swarm.service("shop_web")).toMatchObject({ Version });
+  });
+
+  test("says that a failed update has left no task running", async () => {
+    await using swarm = await SimulatedSwarm.start();
+    await swarm.deploy("services: { db: { image: db } }");
+    const { stderr } = await swarm.deploy("services: { db: { image: crash } }");
+    expect(stderr).toContain("  No task of shop_db is running now.\n");
   });
 
   test("names the cause of an automatic rollback, and so does `service explain`", async () => {

@@ -25,6 +25,7 @@ import { servicesOf, stackContent } from "../../releases/core/stack-content.js";
 import { routeOwners } from "../../routes/core/claimed-routes.js";
 import { decodeRegistryAuth } from "../registries/registry-auth.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
+import { checkSuccessors } from "./core/check-successors.js";
 import { completeWantedSpec, serviceInOtherMode } from "./core/wanted-spec.js";
 import type { DryRunInput } from "./stack-dry-run.js";
 import { planStackChanges } from "./stack-plan.js";
@@ -71,6 +72,7 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
     RouteMoves: moves,
     MoveInterruption: interruption,
   });
+  if (wanted.Detach !== true) checkSuccessors(view, plan);
   return {
     ...plan,
     GainedSources: gainedSources(change),
@@ -132,7 +134,7 @@ function* planBestOrder(input: DeploymentInput, order: Order): Steps<Order & Sta
 }
 
 function waitingIn({ Services }: StackPlan): string[] {
-  return Services.flatMap(({ Plan }) => Plan.Waiting.map(({ Reason }) => Reason));
+  return Services.flatMap(({ Plan }) => Plan.Obstacle ?? Plan.Waiting.map(({ Reason }) => Reason));
 }
 
 function* planInOrder(input: DeploymentInput, order: Order): Steps<Order & StackPlan> {

@@ -23,6 +23,7 @@ import { STACK_LABEL } from "../../../shared/model/stack.js";
 import type { Dependency, Dependent } from "../../../shared/rollout/core/dependency.js";
 import { createsRevision, serviceInOtherMode } from "../../api/stacks/core/wanted-spec.js";
 import type { StoreView } from "../../store/core/view.js";
+import { imageCheckStages } from "./image-check.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
 
 /** All in which a deployment and a rollback differ. */
@@ -52,6 +53,7 @@ export function stagesOfDeployment(
     stagedService(view, wantedService(wanted, step.Plan.Name), step),
   );
   const stages: Stage[] = [
+    ...(isDetached ? [] : imageCheckStages(view, plan)),
     ...changeStages({ ...plan, RemovesFirst: !hasSwitch(plan), objects, services }),
     { kind: "remove-unused-files" },
     ...(isDetached ? [] : checkStages(wanted.Services.map(({ Spec }) => Spec))),

@@ -18,6 +18,7 @@ import {
   type StageInput,
   type StageObservations,
 } from "./deployment-step.js";
+import { planImageCheck } from "./image-check.js";
 import { formerWriters, untilMigrated, untilStopped } from "./live-tasks.js";
 import { deploy, halfReplacedService, planRollout } from "./roll-out.js";
 import { planRouteStage, unfinishedSwitch } from "./route-stages.js";
@@ -89,6 +90,8 @@ function advance(input: StageInput): DeploymentStep {
           "the removed tasks that write to the same data",
         ) ?? nextStage(input)
       );
+    case "check-image":
+      return planImageCheck(input, stage);
     case "roll-out":
       return planRollout(input, stage.services);
     case "remove-unused-files":

@@ -5,6 +5,7 @@
 import type { FileName } from "../../../shared/docker-api/deployment.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { RouteMove, RouteSwitch } from "../../../shared/docker-api/routes.js";
+import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Dependent } from "../../../shared/rollout/core/dependency.js";
 
 export interface StagedPlan {
@@ -19,8 +20,20 @@ export type Stage =
   | { readonly kind: "roll-out"; readonly services: readonly StagedService[] }
   /** Waits until no removed task writes to these volumes and folders. */
   | { readonly kind: "await-writers"; readonly sources: readonly string[] }
+  | ({ readonly kind: "check-image" } & ImageCheck)
   | RouteStage
   | { readonly kind: "remove-unused-files" };
+
+/** Shows that the node can get the image of the wanted service. */
+export interface ImageCheck {
+  readonly service: string;
+  readonly nodeId: string;
+}
+
+/** `name` is the name of the check's one-off task. */
+export type ImageCheckAction =
+  | ({ readonly kind: "begin-image-check"; readonly name: string } & ImageCheck)
+  | { readonly kind: "renew-image-check" | "end-image-check"; readonly id: ServiceId };
 
 export type RouteStage =
   /** The three stages of a switch. Until `await-requests`, an early end gives the routes back. */
@@ -31,6 +44,7 @@ export type RouteStage =
     };
 
 export type Action =
+  | ImageCheckAction
   | { readonly kind: "serve-routes"; readonly change: RouteSwitch }
   | { readonly kind: "create-network"; readonly network: NetworkCreateRequest }
   /** A secret that came from a file until now is generated: it loses the stack's label. */
