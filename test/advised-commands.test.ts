@@ -63,6 +63,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   CIDR: "10.8.0.0/24",
   ROLE: "viewer",
   "kind.kind": "secret",
+  "old.revision": "1",
   "target.revision": "1",
 };
 

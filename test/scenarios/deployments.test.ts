@@ -80,7 +80,12 @@ describe("Ctrl-C", () => {
 
   test("does not leave a service deleted whose mode changes", async () => {
     await shop.deployed(web("web"));
-    await shop.deployInterrupted(web("web", "deploy: { mode: global }"));
+    const removed = new Promise<void>((resolve) => {
+      shop.swarm.api.store.watch(() => {
+        if (shop.state.serviceByName("myshop_web") === undefined) resolve();
+      });
+    });
+    await shop.deployInterrupted(web("web", "deploy: { mode: global }"), removed);
     await shop.swarm.clock.advance(10_000);
     expect((await shop.service("web")).Spec.Mode).toEqual({ Global: {} });
   });

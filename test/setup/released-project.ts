@@ -54,13 +54,14 @@ export class ReleasedProject implements AsyncDisposable {
     return run;
   }
 
-  /** The user presses Ctrl-C as soon as the deployment waits. */
-  async deployInterrupted(compose: string): Promise<SkepRun> {
+  /** The user presses Ctrl-C as soon as the deployment waits, but not before `after`. */
+  async deployInterrupted(compose: string, after = Promise.resolve()): Promise<SkepRun> {
     const control = new AbortController();
-    void this.swarm.clock.duringNextSleep(async () => {
+    const interrupt = async (): Promise<void> => {
       control.abort(new Error("interrupted"));
       await running;
-    });
+    };
+    void after.then(() => this.swarm.clock.duringNextSleep(interrupt));
     const running = this.deploy(compose, "", { interrupted: control.signal });
     return await running;
   }
