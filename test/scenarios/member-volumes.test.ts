@@ -1,6 +1,7 @@
 // Members of replicated data whose volumes have one name would write to the same files on a common node.
 import { describe, expect, test } from "vitest";
 
+import { editSpec } from "./service-options.js";
 import { VolumeWorld } from "./volume-world.js";
 
 const LABEL = { "skep.volumes.replicated": "true" };
@@ -43,6 +44,30 @@ describe.each([
     await world.join("n4", {});
     expect(await world.tasks()).toEqual(["n4", "n2", "n3"]);
   });
+});
+
+test("a lost member does not get the volume that has moved to its former node", async () => {
+  const world = await VolumeWorld.start(diskOf(1), diskOf(2), {});
+  await world.create("db", { replicas: "2" }, LABEL);
+  const move = async (key: string, slot: number, to: string): Promise<void> => {
+    const copy = world.volume(key).copies[0]!;
+    const origin = { kind: "move", atMs: world.world.clock.wallMs(), operationId: key } as const;
+    const moved = { ...copy, nodeId: world.world.node(to).id, hostname: to, origin };
+    await Promise.all([
+      world.report(copy.nodeId, {}),
+      world.report(to, diskOf(slot)),
+      world.edit({ copies: [moved] }, key),
+    ]);
+    await world.world.updateService("db", (spec) => editSpec(spec, { image: `on-${to}` }));
+    await world.settle();
+  };
+  await move("data", 1, "n3");
+  await move("data@db.2", 2, "n1");
+  expect(await world.tasks()).toEqual(["n3", "n1"]);
+  await world.setState("n3", "down");
+  await world.settle();
+  await world.removeNode("n3");
+  expect(await world.tasks()).toEqual(["n2", "n1"]);
 });
 
 test("a lost member returns to its host, which has joined again with its disk", async () => {

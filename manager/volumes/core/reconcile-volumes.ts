@@ -272,6 +272,8 @@ class Reconciliation {
       ({ name, nodeId }) => name === report.name && nodeId === report.node.id,
     );
     if (volume === undefined || copy === undefined) return;
+    // A task that ended before an operation brought this copy to its node has mounted another copy.
+    if (copy.origin.operationId !== undefined && usedMs < copy.origin.atMs) return;
     const isChoice = isSpare(volume, copy) && !this.#input.busy.has(volume.key);
     if (
       isChoice &&

@@ -105,6 +105,13 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
     caughtBy: "test/e2e/one-host/volume-copies.test.ts",
   },
   {
+    name: "an ended task claims a volume that arrived later",
+    file: "manager/volumes/core/reconcile-volumes.ts",
+    find: "usedMs < copy.origin.atMs",
+    replace: "false",
+    caughtBy: "test/scenarios/member-volumes.test.ts",
+  },
+  {
     name: "a member starts on the volume of another member",
     file: "manager/orchestration/scheduler/core/filters.ts",
     find: " || reportOf(load.node, name) !== undefined",
