@@ -1,6 +1,7 @@
 /** The loops that a manager starts in each term in which it leads. */
 import { fileURLToPath } from "node:url";
 
+import { checkWritesOf } from "./api/access/client-writer.js";
 import { run } from "./backups/helper-commands.js";
 import { ResticStorage } from "./backups/restic-storage.js";
 import { within, type Work } from "./backups/work.js";
@@ -10,6 +11,7 @@ import { MembershipReconciler } from "./consensus/membership/membership-reconcil
 import { NodeReplacer } from "./consensus/node-replacement/node-replacer.js";
 import type { DeploymentOptions } from "./deployments/deployments.js";
 import { releaseLoops } from "./deployments/release-loops.js";
+import { drainKeeper } from "./drains/drains.js";
 import type { ImageStore } from "./images/image-store.js";
 import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
@@ -22,6 +24,7 @@ import {
   type DnsOrdersOptions,
   LEGO_COMMAND_LIMIT_MS,
 } from "./routes/certificates/dns/dns-orders.js";
+import { imageChangeKeeper } from "./routes/image-change/image-change.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
 import { volumeOperationKeeper } from "./volume-operations/volume-operations.js";
@@ -47,6 +50,7 @@ export function loopsOfLeader(
   shared: readonly LeaderLoop[],
 ): LeaderLoop[] {
   const { images, tunnels, volumes } = manager;
+  const forUsers = { store, clock, logger, checkWrites: checkWritesOf };
   return [
     ...shared,
     new MembershipReconciler({
@@ -61,6 +65,8 @@ export function loopsOfLeader(
     ...releaseLoops({ store, manager, clock, random: random.fork("deployments"), logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
     new RouterKeeper({ store, clock, random: random.fork("router"), logger }),
+    imageChangeKeeper(forUsers),
+    drainKeeper({ ...forUsers, random: random.fork("drains") }),
     new AddressJobKeeper({
       store,
       reportOf: (nodeId) => manager.routers?.reportOf(nodeId),

@@ -1,9 +1,11 @@
 /** The API through several managers, for commands that reboot or remove some of them. */
 import type { JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
+import type { Operation } from "../../shared/docker-api/operation.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";
 import { type Client, type RequestArguments, withOptions } from "../daemon/client.js";
 import { Failover, newRequestId, NO_RETRY } from "../daemon/failover.js";
+import { followOperation, readOperation } from "../operations/follow-operation.js";
 import { get } from "./fleet.js";
 
 export class Managers {
@@ -35,6 +37,18 @@ export class Managers {
     const sent = withOptions<R>(options, { headers: newRequestId() });
     const send = (): Promise<ResponseOf<R>> => this.requestOnce(route, ...sent);
     return await this.#failover.request(route, send, { ...client.retry, waits: "always", signal });
+  }
+
+  /** Shows an operation until it has ended. Ctrl-C cancels it. */
+  follow(operationId: string): Promise<Operation> {
+    const context = { ...this.#context, client: this.#clients[0] ?? this.#context.client };
+    return followOperation(context, operationId, {
+      // After Ctrl-C, only the follower's own client still sends requests.
+      read: (client, id, after) =>
+        context.interrupted.aborted
+          ? readOperation(client, id, after)
+          : this.request("GET /skep/v1/operations/:id", { id, query: { after } }),
+    });
   }
 
   /** Tries each manager once. @throws ClusterError */

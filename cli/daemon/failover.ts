@@ -27,6 +27,8 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /swarm/update",
   "POST /nodes/:id/update",
   "POST /skep/v1/nodes/:id/drain",
+  "POST /skep/v1/nodes/:id/handover",
+  "POST /skep/v1/drain",
   "POST /skep/v1/reboot",
   "POST /services/create",
   "POST /services/:id/update",

@@ -11,7 +11,7 @@ import { printable } from "../../shared/printable-text.js";
 import type { ProgressRow } from "../../shared/rollout/core/rows.js";
 import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
-import { PartialFailureError } from "../errors.js";
+import { DaemonResponseError, PartialFailureError, UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import { humanSize } from "../output/human.js";
 import { createDisplay, type ProgressDisplay } from "../output/progress/display.js";
@@ -31,7 +31,7 @@ export interface FollowOptions {
   readonly until?: (operation: Operation) => boolean;
   /** Replaces the line that says how to go on with an operation that the command has left. */
   readonly advice?: (last: Operation | undefined) => string;
-  /** Replaces `readOperation`, for managers of earlier releases. */
+  /** Replaces `readOperation`, to ask other managers or another route. */
   readonly read?: typeof readOperation;
 }
 
@@ -53,7 +53,10 @@ export async function followOperation(
       const ended = await unless("failed", follower.cancel());
       if (ended !== undefined) return ended;
     }
-    printLine(context.stderr, follower.advice());
+    const isGone =
+      error instanceof UsageError ||
+      (error instanceof DaemonResponseError && error.code === "not-found");
+    if (!isGone) printLine(context.stderr, follower.advice());
     throw error;
   }
 }

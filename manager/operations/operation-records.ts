@@ -4,6 +4,7 @@ import {
   OPERATIONS_FORMAT,
   type OperationUser,
 } from "../../shared/docker-api/operation.js";
+import { assert } from "../../shared/errors/assert.js";
 import { AlreadyExistsError } from "../../shared/errors/cluster-error.js";
 import type { OperationFacts } from "../../shared/records/operation.js";
 import { findRecord, listRecords } from "../records/core/read-records.js";
@@ -16,8 +17,11 @@ import {
 } from "../records/write-records.js";
 import { epochOf } from "../store/core/epoch.js";
 import { checkReadableByManagers } from "../store/core/manager-formats.js";
+import type { Transaction } from "../store/store-access.js";
 import { type Ending, type Progress, shortened, withProgress } from "./core/progress.js";
 import { findOperation } from "./core/read-operations.js";
+import type { RecordWrites } from "./core/record-step.js";
+import type { CheckWrites } from "./operation-kind.js";
 
 /** Ended operations are kept for clients that ask late. Every manager has them in memory. */
 const ENDED_KEPT_MAX = 50;
@@ -85,6 +89,20 @@ export function endOperation(
     .filter((record) => record.facts.operation.State !== "running")
     .sort((a, b) => b.version - a.version);
   for (const { key } of newestFirst.slice(ENDED_KEPT_MAX)) removeRecord(tx, "operation", key);
+}
+
+/** Checks what a step has written so far as the writes of the operation's user, and then updates its record. */
+export function finishStep(
+  tx: Transaction,
+  id: string,
+  writes: RecordWrites,
+  checkWrites: CheckWrites,
+): void {
+  const facts = findOperation(tx.view, id);
+  assert(facts !== undefined, "a step is planned in the transaction that writes it");
+  checkWrites(tx, facts.operation.By);
+  updateOperation(tx, id, { ...writes.facts, operation: withProgress(facts.operation, writes) });
+  if (writes.ending !== undefined) endOperation(tx, id, writes.ending);
 }
 
 function change(tx: RecordWriter, id: string, changed: (operation: Operation) => Operation): void {

@@ -37,10 +37,14 @@ export function beginOperation(tx: Transaction, request: OperationRequest, rando
         { atMs, view, newId: () => newId(random) },
         { ...request, ...scope, by: "user", named },
       );
-  // A volume that no service has used has no stored record yet, and gets no current copy during an operation.
-  const volumes = operation.volumes.flatMap((key) => findVolume(view, key) ?? []);
-  write(tx, { operation, volumes });
+  storeOperation(tx, operation);
   return { operation, warnings };
+}
+
+export function storeOperation(tx: Transaction, operation: VolumeOperation): void {
+  // A volume that no service has used has no stored record yet, and gets no current copy during an operation.
+  const volumes = operation.volumes.flatMap((key) => findVolume(tx.view, key) ?? []);
+  write(tx, { operation, volumes });
 }
 
 /** @throws FailedPreconditionError none is running */

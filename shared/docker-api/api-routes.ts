@@ -42,7 +42,14 @@ import type {
 } from "./engine-bodies.js";
 import type { ShownEvent } from "./events.js";
 import type { FileRotateRequest, FileRotateResponse } from "./file-rotation.js";
-import type { DrainPlan, DrainPlanRequest, RebootStatus, RebootUpdate } from "./maintenance.js";
+import type {
+  DrainPlan,
+  DrainPlanRequest,
+  DrainRequest,
+  HandoverRequest,
+  RebootStatus,
+  RebootUpdate,
+} from "./maintenance.js";
 import type { ManualFiles } from "./manual-files.js";
 import type {
   Network,
@@ -156,6 +163,8 @@ export interface ServedRoutes {
   "POST /nodes/:id/update": { body: UncheckedNodeSpec; response: undefined };
   "DELETE /nodes/:id": { response: undefined };
   "POST /skep/v1/nodes/:id/drain": { body: NodeDrainRequest; response: undefined };
+  "POST /skep/v1/drain": { body: DrainRequest; response: { readonly ID: string } };
+  "POST /skep/v1/nodes/:id/handover": { body: HandoverRequest; response: { readonly ID: string } };
   "POST /skep/v1/drain/plan": { body: DrainPlanRequest; response: DrainPlan };
   "GET /skep/v1/reboot": { response: RebootStatus };
   "POST /skep/v1/reboot": { body: RebootUpdate; response: undefined };

@@ -17,6 +17,24 @@ export const DrainPlanRequest = reply(
 );
 export type DrainPlanRequest = Static<typeof DrainPlanRequest>;
 
+/** Begins an operation that moves the volumes of the nodes, and then drains the nodes. */
+export const DrainRequest = reply(
+  { Nodes: TextList, TakeVolumes: choice("single", "all") },
+  {
+    Prefer: TextList,
+    IgnoreMinAvailable: Flag,
+    /** The nanoseconds from the end of the moves to the drain's deadline. */
+    Within: Uint64,
+    /** The nanoseconds that one move, or the wait before it, may take. The default is 30 minutes. */
+    StepTimeout: Uint64,
+  },
+);
+export type DrainRequest = Static<typeof DrainRequest>;
+
+/** Begins an operation that moves the volumes with these keys, and their groups, to one node. */
+export const HandoverRequest = reply({ Successor: Text, Volumes: TextList }, {});
+export type HandoverRequest = Static<typeof HandoverRequest>;
+
 export interface DrainPlan {
   readonly Services: readonly DrainedService[];
   readonly Moves: readonly PlannedMove[];

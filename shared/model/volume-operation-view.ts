@@ -19,7 +19,7 @@ export function asOperation(status: OperationStatus, volumes: readonly string[])
   return { ...running, State: state, EndedAt: status.EndedAt, Message: status.Message };
 }
 
-export function rowsOf(
+function rowsOf(
   name: string,
   { Progress, Step }: Pick<RunningOperation, "Progress" | "Step">,
 ): OperationRow[] {

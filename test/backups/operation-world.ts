@@ -1,6 +1,8 @@
 /** The leader's real loops for tasks and volumes, with the nodes n1 and n2, whose agents act at once. */
 import { expect, onTestFinished } from "vitest";
 
+import { checkWritesOf } from "../../manager/api/access/client-writer.js";
+import { drainKeeper } from "../../manager/drains/drains.js";
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { volumeNamesOn } from "../../manager/orchestration/scheduler/core/slot-volumes.js";
 import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
@@ -8,6 +10,7 @@ import type { Change } from "../../manager/store/core/change.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";
 import type { Transaction } from "../../manager/store/store-access.js";
+import { createAuthority } from "../../manager/trust/ca/authority.js";
 import type { OperationRequest } from "../../manager/volume-operations/core/request.js";
 import { beginOperation } from "../../manager/volume-operations/requests.js";
 import { volumeOperationKeeper } from "../../manager/volume-operations/volume-operations.js";
@@ -78,15 +81,17 @@ export class OperationWorld {
     api.role = "manager";
     onTestFinished(() => api[Symbol.asyncDispose]());
     const world = new OperationWorld(clock, ports, api);
-    await world.#createCluster([N1, N2, "n3", "n4"]);
+    const cluster = sampleCluster();
+    const authority = await createAuthority(cluster.id, clock.wallMs());
+    await world.#createCluster([N1, N2, "n3", "n4"], { ...cluster, authority });
     await world.#lead();
     return world;
   }
 
-  async #createCluster(nodeIds: readonly string[]): Promise<void> {
+  async #createCluster(nodeIds: readonly string[], cluster = sampleCluster()): Promise<void> {
     const { ports, store } = this;
     await store.update((tx) => {
-      tx.apply({ kind: "create-cluster", cluster: sampleCluster() });
+      tx.apply({ kind: "create-cluster", cluster });
       for (const id of nodeIds) tx.apply(nodeCreation(id));
       putRepository(tx, { ...repositoryFacts(tx.view), settings: SETTINGS, listedEpoch: 0 });
     });
@@ -182,6 +187,7 @@ export class OperationWorld {
     };
     for (const Loop of [Orchestrator, Scheduler, VolumeKeeper])
       void new Loop(options).run({ signal: this.#term.signal });
+    void drainKeeper({ ...options, checkWrites: checkWritesOf }).run(this.#term);
     void volumeOperationKeeper(options).run({ signal: this.#term.signal });
   }
 

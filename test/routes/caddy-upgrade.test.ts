@@ -9,6 +9,7 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { runAdvice } from "../setup/advice.js";
 import { testLogger } from "../setup/bug-watch.js";
 import { SimulatedSwarm } from "../setup/simulated-swarm.js";
+import { ADD_OLD_MANAGER } from "../store/old-manager.js";
 
 /** The default of releases 0.3.0 and 0.4.0. */
 const FORMER = "caddy:2.11.2-alpine";
@@ -106,6 +107,26 @@ describe("a cluster that has routed with an earlier release", () => {
     await expectImage(FORMER);
     await recreateRouter();
     await expectImage(FORMER);
+  });
+
+  test("returns to its Caddy without a client, and not to an image that was still on trial", async () => {
+    await swarm.skep("router update --detach --image own");
+    await skep("router update --detach --image missing");
+    await expectImage(FORMER);
+  });
+
+  test("returns to its Caddy when the update is cancelled", async () => {
+    await swarm.skep("router update --detach --image own");
+    await swarm.clock.advance(1_000);
+    await skep(`operation cancel ${ROUTER_SERVICE}`);
+    await expectImage(FORMER);
+  });
+
+  test("gets the command for the way back while a manager is too old for operations", async () => {
+    await swarm.api.store.update((tx) => tx.apply(ADD_OLD_MANAGER));
+    const { status, stderr } = await swarm.skep("router update --image missing");
+    expect(status).toBe(1);
+    expect(stderr).toContain(`To return to the former image: skep router update --image ${FORMER}`);
   });
 
   test("keeps its Caddy if the update to the new one is undone before it completes", async () => {

@@ -2,6 +2,8 @@
  * The real API and leader with the simulated hosts of the transcripts, for tests of commands that
  * wait. Time passes only while a command, or the test, sleeps.
  */
+import { checkWritesOf } from "../../manager/api/access/client-writer.js";
+import { imageChangeKeeper } from "../../manager/routes/image-change/image-change.js";
 import { RouterKeeper } from "../../manager/routes/router-keeper.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
@@ -31,7 +33,7 @@ export class SimulatedSwarm {
   readonly clock: SleepingClock;
   readonly hosts: SimulatedHosts;
   readonly #term: Term;
-  #routerKeeper: Promise<void> | undefined;
+  #routerKeeper: Promise<unknown> | undefined;
 
   private constructor(api: ApiFixture, clock: SleepingClock) {
     this.api = api;
@@ -64,7 +66,8 @@ export class SimulatedSwarm {
   keepRouters(): void {
     const options = { store: this.api.store, clock: this.clock, logger: testLogger };
     const keeper = new RouterKeeper({ ...options, random: seededRandom("routers") });
-    this.#routerKeeper = keeper.run(this.#term.stop);
+    const updates = imageChangeKeeper({ ...options, checkWrites: checkWritesOf });
+    this.#routerKeeper = Promise.all([keeper.run(this.#term.stop), updates.run(this.#term.stop)]);
   }
 
   skep(line: string, options: RunOptions = {}): Promise<SkepRun> {

@@ -3,17 +3,14 @@
  * and `cluster remove`. Each step can be repeated.
  */
 import { NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
-import type { OperationStatus } from "../../../shared/docker-api/backups.js";
-import type {
-  DrainPlan,
-  DrainPlanRequest,
-  PlannedMove,
-} from "../../../shared/docker-api/maintenance.js";
+import type { DrainPlan, DrainPlanRequest } from "../../../shared/docker-api/maintenance.js";
 import type { Node, NodeDrainRequest } from "../../../shared/docker-api/node-spec.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { routerSettings } from "../../../shared/model/settings/table/router.js";
 import { isTerminal, type ObservedState } from "../../../shared/model/task-state.js";
+import { printLine } from "../../context.js";
 import { omitUndefined } from "../../omit-undefined.js";
+import { resultOf } from "../../operations/follow-operation.js";
 import { isUnknownRoute, unless } from "../../optional-answer.js";
 import { missingTasks } from "../core/cluster-health.js";
 import type { Managers } from "../managers.js";
@@ -100,15 +97,14 @@ export class Drain {
     return plan;
   }
 
-  /** Resolves once the nodes run no task. Volumes go first, because their tasks run during most of a move. */
+  /** Resolves once the nodes run no task. */
   async empty({ Moves }: DrainPlan): Promise<void> {
-    // Each move takes room, so the next one is planned again.
-    for (let [move] = Moves; move !== undefined; [move] = (await this.feasiblePlan()).Moves)
-      await this.#move(move);
-    this.#progress.show(this.#wait.label, "draining");
     const body = drainRequest(this.#options);
-    for (const { ID: id } of this.#nodes)
-      await this.#managers.request("POST /skep/v1/nodes/:id/drain", { id, body });
+    if (Moves.length > 0) await this.#drainWithVolumes();
+    else
+      for (const { ID: id } of this.#nodes)
+        await this.#managers.request("POST /skep/v1/nodes/:id/drain", { id, body });
+    this.#progress.show(this.#wait.label, "draining");
     const { Spec } = await this.#managers.request("GET /swarm");
     const delayMs = Math.max((body.Within ?? 0) / NS_PER_MS, routerSettings(Spec).drainDelay);
     const limitMs = delayMs + this.#wait.limitMs;
@@ -162,34 +158,33 @@ export class Drain {
     return undefined;
   }
 
-  async #move({ FromID, Keys: [key = ""], To, ToID }: PlannedMove): Promise<void> {
-    const wait = { ...this.#wait, step: `moving the volume ${key} to ${To}` };
-    const query = {
-      node: FromID,
-      to: ToID,
-      stop: true,
-      ignoreMinAvailable: this.#options.ignoresMinimum,
+  /** The leader moves the volumes and then drains the nodes, also if this command vanishes. */
+  async #drainWithVolumes(): Promise<void> {
+    const { limitMs, prefer = [], volumes = "single" } = this.#options;
+    const body = {
+      ...drainRequest(this.#options),
+      Nodes: this.#nodes.map(({ ID }) => ID),
+      TakeVolumes: volumes,
+      Prefer: prefer,
+      StepTimeout: Math.ceil(limitMs * NS_PER_MS),
     };
-    let id = "";
-    // The move is refused while a backup of the volume runs.
-    await this.#progress.waitUntil({ ...wait, pollMs: PLAN_POLL_MS }, async () => {
-      id = (await this.#managers.request("POST /skep/v1/volumes/:id/move", { id: key, query })).ID;
-      return undefined;
-    });
-    if (id === "") return;
-    const read = (): Promise<OperationStatus> =>
-      this.#managers.request("GET /skep/v1/volume-operations/:id", { id });
-    await this.#progress.waitUntil(wait, async () => {
-      const status = await read();
-      return "Result" in status
-        ? undefined
-        : `${status.Step}\nThe move goes on. To end it: skep volume cancel ${key}`;
-    });
-    const status = await read();
-    if ("Result" in status && status.Result === "failed")
-      throw new FailedPreconditionError(
-        `the move of the volume ${key} to ${To} has failed: ${status.Message}`,
-      );
+    const { ID } = await this.#managers
+      .request("POST /skep/v1/drain", { body })
+      .catch((cause: unknown) => {
+        if (!isUnknownRoute(cause)) throw cause;
+        throw new FailedPreconditionError(
+          "these managers cannot take volumes along by themselves: run `skep cluster upgrade` first, or move each volume with `skep volume move --stop --to NODE VOLUME`",
+          { cause },
+        );
+      });
+    // The operation's lines are drawn below the lines of the hosts.
+    this.#progress.print();
+    const ended = await this.#managers.follow(ID);
+    if (ended.State === "succeeded") return;
+    const { interrupted, stderr } = this.#progress.context;
+    if (interrupted.aborted) printLine(stderr, resultOf(ended));
+    interrupted.throwIfAborted();
+    throw new FailedPreconditionError(resultOf(ended));
   }
 }
 

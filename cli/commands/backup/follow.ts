@@ -3,20 +3,18 @@ import type {
   BackupList,
   BegunOperation,
   OperationStatus,
-  RunningOperation,
 } from "../../../shared/docker-api/backups.js";
 import { isBackupOperation } from "../../../shared/model/backup.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
+import { asOperation } from "../../../shared/model/volume-operation-view.js";
 import { printable } from "../../../shared/printable-text.js";
-import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, PartialFailureError, UsageError } from "../../errors.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
+import { followOperation } from "../../operations/follow-operation.js";
 import { unless } from "../../optional-answer.js";
-import { humanSize } from "../../output/human.js";
-import { createDisplay, NO_DISPLAY } from "../../output/progress/display.js";
 import { Poller } from "../../output/progress/poller.js";
 
 export const DETACH_FLAG = {
@@ -59,38 +57,32 @@ export async function follow(
   { ID, Volumes = [volume] }: BegunOperation,
   output: "quiet" | "shown" = "shown",
 ): Promise<void> {
-  const { client, interrupted, stderr, stdout } = context;
-  const [poller, names] = [new Poller(context), Volumes.join(", ")];
-  const display = output === "shown" ? createDisplay(stdout) : NO_DISPLAY;
-  let last: RunningOperation | undefined;
-  try {
-    for (;;) {
+  const poller = new Poller(context);
+  let kind: OperationStatus["Operation"] = "backup";
+  const ended = await followOperation(context, ID, {
+    onInterrupt: "detach",
+    keepsRows: true,
+    showsRow: () => output === "shown",
+    // These commands also work with the managers of earlier releases, which have no long poll.
+    async read(client, id, lastStep) {
       await poller.wait();
-      const status = await poller.observe(() => statusOf(client, volume, ID));
-      if (status === undefined) continue;
-      if ("Result" in status) {
-        if (status.Result === "failed")
-          throw new PartialFailureError([
-            printable(`${names}: the ${operationNoun(status.Operation)} failed: ${status.Message}`),
-          ]);
-        if (output === "shown") printLine(stdout, printable(`${names}: ${status.Message}`));
-        return;
-      }
-      poller.adjustInterval(status.Step === last?.Step ? "same" : "changed");
-      if (status.Step !== last?.Step) display.leave();
-      if (status.Step !== "waiting") display.show([progressRow(names, status)]);
-      last = status;
-    }
-  } catch (error) {
-    const hasEnded = error instanceof PartialFailureError || error instanceof UsageError;
-    const command = last && !isBackupOperation(last.Operation) ? "volume" : "backup";
-    if (interrupted.aborted || !hasEnded)
-      printLine(
-        stderr,
-        `The operation goes on. To end it: skep ${command} cancel ${Volumes[0] ?? volume}`,
-      );
-    throw error;
-  }
+      const status = await statusOf(client, volume, id);
+      const step = "Step" in status ? status.Step : "";
+      poller.adjustInterval(step === lastStep ? "same" : "changed");
+      kind = status.Operation;
+      return { ...asOperation(status, Volumes), Version: step };
+    },
+    advice() {
+      const command = isBackupOperation(kind) ? "backup" : "volume";
+      return `The operation goes on. To end it: skep ${command} cancel ${Volumes[0] ?? volume}`;
+    },
+  });
+  const { Message = "", State, Subject } = ended;
+  if (State !== "succeeded")
+    throw new PartialFailureError([
+      printable(`${Subject}: the ${operationNoun(kind)} failed: ${Message}`),
+    ]);
+  if (output === "shown") printLine(context.stdout, printable(`${Subject}: ${Message}`));
 }
 
 /** Managers of release 0.3 show their operations only in the list of backups. */
@@ -110,17 +102,4 @@ async function statusOf(client: Client, volume: string, id: string): Promise<Ope
   if (listed === undefined)
     throw new UsageError(`the operation on ${volume} has ended without a result`);
   return listed;
-}
-
-/** Without a terminal, there is one line for each tenth. */
-function progressRow(id: string, { Progress, Step }: RunningOperation): ProgressRow {
-  const step = printable(Step);
-  if (!Progress?.TotalBytes) return { id, text: step };
-  const { Bytes, TotalBytes } = Progress;
-  const percent = Math.min(100, Math.floor((100 * Bytes) / TotalBytes));
-  return {
-    id,
-    text: `${step}, ${humanSize(Bytes)} of ${humanSize(TotalBytes)} (${percent}%)`,
-    plainText: `${step}, ${percent - (percent % 10)}%`,
-  };
 }

@@ -1,4 +1,6 @@
 /** `skep router update`: changes the labels of the cluster that hold the routers' settings. */
+import { randomUUID } from "node:crypto";
+
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { RouteList } from "../../../shared/docker-api/routes.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
@@ -8,15 +10,15 @@ import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import {
   chosenRouterImage,
   ROUTER,
-  ROUTER_LABELS,
   routerSettings,
 } from "../../../shared/model/settings/table/router.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { UsageError } from "../../errors.js";
+import { PartialFailureError, UsageError } from "../../errors.js";
 import { settingFlags, withSettingFlags } from "../../flags/settings.js";
 import { inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
 import { waitForFloatingAddresses } from "../../operations/floating-addresses.js";
+import { followOperation, readOperation, resultOf } from "../../operations/follow-operation.js";
 import { listRoutes, printRouterWarnings, routerImage } from "../../operations/routes.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
@@ -55,7 +57,11 @@ export const updateCommand = defineCommand({
     const keepalived = await unless("missing", inspectService(client, FLOATING_SERVICE));
     const { Spec, Version } = await client.request("GET /swarm");
     const body = withSettingFlags(context, Spec, ROUTER.settings, flags);
-    await client.request("POST /swarm/update", { query: { version: Version.Index }, body });
+    const operation = randomUUID();
+    await client.request("POST /swarm/update", {
+      query: { version: Version.Index, operation },
+      body,
+    });
     printLine(stdout, "Router updated.");
     if (chosenRouterImage(body) === undefined)
       printRouterWarnings(context, await unless("failed", client.request("GET /skep/v1/routes")));
@@ -66,10 +72,14 @@ export const updateCommand = defineCommand({
       routes,
       progress: quiet === true ? "quiet" : "shown",
     } as const;
-    if (router !== undefined && (differs(change, "image") || differs(change, "constraints")))
-      await waitForTasks(context, router, "image", change);
     const addresses = routerSettings(body).floatingAddresses;
-    if (keepalived !== undefined && addresses.length > 0 && differs(change, "floatingImage"))
+    const isOperation = (await unless("missing", readOperation(client, operation))) !== undefined;
+    if (isOperation) await followImageChange(context, operation, change);
+    // Managers of earlier releases store the settings, and begin no operation.
+    const isUnwatched = (image: ImageSetting): boolean => !isOperation && differs(change, image);
+    if (router !== undefined && (isUnwatched("image") || differs(change, "constraints")))
+      await waitForTasks(context, router, "image", change);
+    if (keepalived !== undefined && addresses.length > 0 && isUnwatched("floatingImage"))
       await waitForTasks(context, keepalived, "floatingImage", change);
     const removed = routerSettings(Spec).floatingAddresses.filter(
       (one) => !addresses.includes(one),
@@ -103,27 +113,32 @@ async function waitForTasks(
     before,
     progress: change.progress,
   });
-  await update.catch(async (error: unknown) => {
-    if (!context.interrupted.aborted && differs(change, image))
-      await restore(context, change, image);
+  await update.catch((error: unknown) => {
+    if (!context.interrupted.aborted && differs(change, image)) {
+      const former = valueOf(image, change.former, change.routes);
+      const command =
+        image === "image"
+          ? `skep router update --image ${former}`
+          : `skep router update --floating-image ${former}`;
+      printLine(context.stderr, `To return to the former image: ${command}`);
+    }
     throw error;
   });
 }
 
-/** Otherwise a node that joins or returns would get the image that fails. */
-async function restore(
-  { client, stderr }: CommandContext,
-  { former, routes }: SettingsChange,
-  image: ImageSetting,
+/** The leader returns to the former image if the new image fails. */
+async function followImageChange(
+  context: CommandContext,
+  id: string,
+  change: SettingsChange,
 ): Promise<void> {
-  const { Spec, Version } = await client.request("GET /swarm");
-  const label = ROUTER_LABELS[image];
-  const Labels = { ...Spec.Labels, [label]: former.Labels?.[label] ?? "" };
-  await client.request("POST /swarm/update", {
-    query: { version: Version.Index },
-    body: { ...Spec, Labels },
+  const isShown = (): boolean => change.progress === "shown";
+  const ended = await followOperation(context, id, {
+    onInterrupt: "detach",
+    showsLine: isShown,
+    showsRow: isShown,
   });
-  printLine(stderr, `The routers return to the image ${valueOf(image, former, routes)}.`);
+  if (ended.State !== "succeeded") throw new PartialFailureError([resultOf(ended)]);
 }
 
 async function isChangedSoon(context: CommandContext, before: Service): Promise<boolean> {

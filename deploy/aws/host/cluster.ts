@@ -3,11 +3,13 @@ import { NO_PLAN } from "../../../cli/cluster/drain/drain.js";
 import { API_VERSION, Client } from "../../../cli/daemon/client.js";
 import { chooseAddress, parseAddress } from "../../../cli/daemon/endpoint.js";
 import { DaemonResponseError } from "../../../cli/errors.js";
+import { readOperation, resultOf } from "../../../cli/operations/follow-operation.js";
 import { updateNode } from "../../../cli/operations/update-node.js";
 import { MINUTE_NS } from "../../../shared/core/time.js";
 import type { BackupStatus, BegunOperation } from "../../../shared/docker-api/backups.js";
 import type { DrainPlan } from "../../../shared/docker-api/maintenance.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
+import { OPERATIONS_FORMAT } from "../../../shared/docker-api/operation.js";
 import type { RegistryLogin } from "../../../shared/docker-api/registry.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
@@ -141,6 +143,23 @@ export class Cluster {
 
   async volumes(): Promise<readonly ClusterVolume[]> {
     return await this.client.request("GET /skep/v1/volumes");
+  }
+
+  async carriesOutOperations(): Promise<boolean> {
+    const nodes = await this.client.request("GET /nodes");
+    return nodes
+      .filter((node) => roleOf(node) !== "worker")
+      .every(({ Description }) => (Description.Release?.StateFormat ?? 1) >= OPERATIONS_FORMAT);
+  }
+
+  /** Has the leader move the volumes, and waits for that. @throws FailedPreconditionError */
+  async handOver({ id }: ClusterNode, successor: ClusterNode, keys: string[]): Promise<void> {
+    const body = { Successor: successor.id, Volumes: keys };
+    const { ID } = await this.client.request("POST /skep/v1/nodes/:id/handover", { id, body });
+    let operation = await readOperation(this.client, ID);
+    while (operation.State === "running")
+      operation = await readOperation(this.client, ID, operation.Version);
+    if (operation.State !== "succeeded") throw new FailedPreconditionError(resultOf(operation));
   }
 
   /** Moves the volume with its group. A move that is running already is followed. */

@@ -13,6 +13,7 @@ import { silentLogger } from "../../../shared/ports/logger.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { AwsServices } from "../../../test/aws/aws-services.js";
+import { keepDrains } from "../../../test/aws/keep-drains.js";
 import { ApiFixture, type VolumesOfNodes } from "../../../test/setup/api-fixture.js";
 import { awsAccess } from "./aws-access.js";
 import { Cluster } from "./cluster.js";
@@ -99,31 +100,40 @@ afterEach(async () => {
   await aws[Symbol.asyncDispose]();
 });
 
-test("the cluster moves a group of volumes before the drain, and again after a failure", async () => {
-  const Mounts = ["a", "b"].map((Source) => ({ Type: "volume", Source, Target: `/${Source}` }));
-  await api.create("db", { TaskTemplate: { ContainerSpec: { Image: "db", Mounts } } });
-  for (const { id } of api.store.committed.nodes()) {
-    const names = id === OLD ? ["a", "b"] : [];
-    const reported = {
-      Release: { Version: "test", StateFormat: STATE_FORMAT },
-      Volumes: Object.fromEntries(names.map((name) => [name, "db.1"])),
-      VolumeDetails: Object.fromEntries(names.map((ID) => [ID, { ID, Labels: {}, Options: {} }])),
-    };
-    await observe(id, ({ description }) => ({ description: { ...description, ...reported } }));
-  }
-  aws.groups.get("workers")!.set(OLD, "Terminating:Wait");
-  const statuses = async () => (await api.get("/skep/v1/volume-status")).json;
-  for (const failures of [1, 2]) {
-    const Running = { Operation: "move", Volumes: ["a", "b"], NodeID: NEW };
-    await expect.poll(() => duty.attend().then(statuses)).toMatchObject([{ Running }, { Running }]);
-    await api.post("/skep/v1/volumes/a/cancel", {});
-    await attendUntil(() => warnings.length === failures);
-    nowMs += MINUTE_MS;
-  }
-  expect(warnings[0]).toContain("the move failed: it was cancelled");
-  expect(api.store.committed.node(OLD)?.spec.Availability).toBe("active");
-  expect(stateOfOld()).toBe("Terminating:Wait");
-});
+test.each([
+  [STATE_FORMAT, `the move of the volume a to ${NEW} has failed: it was cancelled`],
+  [9, "the move failed: it was cancelled"],
+])(
+  "with format %i, volumes move before the drain, and again after a failure",
+  async (format, warning) => {
+    keepDrains(api.store);
+    const Mounts = ["a", "b"].map((Source) => ({ Type: "volume", Source, Target: `/${Source}` }));
+    await api.create("db", { TaskTemplate: { ContainerSpec: { Image: "db", Mounts } } });
+    for (const { id } of api.store.committed.nodes()) {
+      const names = id === OLD ? ["a", "b"] : [];
+      const reported = {
+        Release: { Version: "test", StateFormat: format },
+        Volumes: Object.fromEntries(names.map((name) => [name, "db.1"])),
+        VolumeDetails: Object.fromEntries(names.map((ID) => [ID, { ID, Labels: {}, Options: {} }])),
+      };
+      await observe(id, ({ description }) => ({ description: { ...description, ...reported } }));
+    }
+    aws.groups.get("workers")!.set(OLD, "Terminating:Wait");
+    const statuses = async () => (await api.get("/skep/v1/volume-status")).json;
+    for (const failures of [1, 2]) {
+      const Running = { Operation: "move", Volumes: ["a", "b"], NodeID: NEW };
+      await expect
+        .poll(() => duty.attend().then(statuses))
+        .toMatchObject([{ Running }, { Running }]);
+      await api.post("/skep/v1/volumes/a/cancel", {});
+      await attendUntil(() => warnings.length === failures);
+      nowMs += MINUTE_MS;
+    }
+    expect(warnings[0]).toContain(warning);
+    expect(api.store.committed.node(OLD)?.spec.Availability).toBe("active");
+    expect(stateOfOld()).toBe("Terminating:Wait");
+  },
+);
 
 test("an instance of an earlier release is held while its volume moves, and ends afterwards", async () => {
   let finish = (): void => undefined;

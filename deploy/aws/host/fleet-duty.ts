@@ -4,6 +4,7 @@
  */
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { copyVolume, removeOriginal } from "./archive-transfer.js";
@@ -105,12 +106,35 @@ export class FleetDuty {
     if ("instance" in action) return groups[action.kind](action.instance);
     if (!("successor" in action)) return cluster[action.kind](action.node);
     const { kind, node, successor } = action;
-    if (kind === "move") return this.#moveVolumes(node, successor);
+    if (kind === "move") return this.#handOver(node, successor);
     if (kind === "transfer") return this.#transferVolumes(node, successor);
     return cluster[kind](node, successor);
   }
 
-  /** A group that cannot move does not keep the others on the host. */
+  async #handOver(node: ClusterNode, successor: ClusterNode): Promise<void> {
+    const { cluster, logger } = this.#options;
+    if (!(await cluster.carriesOutOperations())) {
+      await this.#moveVolumes(node, successor);
+      return;
+    }
+    const volumes = movable(node, await cluster.volumes())
+      .filter(({ Role }) => Role === "current")
+      .map(({ Key, Name }) => Key ?? Name);
+    if (volumes.length === 0)
+      throw new FailedPreconditionError(
+        `no copy on ${node.hostname} is the current one, and only that can be moved: see \`skep volume ls\``,
+      );
+    await cluster.handOver(node, successor, volumes);
+    logger.info(
+      { instance: node.hostname, successor: successor.hostname, volumes },
+      "moved volumes",
+    );
+  }
+
+  /**
+   * An upgrade replaces the managers of release 0.4.0, which know only single moves.
+   * A group that cannot move does not keep the others on the host.
+   */
   async #moveVolumes(node: ClusterNode, successor: ClusterNode): Promise<void> {
     const { cluster, logger } = this.#options;
     const tried = new Set<string | undefined>();

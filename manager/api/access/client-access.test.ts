@@ -11,6 +11,7 @@ import { CLIENT_ROLES, includesRole } from "../../../shared/model/client-certifi
 import { type ApiAnswer, type ApiCall, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
+import { beginOperation } from "../../operations/operation-records.js";
 import { roleOfPath } from "./core/route-roles.js";
 
 let api: ApiFixture;
@@ -43,6 +44,17 @@ const refused = (role: ClientRole, what: string, needed: ClientRole): unknown =>
   message: `${what} needs the role ${needed}: the certificate of a-${role} has the role ${role}`,
 });
 
+test("an operator may cancel a deployment, but not a drain", async () => {
+  const by = { User: "local", Role: "admin", Address: "", Agent: "" } as const;
+  await api.store.update((tx) => {
+    for (const kind of ["deploy", "drain"]) beginOperation(tx, { id: kind, kind, subject: "", by });
+  });
+  const cancel = (id: string) =>
+    callAs("operator", { method: "POST", path: `/skep/v1/operations/${id}/cancel` });
+  expect((await cancel("deploy")).status).toBe(200);
+  expect((await cancel("drain")).json).toEqual(refused("operator", "cancelling a drain", "admin"));
+});
+
 describe("every route of the API", () => {
   test("that only administrators may use is in this list", () => {
     const forAdmins = api.server.routes.filter((route) => roleOf(route) === "admin");
@@ -72,8 +84,10 @@ describe("every route of the API", () => {
       "POST /skep/v1/backups/:id/cancel",
       "POST /skep/v1/backups/:id/restore",
       "POST /skep/v1/client-certs",
+      "POST /skep/v1/drain",
       "POST /skep/v1/drain/plan",
       "POST /skep/v1/nodes/:id/drain",
+      "POST /skep/v1/nodes/:id/handover",
       "POST /skep/v1/nodes/:id/isolate",
       "POST /skep/v1/nodes/:id/isolate/plan",
       "POST /skep/v1/reboot",

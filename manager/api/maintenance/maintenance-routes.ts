@@ -1,12 +1,20 @@
-/** `/skep/v1/drain/plan` and `/skep/v1/reboot`: extensions to Docker's API. */
+/** Drains, handovers and reboots of nodes: extensions to Docker's API. */
 import type { FastifyInstance } from "fastify";
 
-import { DrainPlanRequest, RebootUpdate } from "../../../shared/docker-api/maintenance.js";
+import {
+  DrainPlanRequest,
+  DrainRequest,
+  HandoverRequest,
+  RebootUpdate,
+} from "../../../shared/docker-api/maintenance.js";
+import { newId } from "../../../shared/model/ids.js";
 import { REBOOT_KEY } from "../../../shared/records/reboot.js";
+import { beginDrain, beginHandover } from "../../drains/drains.js";
 import { findRecord } from "../../records/core/read-records.js";
-import { writerFor } from "../access/client-writer.js";
+import { userOf, writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { disconnection, readJson } from "../request-input.js";
+import { findNode } from "../core/find-object.js";
+import { disconnection, pathId, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { runInSlices } from "../run-in-slices.js";
 import { predictDrain } from "./core/predict-drain.js";
@@ -21,6 +29,26 @@ export function serveMaintenance(app: FastifyInstance, context: ApiContext): voi
       predictDrain(view, sent, { nowMs: clock.nowMs(), atMs: clock.wallMs() }),
     );
     return await runInSlices(steps, clock, disconnection(reply));
+  });
+
+  // A repetition of these two requests joins the running operation, or begins one for what is left.
+  serve(app, "POST /skep/v1/drain", async (request) => {
+    const { Nodes, ...options } = readJson(request, DrainRequest);
+    const origin = { id: newId(context.random), by: userOf(request) };
+    return await writerFor(request, context).update((tx) => {
+      const nodes = new Set(Nodes.map((reference) => findNode(tx.view, reference)));
+      return { ID: beginDrain(tx, origin, [...nodes], options) };
+    });
+  });
+
+  serve(app, "POST /skep/v1/nodes/:id/handover", async (request) => {
+    const { Successor, Volumes } = readJson(request, HandoverRequest);
+    const origin = { id: newId(context.random), by: userOf(request) };
+    return await writerFor(request, context).update((tx) => {
+      const node = findNode(tx.view, pathId(request));
+      const successor = findNode(tx.view, Successor);
+      return { ID: beginHandover(tx, origin, { node, successor, keys: Volumes }) };
+    });
   });
 
   serve(app, "GET /skep/v1/reboot", () =>

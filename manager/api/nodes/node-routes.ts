@@ -8,6 +8,7 @@ import {
 } from "../../../shared/docker-api/node-spec.js";
 import type { Node } from "../../../shared/model/node.js";
 import { planNodeRemoval } from "../../consensus/node-replacement/core/plan-node-removal.js";
+import { planDrain } from "../../drains/core/drain-change.js";
 import { checkCopiesRemain } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
 import { waitForState } from "../../store/wait-for-state.js";
@@ -32,7 +33,6 @@ import {
   drainWaits,
   isBeingDemoted,
   isDemotion,
-  planDrain,
   planNodeUpdate,
 } from "./core/node-changes.js";
 import { showNode } from "./core/show-node.js";

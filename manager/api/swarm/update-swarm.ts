@@ -12,12 +12,14 @@ import {
 import type { Cluster, JoinTokens } from "../../../shared/model/cluster.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { beginImageChange, imageSettings } from "../../routes/image-change/image-change.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { newJoinTokens } from "../../trust/ca/join-tokens.js";
-import { writerFor } from "../access/client-writer.js";
+import { userOf, writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
-import { idempotent } from "../request-input.js";
+import { MalformedRequestError } from "../core/malformed-request.js";
+import { idempotent, queryText } from "../request-input.js";
 import { acceptRouterSettings } from "../routes/router-settings.js";
 import { checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
 
@@ -37,6 +39,7 @@ export async function updateSwarm(
 ): Promise<void> {
   const manager = context.host.manager();
   checkSwarmSpec({ ...sent, Name: sent.Name === "" ? undefined : sent.Name } as SwarmSpec);
+  const operationId = operationIdOf(request);
   const plannedFor = requireCluster(manager.store.committed.cluster()).version;
   const { caConfig, ...roots } = await manager.issuer.planRootChange(sent.CAConfig ?? {});
   await writerFor(request, context).update(
@@ -51,6 +54,7 @@ export async function updateSwarm(
         throw new FailedPreconditionError("cannot rotate because autolock is not turned on");
       }
       const needsKey = isLocked && (rotated.unlockKey === true || cluster.unlockKey === undefined);
+      const images = imageSettings(tx.view);
       tx.apply({
         kind: "update-cluster",
         expectedVersion,
@@ -60,11 +64,25 @@ export async function updateSwarm(
         ...(needsKey && { unlockKey: createUnlockKey(context.random) }),
         ...(needsKey && canMarkUnseen(tx.view) && { unlockKeyUnseen: true }),
       });
+      if (operationId !== undefined)
+        beginImageChange(tx, { id: operationId, by: userOf(request) }, images);
     },
     idempotent(request, "update-swarm", () => undefined),
   );
   // A user may restart this manager as soon as the new key is shown.
   await manager.followUnlockKey();
+}
+
+/**
+ * With `?operation=ID`, a change of the routers' images is an operation. A released client does not ask for
+ * one: it undoes a failed change itself, and would take the leader's undo for a success.
+ */
+function operationIdOf(request: FastifyRequest): string | undefined {
+  const id = queryText(request, "operation");
+  if (id === undefined || /^[\w-]{1,64}$/.test(id)) return id;
+  throw new MalformedRequestError(
+    "the id of an operation has 1 to 64 letters, digits, hyphens or underscores",
+  );
 }
 
 /** Applies the options beside `--force-new-cluster`. Settings that they omit keep their values. */

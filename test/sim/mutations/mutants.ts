@@ -10,8 +10,9 @@ import { MANAGERS_MUTANTS } from "./managers-mutants.js";
 import { MINIMUM_MUTANTS } from "./minimum-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
-import { VERSION_MUTANTS } from "./version-mutants.js";
+import { OPERATION_MUTANTS } from "./operation-mutants.js";
 import { SUCCESSOR_MUTANTS } from "./successor-mutants.js";
+import { VERSION_MUTANTS } from "./version-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";
 import { WATCH_MUTANTS } from "./watch-mutants.js";
 
@@ -27,6 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MANAGERS_MUTANTS,
   ...NETWORK_MUTANTS,
   ...SUCCESSOR_MUTANTS,
+  ...OPERATION_MUTANTS,
   ...VOLUME_MUTANTS,
   ...WATCH_MUTANTS,
   ...MINIMUM_MUTANTS,

@@ -7,16 +7,18 @@ import {
 } from "../../../manager/api/services/core/service-changes.js";
 import { putRepository, type Repository } from "../../../manager/backups/repository.js";
 import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
+import { beginDrain } from "../../../manager/drains/drains.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { beginOperation, cancelOperation } from "../../../manager/volume-operations/requests.js";
+import { MINUTE_NS } from "../../../shared/core/time.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
+import { newId, type NodeId, type ServiceId } from "../../../shared/model/ids.js";
 import type { Availability } from "../../../shared/model/node.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
@@ -108,6 +110,16 @@ export class Administrator {
     await this.#change(`${availability} ${nodeId}`, ({ view }) => {
       const node = view.node(nodeId);
       return node === undefined ? [] : [become(node, availability)];
+    });
+  }
+
+  /** The command vanishes as soon as the operation is stored. */
+  async drainWithVolumes({ worker: { nodeId } }: VolumeHost): Promise<void> {
+    const by = { User: "local", Role: "admin", Address: "", Agent: "" } as const;
+    const options = { TakeVolumes: "single", StepTimeout: MINUTE_NS } as const;
+    await this.#send(`drain --take-volumes ${nodeId}`, (tx) => {
+      const node = tx.view.node(nodeId);
+      if (node !== undefined) beginDrain(tx, { id: newId(this.#random), by }, [node], options);
     });
   }
 

@@ -92,6 +92,10 @@ export const OUTAGES: Events = {
   "backups are unusable": backupsAre("unusable"),
 };
 
+export const DRAINS: Events = {
+  "drain with volumes": ({ host, user }) => user.drainWithVolumes(host),
+};
+
 export const NODE_CHANGES: Events = {
   drain: ({ host, user }) => user.setAvailability(host, "drain"),
   async maintenance({ host, repairWithin, user, world }) {

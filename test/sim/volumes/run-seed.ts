@@ -9,6 +9,7 @@ import { hasMinimums } from "../whole/minimums.js";
 import {
   DISASTERS,
   DISTRIBUTED_REQUESTS,
+  DRAINS,
   type Events,
   NODE_CHANGES,
   OUTAGES,
@@ -17,7 +18,13 @@ import {
 import { closeScene, openScene, type Scene } from "./scene.js";
 import { trace } from "./trace.js";
 import type { VolumeHost } from "./volume-host.js";
-import { FIRST_DISTRIBUTED_SEED, type WorkloadName, workloadOf, WORKLOADS } from "./workloads.js";
+import {
+  FIRST_DISTRIBUTED_SEED,
+  FIRST_DRAIN_SEED,
+  type WorkloadName,
+  workloadOf,
+  WORKLOADS,
+} from "./workloads.js";
 import { World } from "./world.js";
 
 export interface RunReport {
@@ -67,12 +74,9 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
     ...(seed % 3 !== 1 && NODE_CHANGES),
     ...(hasDisasters && DISASTERS),
   };
-  await runEvents(
-    scene,
-    { faults, requests: isDistributed ? DISTRIBUTED_REQUESTS : REQUESTS },
-    random,
-    only,
-  );
+  const hasDrains = seed >= FIRST_DRAIN_SEED && seed < FIRST_DISTRIBUTED_SEED;
+  const requests = isDistributed ? DISTRIBUTED_REQUESTS : { ...REQUESTS, ...(hasDrains && DRAINS) };
+  await runEvents(scene, { faults, requests }, random, only);
   await closeScene(scene);
   const { cluster, ended, violation } = world;
   const completed = ended

@@ -1,4 +1,5 @@
 /** The beginning and the end that all runs share: a cluster with its workloads and checks, and its repair. */
+import { runningOperations } from "../../../manager/operations/core/read-operations.js";
 import { pick } from "../pick.js";
 import { Administrator } from "./administrator.js";
 import { followAdvice, workloadsNeedingUser } from "./advice.js";
@@ -53,6 +54,11 @@ export async function openScene(world: World, workloads: readonly WorkloadName[]
 /** Brings all hosts back. Everything must then run, and only the workloads of `needingUser` get a command. */
 export async function closeScene(scene: Scene): Promise<void> {
   const { user, world } = scene;
+  // A drain that ended later would take its host away again.
+  if (
+    !(await world.until(() => runningOperations(world.view, "drain").length === 0, CONVERGENCE_MS))
+  )
+    world.report("every drain ends", "a drain is still running");
   world.log("all hosts return");
   for (const host of world.hosts) {
     const { hasJoined, hasLeft, nodeId } = host.worker;

@@ -12,6 +12,8 @@ export interface Workload {
 
 /** The seeds from this one have the workloads with replicated and shared data. */
 export const FIRST_DISTRIBUTED_SEED = 100_000;
+/** The seeds from here to the distributed ones also have drains that take volumes along. */
+export const FIRST_DRAIN_SEED = 50_000;
 
 export const STOP_LIMIT_MS = 12_000;
 export const RECOVER_AFTER_MS = 10_000;

@@ -4,6 +4,8 @@
  */
 import { EventEmitter } from "node:events";
 
+import { checkWritesOf } from "../../../manager/api/access/client-writer.js";
+import { drainKeeper } from "../../../manager/drains/drains.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
@@ -62,7 +64,10 @@ export class World {
         const own = { ...term, random: term.random.fork("calls") };
         const calls = new NodeCalls(this, manager.host, own);
         const storage = new SimStorage(this.repository, calls, own);
-        return [volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), storage })];
+        return [
+          volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), storage }),
+          drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkWritesOf }),
+        ];
       };
     }
     consensus.onViolation = (property, detail) => this.report(property, detail);

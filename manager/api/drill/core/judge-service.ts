@@ -13,10 +13,10 @@ import {
   staysDown,
   unchecked,
 } from "../../../../shared/model/verdict.js";
+import { missingEvidence } from "../../../drains/core/replica-evidence.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
 import { replicatedKey } from "../../../volumes/core/distributed.js";
-import { missingEvidence } from "../../maintenance/core/replica-evidence.js";
 import { judgeImage } from "./judge-images.js";
 import { judgeFolders, judgeShares } from "./judge-mounts.js";
 import { judgeReturn } from "./judge-return.js";

@@ -12,6 +12,7 @@ import { primaryOf } from "../../../../shared/model/primary.js";
 import { isGlobal, isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { drainedVolumes } from "../../../drains/core/drained-volumes.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { minimumObstacles } from "../../../orchestration/orchestrator/core/availability.js";
@@ -21,7 +22,6 @@ import { copyState } from "../../../store/core/copy-state.js";
 import { Head } from "../../../store/core/head.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findNode } from "../../core/find-object.js";
-import { drainedVolumes } from "./drained-volumes.js";
 import { dryRunDrain, readySlots } from "./dry-run-drain.js";
 
 /**

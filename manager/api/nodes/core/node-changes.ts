@@ -2,12 +2,7 @@
  * Validates changes to a node by users, and turns them into store changes: spec updates, drains and
  * removals.
  */
-import { NS_PER_MS } from "../../../../shared/core/time.js";
-import type {
-  NodeDrainRequest,
-  NodeSpec,
-  UncheckedNodeSpec,
-} from "../../../../shared/docker-api/node-spec.js";
+import type { NodeSpec, UncheckedNodeSpec } from "../../../../shared/docker-api/node-spec.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -24,7 +19,6 @@ import { labelsProblem } from "../../../../shared/model/settings/check-labels.js
 import { minimumObstacles } from "../../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { formatTime } from "../../core/format-time.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
 
 /**
@@ -111,27 +105,4 @@ export function checkTasksAreSpare(view: StoreView, node: Node): void {
 
 function isDrained(node: Node): boolean {
   return nodeAvailability(node) === "drain";
-}
-
-/**
- * Drains a node; if a deadline is given, the tasks that their services can spare are stopped by then.
- * @throws InvalidArgumentError
- */
-export function planDrain(
-  { id: nodeId, spec }: Node,
-  { IgnoreMinAvailable, Within: withinNs }: NodeDrainRequest,
-  atMs: number,
-): Change {
-  if (withinNs !== undefined && withinNs < 0) {
-    throw new InvalidArgumentError("a deadline cannot be negative");
-  }
-  const { DrainDeadline: _former, DrainIgnoresMinAvailable: _override, ...rest } = spec;
-  const drained: NodeSpec = {
-    ...rest,
-    Availability: "drain",
-    ...(IgnoreMinAvailable && { DrainIgnoresMinAvailable: true }),
-  };
-  if (withinNs === undefined) return { kind: "update-node", nodeId, spec: drained };
-  const DrainDeadline = formatTime(atMs + withinNs / NS_PER_MS);
-  return { kind: "update-node", nodeId, spec: { ...drained, DrainDeadline } };
 }

@@ -2,20 +2,20 @@
  * Whether the other replicas of a service can be trusted to have the data of those on some nodes. A label only
  * says that the service replicates. The removal of hosts, the handover on EC2 and the drill all ask here.
  */
-import { isAvailable, minAvailable } from "../../../../shared/model/availability.js";
-import type { Node } from "../../../../shared/model/node.js";
-import { hasPrimaryCheck, primaryOf } from "../../../../shared/model/primary.js";
-import { readinessCheck } from "../../../../shared/model/readiness.js";
-import { type Service, serviceName } from "../../../../shared/model/service.js";
-import type { Task } from "../../../../shared/model/task.js";
-import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import type { Volume } from "../../../../shared/records/volume.js";
-import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { currentCopy } from "../../../volumes/core/current-copy.js";
-import { taskMounts } from "../../../volumes/core/mounts.js";
-import { downSince } from "../../../volumes/core/volume-use.js";
-import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
+import { isAvailable, minAvailable } from "../../../shared/model/availability.js";
+import type { Node } from "../../../shared/model/node.js";
+import { hasPrimaryCheck, primaryOf } from "../../../shared/model/primary.js";
+import { readinessCheck } from "../../../shared/model/readiness.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import type { Task } from "../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
+import type { Volume } from "../../../shared/records/volume.js";
+import { slotKey, tasksOfSlot } from "../../orchestration/orchestrator/core/slot.js";
+import type { StoreView } from "../../store/core/view.js";
+import { currentCopy } from "../../volumes/core/current-copy.js";
+import { taskMounts } from "../../volumes/core/mounts.js";
+import { downSince } from "../../volumes/core/volume-use.js";
+import { volumesOfSlot } from "../../volumes/core/volume-users.js";
 
 /**
  * A majority is needed, because only a majority includes a replica of every acknowledged write.

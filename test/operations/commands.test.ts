@@ -7,7 +7,7 @@ import {
   reportProgress,
 } from "../../manager/operations/operation-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
-import { SimulatedSwarm } from "../../test/setup/simulated-swarm.js";
+import { SimulatedSwarm } from "../setup/simulated-swarm.js";
 
 /** No keeper knows the kind `trial`, so the tests play its planner. */
 function begin(tx: Transaction, id: string): void {

@@ -4,26 +4,22 @@ import type {
   MemberVolume,
   PlannedMove,
   UnconfirmedMember,
-} from "../../../../shared/docker-api/maintenance.js";
-import { ClusterError } from "../../../../shared/errors/cluster-error.js";
-import type { TaskId } from "../../../../shared/model/ids.js";
-import { hasOneCopy, volumesAreReplicated } from "../../../../shared/model/local-volumes.js";
-import {
-  isDown,
-  type Node,
-  nodeAvailability,
-  nodeHostname,
-} from "../../../../shared/model/node.js";
-import { isGlobal, type Service } from "../../../../shared/model/service.js";
-import type { Volume } from "../../../../shared/records/volume.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { chooseTarget } from "../../../volume-operations/core/choose-node.js";
-import { hasOptions, slotsOf } from "../../../volume-operations/core/copies.js";
-import { describeOptions } from "../../../volume-operations/core/sources.js";
-import { currentCopy } from "../../../volumes/core/current-copy.js";
-import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
-import { groupOf } from "../../../volumes/core/volume-group.js";
-import { tasksOfVolume } from "../../../volumes/core/volume-users.js";
+} from "../../../shared/docker-api/maintenance.js";
+import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import type { TaskId } from "../../../shared/model/ids.js";
+import { hasOneCopy, volumesAreReplicated } from "../../../shared/model/local-volumes.js";
+import { isDown, type Node, nodeAvailability, nodeHostname } from "../../../shared/model/node.js";
+import { isGlobal, type Service } from "../../../shared/model/service.js";
+import type { Volume } from "../../../shared/records/volume.js";
+import { runningOperations } from "../../operations/core/read-operations.js";
+import type { StoreView } from "../../store/core/view.js";
+import { chooseTarget } from "../../volume-operations/core/choose-node.js";
+import { hasOptions, slotsOf } from "../../volume-operations/core/copies.js";
+import { describeOptions } from "../../volume-operations/core/sources.js";
+import { currentCopy } from "../../volumes/core/current-copy.js";
+import { allVolumes, operationOf } from "../../volumes/core/read-volumes.js";
+import { groupOf } from "../../volumes/core/volume-group.js";
+import { tasksOfVolume } from "../../volumes/core/volume-users.js";
 import { lastUsedMs, missingEvidence } from "./replica-evidence.js";
 
 export interface DrainedVolumes {
@@ -47,7 +43,12 @@ export function drainedVolumes(
     obstacles: [],
     carried: new Set(),
   };
-  const others = view.nodes().filter((node) => !nodes.some(({ id }) => id === node.id));
+  // The nodes of another drain stay active until their own volumes have moved.
+  const leavingIds = [
+    ...nodes.map(({ id }) => id),
+    ...runningOperations(view, "drain").flatMap(({ drain }) => drain?.Nodes ?? []),
+  ];
+  const others = view.nodes().filter(({ id }) => !leavingIds.includes(id));
   const seen = new Set<string>();
   for (const volume of allVolumes(view)) {
     const home = nodes.find(({ id }) => id === currentCopy(volume)?.nodeId);

@@ -1,0 +1,110 @@
+/** Begins drains that take volumes along and handovers, and connects their planner to the keeper of operations. */
+import type { DrainRequest } from "../../shared/docker-api/maintenance.js";
+import type { OperationUser } from "../../shared/docker-api/operation.js";
+import { InvalidArgumentError, NotFoundError } from "../../shared/errors/cluster-error.js";
+import { newId } from "../../shared/model/ids.js";
+import { type Node, nodeHostname } from "../../shared/model/node.js";
+import type { Random } from "../../shared/ports/random.js";
+import type { LeaderLoop } from "../loops/leader-loops.js";
+import { changedOperations, runningOperations } from "../operations/core/read-operations.js";
+import { fail } from "../operations/core/step.js";
+import { OperationKeeper, type OperationKeeperOptions } from "../operations/operation-keeper.js";
+import type { CheckWrites, OperationKind } from "../operations/operation-kind.js";
+import { beginOperation, finishStep, updateOperation } from "../operations/operation-records.js";
+import { recordChange } from "../records/core/read-records.js";
+import type { Transaction } from "../store/store-access.js";
+import { storeOperation } from "../volume-operations/requests.js";
+import { findVolume } from "../volumes/core/read-volumes.js";
+import type { DrainWrites } from "./core/moves.js";
+import { nextStep } from "./core/planner.js";
+
+const KINDS = ["drain", "handover"];
+
+interface Origin {
+  readonly id: string;
+  readonly by: OperationUser;
+}
+
+/**
+ * A running drain of the same nodes goes on with the new options.
+ * @returns the id of the operation
+ * @throws InvalidArgumentError, FailedPreconditionError
+ */
+export function beginDrain(
+  tx: Transaction,
+  origin: Origin,
+  nodes: readonly Node[],
+  options: Omit<DrainRequest, "Nodes">,
+): string {
+  if (nodes.length === 0) throw new InvalidArgumentError("a drain needs at least one node");
+  const ids: string[] = nodes.map(({ id }) => id).sort();
+  const drain = { ...options, Nodes: ids };
+  const running = runningOperations(tx.view, "drain").find((other) =>
+    other.drain?.Nodes.some((id) => ids.includes(id)),
+  );
+  if (running === undefined) {
+    const subject = nodes.map((node) => nodeHostname(node)).join(", ");
+    return beginOperation(tx, { ...origin, kind: "drain", subject, drain }).ID;
+  }
+  const { ID, Subject } = running.operation;
+  if (running.drain?.Nodes.join() !== ids.join())
+    fail(
+      `a drain of ${Subject} is running: wait for it, or end it with \`skep operation cancel ${ID}\``,
+    );
+  updateOperation(tx, ID, { drain });
+  return ID;
+}
+
+/**
+ * @returns the id of the operation, which may be a handover that was running already
+ * @throws InvalidArgumentError, NotFoundError, FailedPreconditionError
+ */
+export function beginHandover(
+  tx: Transaction,
+  origin: Origin,
+  {
+    keys,
+    node,
+    successor,
+  }: { readonly node: Node; readonly successor: Node; readonly keys: string[] },
+): string {
+  const subject = nodeHostname(node);
+  if (node.id === successor.id)
+    throw new InvalidArgumentError(`${subject} cannot be its own successor`);
+  const unknown = keys.find((key) => findVolume(tx.view, key) === undefined);
+  if (unknown !== undefined) throw new NotFoundError("volume", unknown);
+  const running = runningOperations(tx.view, "handover").find(
+    ({ operation }) => operation.Subject === subject,
+  );
+  if (running === undefined) {
+    const handover = { successorId: successor.id, remaining: keys, failures: [] };
+    return beginOperation(tx, { ...origin, kind: "handover", subject, handover }).ID;
+  }
+  const { ID } = running.operation;
+  if (running.handover?.successorId !== successor.id)
+    fail(
+      `${subject} hands over to another node: wait for that, or end it with \`skep operation cancel ${ID}\``,
+    );
+  return ID;
+}
+
+export function drainKeeper(
+  options: OperationKeeperOptions & { readonly random: Random; readonly checkWrites: CheckWrites },
+): LeaderLoop {
+  const kind: OperationKind<DrainWrites> = {
+    name: "drains",
+    allSubjects: (view) => runningOperations(view, ...KINDS).map(({ operation }) => operation.ID),
+    affectedSubjects: (_view, event) =>
+      recordChange(event)?.kind === "volume-operation"
+        ? ["all"]
+        : changedOperations(event, ...KINDS),
+    followsEveryCommit: () => false,
+    plan: (input, id) => nextStep({ ...input, newId: () => newId(options.random) }, id),
+    write(tx, step, id) {
+      if (step.move !== undefined) storeOperation(tx, step.move);
+      for (const change of step.changes ?? []) tx.apply(change);
+      finishStep(tx, id, step, options.checkWrites);
+    },
+  };
+  return new OperationKeeper(kind, options);
+}

@@ -1,0 +1,16 @@
+/** Runs the leader's loop for drains and handovers until the end of the test. */
+import { onTestFinished } from "vitest";
+
+import { checkWritesOf } from "../../manager/api/access/client-writer.js";
+import { drainKeeper } from "../../manager/drains/drains.js";
+import type { StoreAccess } from "../../manager/store/store-access.js";
+import { seededRandom } from "../../shared/ports/random.js";
+import { systemClock } from "../../shared/ports/system-clock.js";
+import { testLogger } from "../setup/bug-watch.js";
+
+export function keepDrains(store: StoreAccess): void {
+  const term = new AbortController();
+  onTestFinished(() => term.abort());
+  const options = { store, clock: systemClock, logger: testLogger, random: seededRandom("drains") };
+  void drainKeeper({ ...options, checkWrites: checkWritesOf }).run(term);
+}
