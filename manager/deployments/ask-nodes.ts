@@ -6,20 +6,28 @@ import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { formatLastLines, LAST_LINES_COUNT } from "../../shared/last-lines.js";
 import { type CheckedContainer, failedCheck } from "../../shared/model/container-health.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import { isJob } from "../../shared/model/service.js";
+import { isJob, serviceName } from "../../shared/model/service.js";
+import { shortName } from "../../shared/model/stack.js";
 import type { Task } from "../../shared/model/task.js";
 import type { LogOptions } from "../../shared/model/task-log.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import type { DeploymentFailure } from "../../shared/records/deployment.js";
 import type { ApiManager } from "../api/api-host.js";
 import { showFailure } from "../api/explain/core/show-explanation.js";
 import { dryRunInput } from "../api/explain/explain-routes.js";
 import { probeRoute } from "../api/routes/probe-route.js";
 import type { LogOutput } from "../node-access/logs/node-log-reader.js";
 import { callEngine } from "../node-access/tunnels/task-exec.js";
-import { explainService } from "../orchestration/explain/core/explain-service.js";
+import {
+  explainService,
+  type ServiceExplanation,
+} from "../orchestration/explain/core/explain-service.js";
 import { taskName } from "../orchestration/explain/core/task-name.js";
+import type { ExplainedFailure } from "../releases/watch/core/plan-watch.js";
+import { stackOf } from "../routes/core/claimed-routes.js";
 import type { RouterProbe } from "./core/deployment-step.js";
+import { describeFailure, type FailedTaskReport } from "./core/describe-failure.js";
 
 /** An application may answer 503 for a while after it has opened its port. */
 const PROBE_LIMIT_MS = 30 * SECOND_MS;
@@ -54,37 +62,49 @@ export async function probeUntilAnswered(
   return { ...probe, host };
 }
 
-/** The lines are indented, to follow the cause. What cannot be read is left out, so that it hides no failure. */
-export async function readLastLines(
+/** What cannot be read is left out, so that it hides no failure. */
+export async function explainFailure(
   asker: NodeAsker,
-  services: readonly string[],
+  { message, services }: Pick<DeploymentFailure, "message" | "services">,
   signal: AbortSignal,
-): Promise<string[]> {
-  const lines = await Promise.all(
-    services.slice(0, SERVICES_READ_MAX).map((name) => linesOfService(asker, name, signal)),
+): Promise<ExplainedFailure> {
+  const { manager } = asker;
+  const explanations = services
+    .slice(0, SERVICES_READ_MAX)
+    .map((name) => manager.store.committed.serviceByName(name))
+    .filter((service) => service !== undefined)
+    .map((service) => explainService(dryRunInput(asker, manager), service));
+  // A failed update may have stopped the tasks that worked.
+  const outages = explanations
+    .filter(
+      ({ running, service }) => service.revision > 1 && running === 0 && !isJob(service.frame),
+    )
+    .map(({ service }) => `No task of ${serviceName(service.frame)} is running now.`);
+  const reports = await Promise.all(
+    explanations.map((explanation) => reportOf(asker, explanation, signal)),
   );
-  return lines.flat().map((line) => `  ${line}`);
+  const described = describeFailure(
+    message,
+    reports.filter((report) => report !== undefined),
+  );
+  return {
+    ...described,
+    lastLines: [...described.lastLines, ...outages].map((line) => `  ${line}`),
+  };
 }
 
-async function linesOfService(
+async function reportOf(
   asker: NodeAsker,
-  name: string,
+  { failure, service, tasks }: ServiceExplanation,
   signal: AbortSignal,
-): Promise<string[]> {
-  const { manager } = asker;
-  const view = manager.store.committed;
-  const service = view.serviceByName(name);
-  if (service === undefined) return [];
-  const { failure, running, tasks } = explainService(dryRunInput(asker, manager), service);
-  // A failed update has stopped the tasks that worked.
-  const outage =
-    service.revision > 1 && running === 0 && !isJob(service.frame)
-      ? [`No task of ${name} is running now.`]
-      : [];
+): Promise<FailedTaskReport | undefined> {
+  const view = asker.manager.store.committed;
+  const name = serviceName(service.frame);
   const task =
     failure ?? tasks.find((explained) => explained.task.status.state === "starting")?.task;
-  if (task === undefined) return outage;
+  if (task === undefined) return undefined;
 
+  const error = task.status.error?.replaceAll(/\s*\n\s*/g, " ") ?? "";
   const container = view.revision(service.id, task.revision)?.template.ContainerSpec;
   const shownName = taskName(view, task);
   let cause = failure && showFailure(view, failure).Words;
@@ -92,11 +112,17 @@ async function linesOfService(
     const check = await attempt(asker, signal, (limited) => readFailedCheck(asker, task, limited));
     cause =
       check === undefined
-        ? `${shownName} is not ready`
+        ? `${shownName} is ${error || "still starting"}`
         : `${shownName} is not healthy yet: ${check}`;
   }
   const log = await attempt(asker, signal, (limited) => readLog(asker, task, limited));
-  return [...formatLastLines({ service: name, container, cause, log: log ?? "" }), ...outage];
+  const [masked = "", ...output] = formatLastLines({
+    service: name,
+    container,
+    cause,
+    log: log ?? "",
+  });
+  return { service: shortName(stackOf(service), name), error, cause: masked, output };
 }
 
 async function readFailedCheck(

@@ -28,7 +28,7 @@ import type { StoreEvent } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
 import { type Actor, applyAction } from "./apply-action.js";
-import { type NodeAsker, probeUntilAnswered, readLastLines } from "./ask-nodes.js";
+import { explainFailure, type NodeAsker, probeUntilAnswered } from "./ask-nodes.js";
 import type {
   DeploymentAnswer,
   DeploymentEffect,
@@ -135,7 +135,7 @@ export class Deployments implements OperationKind<
         return { probes: await Promise.all(probes) };
       }
       case "last-lines":
-        return { lastLines: await readLastLines(options, effect.services, signal) };
+        return { explained: await explainFailure(options, effect.failure, signal) };
     }
   }
 

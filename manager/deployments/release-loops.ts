@@ -5,7 +5,7 @@ import { OperationKeeper } from "../operations/operation-keeper.js";
 import { LeaseKeeper } from "../releases/lease-keeper.js";
 import { watchLoops } from "../releases/watch/watch.js";
 import type { StoreAccess } from "../store/store-access.js";
-import { readLastLines } from "./ask-nodes.js";
+import { explainFailure } from "./ask-nodes.js";
 import { type DeploymentOptions, Deployments } from "./deployments.js";
 import { failWatchedRelease } from "./undo-release.js";
 
@@ -18,7 +18,7 @@ export function releaseLoops(
     ...watchLoops({
       ...options,
       traffic: () => options.manager.routers?.traffic,
-      lastLines: (services, signal) => readLastLines(options, services, signal),
+      explain: (failure, signal) => explainFailure(options, failure, signal),
       onFailed: (tx, failed) => failWatchedRelease(tx, failed, newId(options.random)),
     }),
   ];

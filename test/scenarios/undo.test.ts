@@ -42,6 +42,16 @@ test.each([
   },
 );
 
+test.each([
+  ["crash", /^web: service update paused: myshop_web.1 failed on \w+: exit code 1\n/, "exit"],
+  ["missing", /^web: service update paused: \w+ cannot create its container/, "No such image"],
+])("the failure of the image %s is printed once", async (image, line, cause) => {
+  await shop.deployed(web("web:1"));
+  const { stderr, stdout } = await shop.deploy(web(image));
+  expect(stderr).toMatch(line);
+  expect((stdout + stderr).split(cause)).toHaveLength(2);
+});
+
 test("`stack deploy` undoes nothing", async () => {
   await shop.swarm.deploy(web("web:1"));
   expect((await shop.swarm.deploy(web("crash"))).stderr).toContain("To undo it, run");

@@ -122,7 +122,10 @@ export class WatchWorld {
       clock,
       logger: testLogger,
       traffic: () => traffic,
-      lastLines: async (services) => services.map((name) => `the last line of ${name}`),
+      explain: async ({ message, services }) => ({
+        message,
+        lastLines: services.map((name) => `the last line of ${name}`),
+      }),
       onFailed: (tx, failed) => {
         this.failures.push(failed);
         const record = releaseRecords(tx.view, failed.stack).at(-1)!;

@@ -4,10 +4,11 @@ import type { Operation, OperationRow } from "../../../shared/docker-api/operati
 import type { DeploymentEnd } from "../../../shared/docker-api/release.js";
 import type { RouteList, RouteProbe, RouterStatus } from "../../../shared/docker-api/routes.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
-import type { DeploymentState } from "../../../shared/records/deployment.js";
+import type { DeploymentFailure, DeploymentState } from "../../../shared/records/deployment.js";
 import type { ServiceStates } from "../../../shared/rollout/core/rollout.js";
 import type { Progress } from "../../operations/core/progress.js";
 import { type PlanningInput, type Step, waitUpTo } from "../../operations/core/step.js";
+import type { ExplainedFailure } from "../../releases/watch/core/plan-watch.js";
 import type { Action, StagedPlan } from "./stage.js";
 
 /** Routers report outside the store, and a silent node changes nothing in it. */
@@ -36,14 +37,14 @@ export interface DeploymentEnding {
 export type DeploymentEffect =
   | { readonly kind: "dry-run" }
   | { readonly kind: "probe"; readonly url: string; readonly routers: readonly RouterStatus[] }
-  | { readonly kind: "last-lines"; readonly services: readonly string[] };
+  | { readonly kind: "last-lines"; readonly failure: DeploymentFailure };
 
 export type RouterProbe = RouteProbe & { readonly host: string };
 
 export interface DeploymentAnswer {
   readonly plan?: StagedPlan;
   readonly probes?: readonly RouterProbe[];
-  readonly lastLines?: readonly string[];
+  readonly explained?: ExplainedFailure;
 }
 
 /** What this leader has seen of the present stage. The next leader observes it anew. */

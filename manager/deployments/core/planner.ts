@@ -128,14 +128,11 @@ function describeCancellation({ operation, plan, state }: StageInput): string {
     : `interrupted before these were deployed: ${[...new Set(left)].join(", ")}`;
 }
 
-function endAfterFailure(
-  input: StageInput,
-  { message, services }: DeploymentFailure,
-): DeploymentStep {
+function endAfterFailure(input: StageInput, failure: DeploymentFailure): DeploymentStep {
   const read = input.results.get("last lines");
   if (read === undefined)
-    return { kind: "effect", name: "last lines", effect: { kind: "last-lines", services } };
-  return endEarly(input, { outcome: "failed", message, lastLines: read.lastLines ?? [] });
+    return { kind: "effect", name: "last lines", effect: { kind: "last-lines", failure } };
+  return endEarly(input, { outcome: "failed", message: failure.message, ...read.explained });
 }
 
 function endEarly(

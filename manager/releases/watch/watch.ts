@@ -32,8 +32,8 @@ import { servicesOf, stackContent } from "../core/stack-content.js";
 import { BaselineKeeper, type BaselineKeeperOptions } from "./baseline-keeper.js";
 import { absentNodes } from "./core/disturbances.js";
 import {
+  type ExplainedFailure,
   type Failure,
-  type LastLines,
   planWatch,
   type RunningWatch,
   type WatchWrites,
@@ -49,14 +49,14 @@ export interface NewWatch {
   readonly undoes: boolean;
 }
 
-export interface FailedWatch extends Failure, LastLines {
+export interface FailedWatch extends Failure, ExplainedFailure {
   readonly stack: string;
   readonly number: number;
   readonly by: OperationUser;
 }
 
 export interface WatchOptions extends BaselineKeeperOptions {
-  readonly lastLines: (services: string[], signal: AbortSignal) => Promise<string[]>;
+  readonly explain: (failure: Failure, signal: AbortSignal) => Promise<ExplainedFailure>;
   /** The release is the stack's newest, and no deployment runs. */
   readonly onFailed: (
     tx: Transaction,
@@ -96,7 +96,7 @@ export function watchLoops(options: WatchOptions): LeaderLoop[] {
   return [new OperationKeeper(watchKind(options), options), new BaselineKeeper(options)];
 }
 
-function watchKind(options: WatchOptions): OperationKind<WatchWrites, string[], LastLines> {
+function watchKind(options: WatchOptions): OperationKind<WatchWrites, Failure, ExplainedFailure> {
   const termStartMs = options.clock.nowMs();
   return {
     name: "watches of releases",
@@ -111,9 +111,7 @@ function watchKind(options: WatchOptions): OperationKind<WatchWrites, string[], 
       );
     },
     write: (tx, step, id) => write(tx, step, id, options),
-    carryOut: async (services, signal) => ({
-      lastLines: await options.lastLines(services, signal),
-    }),
+    carryOut: options.explain,
   };
 }
 

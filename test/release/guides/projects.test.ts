@@ -61,7 +61,10 @@ describeIf("the guides about deployments", obstacle, () => {
 
     test("staging, production and a branch run side by side, and the branch leaves nothing", async () => {
       const page = new Page("guides/environments.md", LOCAL_NAMES);
-      reader.write("compose.yaml", page.blocks("yaml")[0]!);
+      reader.write(
+        "compose.yaml",
+        page.blocks("yaml")[0]!.replace("build: .", "build: .\n    x-watch: 1m"),
+      );
       reader.write("Dockerfile", serving("first"));
       reader.write(".dockerignore", "*");
       await run(page.next());

@@ -19,7 +19,7 @@ import { Laptop } from "./laptop.js";
 
 const LOGIN = /^Accepted publickey/;
 const FAILED_LOGIN = /authenticating user|penalty/;
-const DEPLOY = ["deploy", "-c", "site/compose.yaml"];
+const DEPLOY = ["deploy", "--build-log", "-c", "site/compose.yaml"];
 const COMMANDS_PER_ROUND = 10;
 /** Ends the login in place of the answer to a creation. */
 const DROP_ANSWER = `exec ${process.execPath} -e '

@@ -32,7 +32,9 @@ export interface Failure {
   readonly undoes: boolean;
 }
 
-export interface LastLines {
+/** The cause with what the failed tasks say, and their last lines. */
+export interface ExplainedFailure {
+  readonly message: string;
   readonly lastLines: string[];
 }
 
@@ -42,12 +44,12 @@ export type WatchWrites =
   /** The canaries are promoted, so the release has succeeded. */
   | { readonly write: "live" }
   | { readonly write: "end"; readonly ending: Ending }
-  | { readonly write: "fail"; readonly failure: Failure & LastLines };
+  | { readonly write: "fail"; readonly failure: Failure & ExplainedFailure };
 
-/** The only effect reads the last lines of these services. */
-type WatchStep = Step<WatchWrites, string[]>;
+/** The only effect reads the last lines of the failing services. */
+type WatchStep = Step<WatchWrites, Failure>;
 
-export interface WatchInput extends PlanningInput<LastLines> {
+export interface WatchInput extends PlanningInput<ExplainedFailure> {
   readonly periods: readonly CountedPeriod[];
   readonly leadsForMs: number;
 }
@@ -165,11 +167,15 @@ function servicesWithCanaries(view: StoreView, release: Release): Service[] {
 function fail({ results }: WatchInput, failure: Failure): WatchStep {
   const name = `last lines of ${failure.services.join(", ")}`;
   const result = results.get(name);
-  if (result === undefined) return { kind: "effect", name, effect: failure.services };
+  if (result === undefined) return { kind: "effect", name, effect: failure };
   return {
     kind: "change",
     write: "fail",
-    failure: { ...failure, lastLines: result.lastLines ?? [] },
+    failure: {
+      ...failure,
+      message: result.message ?? failure.message,
+      lastLines: result.lastLines ?? [],
+    },
   };
 }
 
