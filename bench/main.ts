@@ -19,6 +19,7 @@ import { benchNetwork } from "./network.js";
 import { benchRaft } from "./raft.js";
 import { benchRecover, benchRecoverShort } from "./recover.js";
 import { benchRedeploy } from "./redeploy.js";
+import { benchRelease } from "./release.js";
 import { jsonReport, type Progress, type Report, type Storage, textReport } from "./report.js";
 import { benchRoutes } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
@@ -60,6 +61,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   recover: benchRecover,
   "recover-short": benchRecoverShort,
   redeploy: (progress, _storage, { mib = "1024" }) => benchRedeploy(progress, Number(mib)),
+  release: benchRelease,
   routes: benchRoutes,
   start: benchStart,
   steady: benchSteady,

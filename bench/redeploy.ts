@@ -17,7 +17,9 @@ import { type Way, Workstation } from "./redeploy/workstation.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 
 const ROUNDS = 3;
-const TARGET = 1.5;
+/** The times to reach, as multiples of Compose's time. */
+const TARGETS: Readonly<Record<Way, number>> = { engine: 1.2, archive: 1.6, ssh: 1.6 };
+const LINES_TARGET = 15;
 /** The default, for which `skep deploy` waits after the last new task. */
 const MONITOR_S = 5;
 
@@ -26,12 +28,14 @@ interface Round {
   readonly liveS: number;
   readonly commandS: number;
   readonly unchangedS: number;
+  /** What the edit prints without a terminal, on both streams. */
+  readonly lines: number;
 }
 
 interface Deployer {
   readonly project: Project;
   readonly hosts: readonly LabHost[];
-  readonly deploy: () => Promise<void>;
+  readonly deploy: () => Promise<string>;
 }
 
 /** @param largeMib the further data of the large image; with 0, only the small one is measured */
@@ -56,7 +60,7 @@ export async function benchRedeploy(progress: Progress, largeMib: number): Promi
           deploy: () => station.deploy(own, way),
         };
         const suffix = `${way === "archive" ? "" : `_${way}`}${dataMib === 0 ? "" : "_large"}`;
-        figures.push(...(await inTurns(skep, compose, suffix, progress)));
+        figures.push(...(await inTurns(skep, compose, { suffix, target: TARGETS[way] }, progress)));
       }
       const name = `docker_save${dataMib === 0 ? "" : "_large"}_s`;
       figures.push({ name, value: await station.timeSave(), unit: "s" });
@@ -72,7 +76,7 @@ export async function benchRedeploy(progress: Progress, largeMib: number): Promi
 async function inTurns(
   skep: Deployer,
   compose: Deployer,
-  suffix: string,
+  { suffix, target }: { readonly suffix: string; readonly target: number },
   progress: Progress,
 ): Promise<Figure[]> {
   // The two ways compress a layer differently, so the first push of each may send all of them.
@@ -95,13 +99,20 @@ async function inTurns(
     value: of(own, field),
     unit: "s",
     peers: [
-      { name: "Compose", value: peerS, target: Number((TARGET + extraS / peerS).toFixed(2)) },
+      { name: "Compose", value: peerS, target: Number((target + extraS / peerS).toFixed(2)) },
     ],
   });
   return [
     figure("edit_to_live", "liveS", composeS),
     figure("edit_to_return", "commandS", composeS, MONITOR_S),
     figure("unchanged", "unchangedS", of(peers, "unchangedS")),
+    {
+      name: `edit_lines${suffix}`,
+      value: Math.max(...own.map(({ lines }) => lines)),
+      unit: "count",
+      target: LINES_TARGET,
+      note: `Compose prints ${of(peers, "lines")}`,
+    },
   ];
 }
 
@@ -110,7 +121,7 @@ async function runRound({ deploy, hosts, project }: Deployer): Promise<Round> {
   try {
     project.edit();
     const editedMs = Date.now();
-    await deploy();
+    const lines = (await deploy()).trimEnd().split("\n").length;
     const commandS = (Date.now() - editedMs) / SECOND_MS;
     const isReplaced = (): boolean => containers.running.length === REPLICAS;
     await containers.waitUntil(isReplaced, AbortSignal.timeout(MINUTE_MS));
@@ -120,7 +131,7 @@ async function runRound({ deploy, hosts, project }: Deployer): Promise<Round> {
     await deploy();
     const isKept = containers.running.every(({ startedAtMs }) => startedAtMs < againMs);
     assert(isKept, "a deployment without a change replaces no container");
-    return { liveS, commandS, unchangedS: (Date.now() - againMs) / SECOND_MS };
+    return { liveS, commandS, lines, unchangedS: (Date.now() - againMs) / SECOND_MS };
   } finally {
     containers.close();
   }

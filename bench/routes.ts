@@ -159,7 +159,7 @@ async function changes(site: Site): Promise<Figure[]> {
   ];
 }
 
-function failedRequests(name: string, results: readonly ClientsResult[]): Figure {
+export function failedRequests(name: string, results: readonly ClientsResult[]): Figure {
   const sent = results.reduce((sum, one) => sum + one.sent, 0);
   const repeated = results.reduce((sum, one) => sum + one.repeated, 0);
   const slowestMs = Math.round(Math.max(...results.map((one) => one.slowestMs)));

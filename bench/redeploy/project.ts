@@ -8,8 +8,8 @@ export const REPLICAS = 3;
 /** Both services are built on this image, which the benchmark tags. */
 export const BASE_IMAGE = "localhost/redeploy-base";
 
-const STOP = 'process.on("SIGTERM", () => process.exit());';
-const DOCKERFILE = `FROM ${BASE_IMAGE}\nCOPY main.cjs /\nCMD ["node", "/main.cjs"]\n`;
+export const STOP = 'process.on("SIGTERM", () => process.exit());';
+export const DOCKERFILE = `FROM ${BASE_IMAGE}\nCOPY main.cjs /\nCMD ["node", "/main.cjs"]\n`;
 
 export class Project {
   readonly name: string;

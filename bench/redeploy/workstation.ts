@@ -7,9 +7,15 @@ import { IMAGE_NAMES } from "../../deploy/demo/shop/recipes.js";
 import { SKEP } from "../../deploy/lab/built-programs.js";
 import { formCluster } from "../../deploy/lab/form-cluster.js";
 import type { Argv } from "../../deploy/lab/host-command.js";
+import { LabError } from "../../deploy/lab/lab-error.js";
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import type { LabHost } from "../../deploy/lab/layout.js";
-import { runProgram, SYSTEM_PATH } from "../../deploy/lab/run-program.js";
+import {
+  type ProgramResult,
+  runForResult,
+  runProgram,
+  SYSTEM_PATH,
+} from "../../deploy/lab/run-program.js";
 import { MIB } from "../../shared/core/bytes.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
@@ -91,17 +97,35 @@ export class Workstation implements Disposable {
     return (performance.now() - beganMs) / SECOND_MS;
   }
 
-  async compose({ folder }: Project): Promise<void> {
-    await this.#run(["docker", "compose", "up", "--build", "--wait"], folder);
+  /** @returns all that it has printed */
+  async compose({ folder }: Project): Promise<string> {
+    const up = ["docker", "compose", "up", "--build", "--wait"] as const;
+    return outputOf(await runForResult(up, { cwd: folder, env: this.#env }));
   }
 
-  async deploy({ folder }: Project, way: Way): Promise<void> {
+  /** @returns all that it has printed */
+  async deploy(project: Pick<Project, "folder">, way: Way, signal?: AbortSignal): Promise<string> {
+    return outputOf(await this.tryDeploy(project, way, signal));
+  }
+
+  /** @param signal ends the command with SIGKILL */
+  tryDeploy(
+    { folder }: Pick<Project, "folder">,
+    way: Way,
+    signal?: AbortSignal,
+  ): Promise<ProgramResult> {
     const near = `unix://${this.#lab.host(MANAGER).skepSocket}`;
     const host = `--host=${way === "ssh" ? this.#distant.address : near}`;
     const deploy = [process.execPath, SKEP, host, "deploy"] as const;
     const pid = String(this.#lab.daemonsOf(DEVELOPER).pidOf("dockerd"));
     const besideEngine = ["nsenter", "--target", pid, "--net", ...deploy] as const;
-    await this.#run(way === "engine" ? besideEngine : deploy, folder);
+    const options = { cwd: folder, env: this.#env, ...(signal && { signal }) };
+    return runForResult(way === "engine" ? besideEngine : deploy, options);
+  }
+
+  skep(...words: string[]): Promise<string> {
+    const host = `--host=unix://${this.#lab.host(MANAGER).skepSocket}`;
+    return this.#run([process.execPath, SKEP, host, ...words], this.#folder);
   }
 
   [Symbol.dispose](): void {
@@ -111,6 +135,11 @@ export class Workstation implements Disposable {
   #run(command: Argv, cwd: string): Promise<string> {
     return runProgram(command, { cwd, env: this.#env });
   }
+}
+
+function outputOf({ status, stderr, stdout }: ProgramResult): string {
+  if (status !== 0) throw new LabError(`the deployment failed (${status}): ${stdout}${stderr}`);
+  return stdout + stderr;
 }
 
 /** conda-forge's build does not know its version, which Compose checks. @returns a script */

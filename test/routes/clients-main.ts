@@ -4,7 +4,8 @@
  * A request is sent again, and counted as repeated, only where browsers do so: if HTTP/2 has refused it
  * unread (RFC 9113, 8.7), and if an idle connection of the pool was closed just then (RFC 9112, 9.5).
  *
- * Usage: `clients-main NAME ROOT-FILE ADDRESS…`. It prints a line once all have had an answer, and a
+ * Usage: `clients-main [--path PATH] [--source ADDRESS]… NAME ROOT-FILE ADDRESS…`.
+ * It prints a line once all have had an answer, and a
  * `ClientsResult` when its input ends.
  */
 import { once } from "node:events";
@@ -14,14 +15,25 @@ import { Agent, request } from "node:https";
 import type { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
+import { parseArgs } from "node:util";
 
 import { systemClock } from "../../shared/ports/system-clock.js";
 import type { ClientsResult, Failure } from "./clients.js";
 
 const PERIOD_MS = 100;
 const LIMIT_MS = 15_000;
-const [name = "", rootFile = "", ...addresses] = process.argv.slice(2);
+const { positionals, values } = parseArgs({
+  allowPositionals: true,
+  options: { path: { type: "string" }, source: { type: "string", multiple: true } },
+});
+const { path = "/", source: sources = [] } = values;
+const [name = "", rootFile = "", ...addresses] = positionals;
 const tls = { servername: name, ca: readFileSync(rootFile), port: 443 };
+
+interface Ends {
+  readonly host: string;
+  readonly localAddress: string | undefined;
+}
 
 type Send = () => Promise<readonly [status: number, body: string]>;
 
@@ -29,12 +41,12 @@ class ReusedConnectionError extends Error {}
 
 let repeated = 0;
 
-function overHttp1(host: string, agent: Agent | false): Send {
+function overHttp1(ends: Ends, agent: Agent | false): Send {
   return () =>
     new Promise((resolve, reject) => {
       const signal = AbortSignal.timeout(LIMIT_MS);
       const sent = request(
-        { ...tls, host, agent, signal, method: "POST", headers: { host: name } },
+        { ...tls, ...ends, path, agent, signal, method: "POST", headers: { host: name } },
         (response) => {
           text(response).then((body) => resolve([response.statusCode ?? 0, body]), reject);
         },
@@ -46,8 +58,8 @@ function overHttp1(host: string, agent: Agent | false): Send {
     });
 }
 
-function overPool(host: string): Send {
-  const attempt = overHttp1(host, new Agent({ keepAlive: true }));
+function overPool(ends: Ends): Send {
+  const attempt = overHttp1(ends, new Agent({ keepAlive: true }));
   const send: Send = () =>
     attempt().catch((error: unknown) => {
       if (!(error instanceof ReusedConnectionError)) throw error;
@@ -57,14 +69,14 @@ function overPool(host: string): Send {
   return send;
 }
 
-function overHttp2(host: string): Send {
+function overHttp2(ends: Ends): Send {
   let session: ClientHttp2Session | undefined;
-  const createConnection = (): Duplex => connect({ ...tls, host, ALPNProtocols: ["h2"] });
+  const createConnection = (): Duplex => connect({ ...tls, ...ends, ALPNProtocols: ["h2"] });
   const send: Send = async () => {
     if (session === undefined || session.closed || session.destroyed)
       session = connectHttp2(`https://${name}`, { createConnection }).on("error", () => undefined);
     const stream = session.request(
-      { ":method": "POST" },
+      { ":method": "POST", ":path": path },
       { signal: AbortSignal.timeout(LIMIT_MS) },
     );
     try {
@@ -96,10 +108,16 @@ function echoes(socket: Duplex): Promise<boolean> {
 }
 
 const senders = addresses.flatMap((host) => [
-  { kind: "HTTP/2", send: overHttp2(host) },
-  { kind: "kept connection", send: overHttp1(host, new Agent({ keepAlive: true, maxSockets: 1 })) },
-  { kind: "pool", send: overPool(host) },
-  { kind: "new connection", send: overHttp1(host, false) },
+  { kind: "HTTP/2", send: overHttp2({ host, localAddress: sources[0] }) },
+  {
+    kind: "kept connection",
+    send: overHttp1(
+      { host, localAddress: sources[1] },
+      new Agent({ keepAlive: true, maxSockets: 1 }),
+    ),
+  },
+  { kind: "pool", send: overPool({ host, localAddress: sources[2] }) },
+  { kind: "new connection", send: overHttp1({ host, localAddress: sources[3] }, false) },
 ]);
 const failures: Failure[] = [];
 const versions: Record<string, number> = {};

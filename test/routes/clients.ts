@@ -38,16 +38,21 @@ export interface Clients {
   /** The host name of the route. */
   readonly name: string;
   readonly rootFile: string;
+  readonly path?: string;
+  /** Addresses of the host `from`, one for each kind of connection. */
+  readonly sources?: readonly string[];
 }
 
 export async function withClients(
-  { from, lab, name, rootFile, routers }: Clients,
+  { from, lab, name, path = "/", rootFile, routers, sources = [] }: Clients,
   change: () => Promise<unknown>,
 ): Promise<ClientsResult> {
   const addresses = routers.map((host) => lab.host(host).address);
   const command = lab.commandFor(from, [
     process.execPath,
     ROUTE_CLIENTS,
+    `--path=${path}`,
+    ...sources.map((address) => `--source=${address}`),
     name,
     rootFile,
     ...addresses,
@@ -56,7 +61,7 @@ export async function withClients(
 }
 
 export async function withVisitor(
-  { from, lab, name, rootFile }: Omit<Clients, "routers">,
+  { from, lab, name, rootFile }: Omit<Clients, "path" | "routers" | "sources">,
   change: () => Promise<unknown>,
 ): Promise<Visit[]> {
   const command = lab.commandFor(from, [process.execPath, VISITOR, name, rootFile]);
