@@ -1,7 +1,6 @@
 // `skep rollback` and `skep deploy --rollback` in a simulated swarm.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { listRecords } from "../../manager/records/core/read-records.js";
 import { comparableSpec } from "../../shared/model/comparable-spec.js";
 import { ReleasedProject, web } from "../../test/setup/released-project.js";
 
@@ -74,9 +73,10 @@ secrets: { key: { content: second } }`;
 
   const { stdout: output } = await shop.swarm.skep("rollback -p myshop", { columns: 200 });
   expect(output).toContain("api: waits for db (healthy)\n");
-  const { Log } = listRecords(shop.state, "operation").find(
-    ({ facts }) => facts.operation.Kind === "rollback",
-  )!.facts.operation;
+  const { Log } = shop.state
+    .records()
+    .filter((record) => record.kind === "operation")
+    .find(({ facts }) => facts.operation.Kind === "rollback")!.facts.operation;
   expect(Log.at(-1)).toEqual({ Text: "Removing service myshop_cache" });
   expect(await specsOf("db", "api", "old")).toEqual(before);
   expect(await shop.service("migrate")).toEqual(migration);

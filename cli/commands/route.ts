@@ -1,5 +1,6 @@
 /** `skep route`: the HTTPS addresses of services. */
 import type { RouteStatus } from "../../shared/docker-api/routes.js";
+import { printable } from "../../shared/printable-text.js";
 import { routerProblems } from "../../shared/rollout/core/route-waits.js";
 import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
 import { printLine } from "../context.js";
@@ -51,7 +52,7 @@ const listCommand = defineCommand({
     const rows = list.Routes.toSorted((a, b) => compareNaturally(a.URL, b.URL));
     const format = flags.format ?? (flags.quiet === true ? "{{.URL}}" : undefined);
     await printList(stdout, viewAt(clock.wallMs()), rows, { format, ids: "with-columns" });
-    for (const problem of routerProblems(list)) printLine(stderr, `WARNING: ${problem}`);
+    for (const problem of routerProblems(list)) printLine(stderr, `WARNING: ${printable(problem)}`);
     printRouterWarnings({ stderr }, list);
   },
 });

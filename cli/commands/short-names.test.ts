@@ -99,3 +99,9 @@ test("a name keeps the meaning that it has outside the project", async () => {
   expect((await skep("service rm mail")).stderr).toContain("service mail not found");
   expect((await skep("volume restore data /none")).stderr).toContain("Using data, which is not");
 });
+
+test("a short name takes precedence over the beginning of another object's id", async () => {
+  const name = (await swarm.api.create("other")).slice(0, 4);
+  await swarm.api.create(`shop_${name}`);
+  expect((await skep(`service rm ${name}`)).stdout).toBe(`shop_${name}\n`);
+});

@@ -103,7 +103,7 @@ export function reportRoutes(
     if (State !== "ready" || problems.length > 0)
       warnings.push(printable(`${subject}: ${problems.join("; ") || "see `skep route ls`"}`));
   }
-  for (const warning of warnings) printLine(stderr, `WARNING: ${warning}`);
+  for (const warning of warnings) printLine(stderr, `WARNING: ${printable(warning)}`);
   printRouterWarnings(context, list);
   if (isQuiet) return;
   for (const { ServiceName, URL } of list.Routes)

@@ -1,6 +1,6 @@
 /**
  * Within a project, `web` stands for `shop_web` in every command. The sources of completion say which
- * arguments and flags name an object. An object that the name means outside the project takes precedence.
+ * arguments and flags name an object. An object that has the name outside the project takes precedence.
  */
 import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
@@ -19,10 +19,10 @@ type Lookup = (client: Client, reference: string) => Promise<boolean>;
 /** The kinds of objects whose names begin with the name of their stack. */
 const LOOKUPS: Partial<Record<NamedObject, Lookup>> = {
   backup: isVolume,
-  config: (client, id) => isFound(client.request("GET /configs/:id", { id })),
-  network: (client, id) => isFound(client.request("GET /networks/:id", { id })),
-  secret: (client, id) => isFound(client.request("GET /secrets/:id", { id })),
-  service: (client, id) => isFound(client.request("GET /services/:id", { id })),
+  config: (client, id) => isFound(id, client.request("GET /configs/:id", { id })),
+  network: (client, id) => isFound(id, client.request("GET /networks/:id", { id })),
+  secret: (client, id) => isFound(id, client.request("GET /secrets/:id", { id })),
+  service: (client, id) => isFound(id, client.request("GET /services/:id", { id })),
   task: isTask,
   volume: isVolume,
 };
@@ -114,9 +114,20 @@ async function mapNames(
   return { ...value, Target: await resolve(value.Target ?? "") };
 }
 
-async function isFound(answer: Promise<unknown>): Promise<boolean> {
+interface FoundObject {
+  readonly ID?: string;
+  readonly Id?: string;
+  readonly Name?: string;
+  readonly Spec?: { readonly Name?: string };
+}
+
+/** An id that happens to begin with the name does not count. */
+async function isFound(name: string, answer: Promise<FoundObject>): Promise<boolean> {
   try {
-    return (await unless("missing", answer)) !== undefined;
+    const found = await unless("missing", answer);
+    if (found === undefined) return false;
+    const id = found.ID ?? found.Id ?? "";
+    return !id.startsWith(name) || (found.Spec?.Name ?? found.Name) === name;
   } catch (error) {
     // A name such as `db` may be the beginning of several ids.
     if (error instanceof DaemonResponseError && error.daemonCode === "ambiguous") return false;
@@ -126,7 +137,7 @@ async function isFound(answer: Promise<unknown>): Promise<boolean> {
 
 /** This route also knows the names of slots, such as `web.2`. */
 function isTask(client: Client, id: string): Promise<boolean> {
-  return isFound(client.request("GET /skep/v1/tasks/:id/explain", { id }));
+  return isFound(id, client.request("GET /skep/v1/tasks/:id/explain", { id }));
 }
 
 /** A lost volume may have only backups. `data@2` is the volume of one replica. */

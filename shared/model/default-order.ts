@@ -14,9 +14,6 @@ export const DEFAULT_ORDER_LABEL = "skep.default-order";
 export const ORDER_KINDS = ["update", "rollback"] as const;
 export type OrderKind = (typeof ORDER_KINDS)[number];
 
-/** The managers that read this format of the state also know the label. */
-export const DEFAULT_ORDER_FORMAT = 9;
-
 /** Files of the host that hold no data of a container. Others beside them may, such as `/etc/pihole`. */
 const SYSTEM_FILES = [
   /^\/(?:proc|sys)(?:\/|$)/,

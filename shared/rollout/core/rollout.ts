@@ -210,7 +210,7 @@ export function withoutCrashing(states: ServiceStates): ServiceStates {
 }
 
 /** Tasks that were not ready before the deployment may need another service, so their time begins after it. */
-export function awaitingRepairs(states: ServiceStates): ServiceStates {
+function awaitingRepairs(states: ServiceStates): ServiceStates {
   const isOtherStarting = [...states.values()].some(
     (state) =>
       state.kind === "deployed" &&

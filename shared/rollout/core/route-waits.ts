@@ -2,7 +2,6 @@
 import { MINUTE_MS, SECOND_MS } from "../../core/time.js";
 import type { AddressJobStatus, RouteList, RouterStatus } from "../../docker-api/routes.js";
 import { earlierRefusals } from "../../model/earlier-releases.js";
-import { printable } from "../../printable-text.js";
 
 /** This is enough to pull the router's image and to order a certificate. */
 export const ROUTES_WAIT_MS = MINUTE_MS;
@@ -51,8 +50,8 @@ export function routeFailures(list: RouteList): string[] {
 }
 
 export function routerProblems({ Routers }: RouteList): string[] {
-  return Routers.filter(({ Problem }) => Problem).map(({ Hostname, Problem = "" }) =>
-    printable(`router on ${Hostname}: ${Problem}`),
+  return Routers.filter(({ Problem }) => Problem).map(
+    ({ Hostname, Problem = "" }) => `router on ${Hostname}: ${Problem}`,
   );
 }
 
