@@ -27,7 +27,7 @@ async function startSite(hasAccessLog: boolean) {
     else if (url === "/stream") response.write("first");
     else if (url === "/socket")
       socket.end("HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n");
-    else response.writeHead(url === "/error" ? 500 : 200, { "set-cookie": "b=sesame" }).end();
+    else response.writeHead(url === "/error" ? 500 : 200, { "set-cookie": "b=sesame" }).end(url);
   });
   const routes = [`a.test:${port}`, `a.test/api:${port},strip`, `*.b.test:${port},tls=off`].map(
     (one) => served(one),
@@ -95,8 +95,13 @@ describeWithCaddy("the logs of a router", () => {
     const errorsByClient = restarted.counter.takeReport().routeTraffic[0]?.errorsByClient;
     expect(errorsByClient?.filter((errors) => errors > 0).sort()).toEqual([2, 2, 4, 8]);
     const logged = await readFile(join(caddy.folder, REQUEST_LOG), "utf8");
-    expect(logged).toMatch(/"client":"[0-9a-f]{8}"/);
+    expect(logged).toMatch(/"failed_client":"[0-9a-f]{8}"/);
     expect(logged).not.toMatch(/192\.0\.2|2001:db8/);
+    expect(await caddy.ask("http://a.test/error")).toMatchObject({
+      status: 500,
+      headers: { "set-cookie": ["b=sesame"] },
+      text: "/error",
+    });
   });
 
   test.each([0, 50, 100])("it counts for its revision with a share of %i", async (share) => {

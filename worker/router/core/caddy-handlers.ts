@@ -11,7 +11,7 @@ import {
   splitsVisitors,
 } from "./caddy-affinity.js";
 import { otherVersionRoute, tryOtherVersion } from "./caddy-assets.js";
-import { logRoute } from "./caddy-logging.js";
+import { LOG_ERROR_RESPONSE, LOG_FAILED_CLIENT, logRoute } from "./caddy-logging.js";
 import { proxy, retry, retryRoute, type Upstreams } from "./caddy-proxy.js";
 import { answer, type Json, redirect } from "./caddy-responses.js";
 
@@ -55,7 +55,7 @@ function handlers(route: RouteWithCookie, directivesOf: DirectivesOf): Json[] {
   const { accounts, directives, path, target } = route;
   const own = directives === undefined ? undefined : directivesOf(route);
   if (target.kind === "closed" || (directives !== undefined && own === undefined))
-    return [answer(503, "The configuration of this route has an error.")];
+    return [LOG_FAILED_CLIENT, answer(503, "The configuration of this route has an error.")];
   const isStripped = path !== "" && (target.kind === "redirect" || target.prefix === "stripped");
   const http_basic = { accounts, hash: { algorithm: "bcrypt" }, hash_cache: {} };
   return [
@@ -99,7 +99,7 @@ function toTasks(route: RouteWithCookie, target: Tasks): Json[] {
 }
 
 function onNotFound(routes: readonly Json[]): Json {
-  return { handle_response: [{ match: { status_code: [404] }, routes }] };
+  return { handle_response: [{ match: { status_code: [404] }, routes }, LOG_ERROR_RESPONSE] };
 }
 
 function choiceName({ scheme, serviceId }: ServedRoute): string {

@@ -17,6 +17,7 @@ const ACCESS_LOGGER = "http.log.access";
 
 /** Viewers can read the output, so it has no query, cookie or other header that may have a token. */
 const DETAILS = {
+  client: "{http.vars.client_ip}",
   method: "{http.request.method}",
   host: "{http.request.host}",
   path: "{http.request.uri.path}",
@@ -25,12 +26,21 @@ const DETAILS = {
 };
 const ADD_DETAILS = Object.entries(DETAILS).map(([key, value]) => append(key, value));
 
-/** Behind a trusted proxy, this is the address that the proxy has forwarded. */
-const ADD_CLIENT = append("client", "{http.vars.client_ip}");
+/**
+ * Only server errors have this field, because it would slow every request. Behind a trusted proxy, it has
+ * the address that the proxy has forwarded.
+ */
+export const LOG_FAILED_CLIENT = append("failed_client", DETAILS.client);
+
+/** For the `handle_response` of a proxy. */
+export const LOG_ERROR_RESPONSE: Json = {
+  match: { status_code: [5] },
+  routes: [{ handle: [LOG_FAILED_CLIENT, { handler: "copy_response" }] }],
+};
 
 /** The file has only a hash of the client. A client of IPv6 can use any address of its /64 network. */
-const CLIENT_NETWORK = { client: { filter: "ip_mask", ipv4_cidr: 32, ipv6_cidr: 64 } };
-const CLIENT_HASH = { client: { filter: "hash" } };
+const CLIENT_NETWORK = { failed_client: { filter: "ip_mask", ipv4_cidr: 32, ipv6_cidr: 64 } };
+const CLIENT_HASH = { failed_client: { filter: "hash" } };
 
 /** The `logs` of a server. */
 export const SERVER_LOGS: Json = { default_logger_name: "request" };
@@ -48,7 +58,7 @@ export function logging({ hasAccessLog }: RouteTable): Json {
       "tls",
       ...(hasAccessLog ? [] : [`${ACCESS_LOGGER}.request`]),
     ],
-    encoder: filtered(without(omitted), { format: "json" }),
+    encoder: filtered(without([...omitted, "failed_client"]), { format: "json" }),
   };
   const uncounted = [...omitted, "bytes_read", "size", "error", ...Object.keys(DETAILS)];
   const shortJson = { format: "json", level_key: "", message_key: "", name_key: "", time_key: "" };
@@ -77,7 +87,7 @@ export function logRoute(route: ServedRoute): Json {
 
 /** The first routes of a server. */
 export function logAccess({ hasAccessLog }: RouteTable): Json[] {
-  return [{ handle: hasAccessLog ? [ADD_CLIENT, ...ADD_DETAILS] : [ADD_CLIENT] }];
+  return hasAccessLog ? [{ handle: ADD_DETAILS }] : [];
 }
 
 /** The first of a server's routes for errors. Caddy's own line for an error that has a page is only for debugging. */
@@ -87,6 +97,7 @@ export function logFailure({ hasAccessLog }: RouteTable): Json {
     handle: [
       { handler: "vars", access_logger_names: ["failure"] },
       ...(hasAccessLog ? [] : ADD_DETAILS),
+      LOG_FAILED_CLIENT,
       append("error", "{http.error.message}"),
     ],
   };

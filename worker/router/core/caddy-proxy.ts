@@ -8,6 +8,7 @@
 import { DAY_MS } from "../../../shared/core/time.js";
 import { ROUTER_RESOLVER } from "../../network/dns/core/router-names.js";
 import { onError, RETHROW } from "./caddy-errors.js";
+import { LOG_ERROR_RESPONSE } from "./caddy-logging.js";
 import type { Json } from "./caddy-responses.js";
 
 /** For so long, Caddy keeps the addresses of a service's tasks. */
@@ -140,6 +141,7 @@ export function reverseProxy(
   }));
   return {
     handler: "reverse_proxy",
+    handle_response: [LOG_ERROR_RESPONSE],
     dynamic_upstreams: sources.length === 1 ? sources[0] : { source: "multi", sources },
     transport: {
       protocol: "http",

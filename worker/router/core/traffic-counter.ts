@@ -28,7 +28,7 @@ interface LoggedRequest {
   readonly route?: string;
   readonly task?: string;
   /** A hash of the address, in hexadecimal digits. */
-  readonly client?: string;
+  readonly failed_client?: string;
 }
 
 interface Counts {
@@ -91,7 +91,7 @@ export class TrafficCounter {
     const revisions = this.#revisionsByTask(networks);
     for (const line of lines) {
       const {
-        client = "",
+        failed_client: client = "",
         duration = 0,
         route: address = "",
         status = 0,
@@ -177,7 +177,7 @@ function count(
 function countError(counts: Counts, client: string): void {
   counts.errors++;
   const group = Number.parseInt(client, 16) % CLIENT_GROUPS;
-  // Caddy logs no client while it has the configuration of an earlier release.
+  // An error that a route's own directives have answered has no client.
   if (Number.isNaN(group)) return;
   counts.errorsByClient ??= Array.from({ length: CLIENT_GROUPS }, () => 0);
   counts.errorsByClient[group] = (counts.errorsByClient[group] ?? 0) + 1;
