@@ -57,9 +57,9 @@ test.each([
 );
 
 test("a command attaches to a deployment, and has its status", async () => {
+  await shop.deployed(web("web"));
   await shop.deployWhile(web("crash"), "", async () => {
-    const id = runningOperations(shop.state, "deploy")[0]!.operation.ID;
-    expect(await shop.swarm.skep(`operation attach ${id}`)).toMatchObject({
+    expect(await shop.swarm.skep("operation attach myshop")).toMatchObject({
       status: 1,
       stderr: expect.stringContaining("exit code 1"),
     });

@@ -37,11 +37,10 @@ export function resolveOperation(view: StoreView, reference: string): Operation 
   if (onVolumes !== undefined) return asOperation(showRunning(onVolumes), onVolumes.volumes);
 
   const all = listOperations(view);
-  const bySubject = all.filter(
-    ({ State, Subject }) => State === "running" && Subject === reference,
-  );
-  const matches =
-    bySubject.length > 0 ? bySubject : all.filter(({ ID }) => ID.startsWith(reference));
+  // The watch of the former release may still run beside a deployment, which is newer.
+  const newest = all.find(({ State, Subject }) => State === "running" && Subject === reference);
+  if (newest !== undefined) return newest;
+  const matches = all.filter(({ ID }) => ID.startsWith(reference));
   if (matches.length > 1) throw new AmbiguousError("operation", reference, matches.length);
   if (matches[0] === undefined)
     throw new NotFoundError(

@@ -29,7 +29,10 @@ export function expectedAnswersOf(
   const revision = view.revision(service.id, number);
   if (revision === undefined || revision.rollbackOf !== undefined) return undefined;
   if (READY.read(revision.template.ContainerSpec?.Labels).compare === "off") return undefined;
-  if (number === 1) return answersOfMovingRoutes(view, service);
+  const running = findRecord(view, "deployment", service.frame.Labels?.[STACK_LABEL] ?? "");
+  // The rollback of a stack may return to a revision, or a service, that is no longer stored.
+  if (running?.facts.release.RollbackOf !== undefined) return undefined;
+  if (number === 1) return running && answersOfMovingRoutes(view, service, running.key);
 
   const isFormerVersion = (task: Task): boolean =>
     task.revision < number &&
@@ -61,10 +64,7 @@ export function answerOfService(
 }
 
 /** A service that a deployment creates for the routes of another one is that service's next version. */
-function answersOfMovingRoutes(view: StoreView, { frame }: Service): Answers {
-  const stack = frame.Labels?.[STACK_LABEL] ?? "";
-  const running = findRecord(view, "deployment", stack)?.facts.release;
-  if (running === undefined || running.RollbackOf !== undefined) return undefined;
+function answersOfMovingRoutes(view: StoreView, { frame }: Service, stack: string): Answers {
   const addresses = routesOf(frame).map(routeAddress);
   const { owners = [] } = findRecord(view, "route-owners", stack)?.facts ?? {};
   const answers = owners
