@@ -10,11 +10,13 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { FAULT_SCENARIOS, type FaultScenario, simulationOf } from "./cluster/fault-scenarios.js";
 import { runSimulation } from "./cluster/run-simulation.js";
 import { type ManagersFlags, simulateManagers } from "./raft/simulate.js";
+import { simulateReleases } from "./releases/simulate.js";
 import { simulateVolumes } from "./volumes/simulate.js";
 import { simulateClusters } from "./whole/simulate.js";
 
 interface Subject {
   readonly cluster?: true;
+  readonly releases?: true;
   readonly volumes?: true;
 }
 
@@ -35,9 +37,12 @@ const program = new Command("npm run sim --")
   .option("--shrink", "remove faults from a failing plan while it still fails")
   .option("--cluster", "whole clusters: managers, agents, engines, users and their services")
   .option("--volumes", "clusters with volumes: backups, restores, recoveries and moves")
-  .action(async ({ cluster, volumes, ...flags }: ManagersFlags & Subject) => {
-    const simulate = volumes ? simulateVolumes : cluster ? simulateClusters : simulateManagers;
-    process.exitCode = await simulate(flags);
+  .option("--releases", "clusters with a stack: deployments, watches and rollbacks")
+  .action(async ({ cluster, releases, volumes, ...flags }: ManagersFlags & Subject) => {
+    if (volumes) process.exitCode = await simulateVolumes(flags);
+    else if (releases) process.exitCode = await simulateReleases(flags);
+    else if (cluster) process.exitCode = await simulateClusters(flags);
+    else process.exitCode = await simulateManagers(flags);
   });
 
 program

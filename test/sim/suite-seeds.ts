@@ -58,10 +58,9 @@ export const VOLUME_SEEDS: SuiteSeeds = {
   ],
 };
 
-/** Of deployments and rollbacks that compete for one stack. */
 export const RELEASE_SEEDS: SuiteSeeds = {
-  gate: seedRange(600_000, 4),
-  release: seedRange(600_000, 20),
+  gate: seedRange(1, 4),
+  release: seedRange(1, 30),
 };
 
 /** For each kind of faults in the simulation of agents. */

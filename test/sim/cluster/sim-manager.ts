@@ -47,6 +47,8 @@ export interface Term {
   readonly clock: ProcessClock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly dispatcher: Dispatcher;
+  readonly taskLoops: TaskLoops;
 }
 
 /** The host's address in packets. */
@@ -119,7 +121,14 @@ export class SimManager implements Listener {
         // A separate random stream per term: the same one would generate the same ids again.
         const ids = random.fork(`orchestrator in term ${this.#leadership.term}`);
         taskLoops = new TaskLoops({ store, clock: process, random: ids, recentlyReleased, logger });
-        const more = this.moreLoops({ store, clock: process, random: ids.fork("more"), logger });
+        const more = this.moreLoops({
+          store,
+          clock: process,
+          random: ids.fork("more"),
+          logger,
+          dispatcher,
+          taskLoops,
+        });
         return [dispatcher, ...taskLoops.all, ...more];
       },
       logger,

@@ -6,6 +6,7 @@ import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js"
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { Probe, Reach } from "../../../shared/model/probe.js";
+import type { RouterReport, RouteTable } from "../../../shared/model/route-table.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -56,6 +57,8 @@ export class SimWorker {
   hasLeft = false;
   /** The last network state that it received. */
   networks: NodeNetworks | undefined;
+  /** The last table of routes that it received. */
+  routes: RouteTable | undefined;
   router: Pick<Caddy, "busyAddresses"> | undefined;
   /** Called at each start of the process. */
   volumeOptions: (process: ProcessClock) => Pick<AgentOptions, "holds" | "release" | "volumes"> =
@@ -118,6 +121,7 @@ export class SimWorker {
       clock: process,
       random: life,
       logger,
+      onRoutes: (table) => void (this.routes = table),
       onState: (state) => this.#enter(state),
     });
     this.#agent = agent;
@@ -150,6 +154,10 @@ export class SimWorker {
 
   hostChanged(): void {
     this.#process?.enter(() => this.#agent?.hostChanged());
+  }
+
+  reportRouter(report: RouterReport): void {
+    this.#process?.enter(() => this.#agent?.reportRouter(report));
   }
 
   /** SIGKILL. */

@@ -2,8 +2,8 @@
 import { allOperations, allVolumes } from "../../../manager/volumes/core/read-volumes.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
+import type { RunOptions, RunReport } from "../operation-seeds.js";
 import { pick } from "../pick.js";
-import type { Violation } from "../whole/check-context.js";
 import { consensusPlanOf } from "../whole/consensus-plan.js";
 import { hasMinimums } from "../whole/minimums.js";
 import {
@@ -26,21 +26,6 @@ import {
   WORKLOADS,
 } from "./workloads.js";
 import { World } from "./world.js";
-
-export interface RunReport {
-  readonly seed: number;
-  readonly violation: Violation | undefined;
-  /** Equal for two runs of the same seed. */
-  readonly fingerprint: string;
-  /** The kind of each operation that has completed. */
-  readonly completed: readonly string[];
-}
-
-export interface RunOptions {
-  /** The numbers of the events that happen; the default is all. */
-  readonly only?: readonly number[] | undefined;
-  readonly print?: ((line: string) => void) | undefined;
-}
 
 const EVENTS = 36;
 /** An operation takes about as long, so many events interrupt one. */

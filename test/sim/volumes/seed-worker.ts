@@ -1,6 +1,7 @@
 /** Worker process of `simulate.ts`: runs batches of seeds and reports on each. */
+import type { RunReport } from "../operation-seeds.js";
 import type { SeedBatch } from "../seed-workers.js";
-import { type RunReport, runSeed } from "./run-seed.js";
+import { runSeed } from "./run-seed.js";
 
 process.on("message", (batch) => void runBatch(batch as SeedBatch));
 

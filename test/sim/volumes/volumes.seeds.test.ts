@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
 
 import { byTier } from "../../setup/tier.js";
+import type { RunReport } from "../operation-seeds.js";
 import { seedsByTier, VOLUME_SEEDS } from "../suite-seeds.js";
 import { testDeterminism, testSeeds } from "../test-seeds.js";
-import { replayOf, type RunReport, runSeed } from "./run-seed.js";
+import { replayOf, runSeed } from "./run-seed.js";
 
 const reports = new Map<number, RunReport>();
 

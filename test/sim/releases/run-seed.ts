@@ -1,0 +1,134 @@
+/** One run of the simulation of releases: rounds of concurrent commands and faults, each followed by the final checks. */
+import { type Random, seededRandom } from "../../../shared/ports/random.js";
+import { RaftConsensus } from "../agreement/raft-consensus.js";
+import { type Fault, HARMLESS, LEADER_HANGS, LEADER_LOST, LOSE_HOST } from "../cluster/faults.js";
+import type { RunOptions, RunReport } from "../operation-seeds.js";
+import { pick } from "../pick.js";
+import { consensusPlanOf } from "../whole/consensus-plan.js";
+import { cutPower, FAULTS } from "../whole/faults.js";
+import { MANAGER_FAULTS } from "../whole/manager-faults.js";
+import { runningTasks } from "./stack-state.js";
+import { DATABASE, FIRST_VERSION, nextVersion } from "./versions.js";
+import { World } from "./world.js";
+
+const ROUNDS = 2;
+const EVENTS_PER_ROUND = 10;
+const COMMANDS_PER_ROUND_MAX = 3;
+/** A deployment takes about 20 s, so several events fall into each. */
+const PAUSE_MS_MAX = 10_000;
+
+/** Skep cannot tell containers that die on a healthy host from a release that crashes. */
+const OUTAGES = [
+  ...HARMLESS.filter(({ name }) => name !== "containers die"),
+  ...LOSE_HOST,
+  FAULTS["a host loses power"]!,
+];
+
+export async function runSeed(seed: number, { only, print }: RunOptions = {}): Promise<RunReport> {
+  const raft = consensusPlanOf(seed)?.settings;
+  const world = await World.start({
+    seed: `releases ${seed}`,
+    print,
+    ...(raft && { consensus: (context) => new RaftConsensus(context, raft) }),
+  });
+  const elections = raft
+    ? Object.values(MANAGER_FAULTS)
+    : [LEADER_LOST, LEADER_HANGS, FAULTS["another leads"]!];
+  const run = new Run(world, [OUTAGES, elections], only);
+  for (let round = 0; round < ROUNDS; round++)
+    await run.playRound(round, seededRandom(`releases ${seed}/round ${round}`));
+  await world.deployWithoutFaults({ ...run.version, tag: run.version.tag + 1, defect: undefined });
+  const { cluster, ended, violation } = world;
+  return {
+    seed,
+    violation,
+    fingerprint: `${cluster.store.stateHash()} ${cluster.nowMs}`,
+    completed: ended.map(({ Kind, State }) => `${Kind} (${State})`),
+  };
+}
+
+export function replayOf(seed: number): string {
+  return `npm run sim -- --releases --from ${seed} --seeds 1 --trace`;
+}
+
+class Run {
+  /** The newest version that a client has tried to deploy. */
+  version = FIRST_VERSION;
+  readonly #world: World;
+  readonly #faults: readonly (readonly Fault[])[];
+  readonly #only: RunOptions["only"];
+  readonly #repairs = new Set<() => void>();
+
+  /** @param faults groups that are equally likely */
+  constructor(world: World, faults: readonly (readonly Fault[])[], only: RunOptions["only"]) {
+    this.#world = world;
+    this.#faults = faults;
+    this.#only = only;
+  }
+
+  async playRound(round: number, plan: Random): Promise<void> {
+    const world = this.#world;
+    const laterCommands = Array.from({ length: plan.below(COMMANDS_PER_ROUND_MAX) }, () =>
+      plan.below(EVENTS_PER_ROUND),
+    );
+    // Every other round loses a host until its operations have ended.
+    const lossIndex = plan.below(2 * EVENTS_PER_ROUND);
+    let returnHost: (() => void) | undefined;
+    for (let index = 0; index < EVENTS_PER_ROUND; index++) {
+      const number = round * EVENTS_PER_ROUND + index;
+      const random = plan.fork(`event ${index}`);
+      await world.advance(random.below(PAUSE_MS_MAX));
+      if (world.violation !== undefined || this.#only?.includes(number) === false) continue;
+      world.context.log(`event ${number}`);
+      if (index === 0 || laterCommands.includes(index)) this.#command(random);
+      else if (index === lossIndex) returnHost = this.#loseHost(random);
+      else this.#fault(random);
+    }
+    for (const repair of this.#repairs) repair();
+    if (world.cluster.leader === undefined) world.cluster.elect(0);
+    await world.awaitOperations();
+    returnHost?.();
+    await world.checkStack();
+  }
+
+  #command(random: Random): void {
+    const { clients } = this.#world;
+    if (this.version !== FIRST_VERSION && random.below(5) === 0) return clients.rollBack();
+    this.version = nextVersion(this.version, random);
+    const fate = random.below(10);
+    clients.deploy(this.version, {
+      ...(fate === 0 && { vanishesBeforeStart: true }),
+      ...(fate >= 8 && { cancelsAfterMs: random.below(20_000) }),
+    });
+  }
+
+  /** The database's host is only lost for a while, because no release can run without it. */
+  #loseHost(random: Random): (() => void) | undefined {
+    const { context } = this.#world;
+    const [database] = runningTasks(context, DATABASE);
+    if (database === undefined) return undefined;
+    const host = pick(
+      random,
+      context.workers.filter(({ nodeId }) => nodeId !== database.nodeId),
+    );
+    context.log(`fault: ${host.name} is lost`);
+    return cutPower(host);
+  }
+
+  #fault(random: Random): void {
+    const { cluster, context } = this.#world;
+    const {
+      begin,
+      lastsMs: [leastMs, mostMs],
+      name,
+    } = pick(random, pick(random, this.#faults));
+    const forMs = leastMs + random.below(mostMs - leastMs);
+    context.log(`fault: ${name} for ${forMs} ms`);
+    const repair = begin(cluster, random);
+    const repairOnce = (): void => {
+      if (this.#repairs.delete(repairOnce)) repair();
+    };
+    this.#repairs.add(repairOnce);
+    cluster.clock.after(forMs, repairOnce);
+  }
+}

@@ -1,0 +1,117 @@
+/** What must hold at every step of a deployment, a watch or a rollback. */
+import { isServing } from "../../../manager/networks/state/core/service-endpoints.js";
+import { recordChange } from "../../../manager/records/core/read-records.js";
+import { historyOf } from "../../../manager/releases/deployments.js";
+import { claimedRoutes } from "../../../manager/routes/core/claimed-routes.js";
+import type { StoreEvent } from "../../../manager/store/core/change.js";
+import type { TaskId } from "../../../shared/model/ids.js";
+import { isRouter } from "../../../shared/model/router.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
+import { isReady, type Task } from "../../../shared/model/task.js";
+import type { Check, CheckContext } from "../whole/check-context.js";
+import { currentLease, imageOf, runningTasks } from "./stack-state.js";
+import { DATABASE, MIGRATION, STACK, type Version, withoutTag } from "./versions.js";
+
+export class StepCheck implements Check {
+  readonly #context: CheckContext;
+  readonly #versions: ReadonlyMap<string, Version>;
+  /** The tasks whose host was down or has killed them. */
+  readonly #lost = new Set<TaskId>();
+  readonly #writes = new Set<string>();
+  /** The image that has last opened the database's volume. */
+  #dataImage: string | undefined;
+  /** The tasks that got the route's requests after the last command. */
+  #serving: readonly Task[] = [];
+
+  constructor(context: CheckContext, versions: ReadonlyMap<string, Version>) {
+    this.#context = context;
+    this.#versions = versions;
+    for (const { engine } of context.workers)
+      engine.onStopSignal = (taskId) => this.#checkStop(taskId);
+  }
+
+  committed(events: readonly StoreEvent[]): void {
+    const { view } = this.#context;
+    for (const event of events) {
+      if (event.type === "node" && event.after?.status.state === "down")
+        for (const { id } of view.tasksOfNode(event.after.id)) this.#lost.add(id);
+      if (event.type === "task" && event.after !== undefined) this.#observeTask(event.after);
+      if (event.type === "service" && event.after && event.after.version !== event.before?.version)
+        this.#checkWrite(event.after);
+      const record = recordChange(event)?.after;
+      if (record?.kind === "deployment") this.#checkUndo(record.facts.release.UndoOf);
+    }
+    this.#checkRoute();
+  }
+
+  #observeTask(task: Task): void {
+    const image = imageOf(this.#context.view, task);
+    if (withoutTag(image) === "db" && isReady(task)) this.#dataImage = image;
+  }
+
+  #checkWrite({ frame, id, revision }: Service): void {
+    if (isRouter(frame)) return;
+    const context = this.#context;
+    const name = serviceName(frame);
+    const lease = currentLease(context.view);
+    if (lease === undefined)
+      return context.reportViolation("only a deployment changes the stack", name);
+
+    const write = `${lease.id} writes ${name}`;
+    if (this.#writes.has(write)) context.reportViolation("no write is repeated", write);
+    this.#writes.add(write);
+
+    const image = imageOf(context.view, { serviceId: id, revision });
+    if (name === DATABASE && lease.release.UndoOf !== undefined && image !== this.#dataImage)
+      context.reportViolation(
+        "no upgraded database is undone",
+        `${image} gets the data of ${String(this.#dataImage)}`,
+      );
+  }
+
+  #checkUndo(number: number | undefined): void {
+    const undone = historyOf(this.#context.view, STACK).find(
+      ({ release }) => release.Number === number,
+    );
+    if (undone !== undefined && this.#versions.get(undone.id ?? "")?.defect === undefined)
+      this.#context.reportViolation(
+        "no good release is undone",
+        `release ${undone.release.Number}: ${undone.release.Message ?? ""}`,
+      );
+  }
+
+  #checkStop(taskId: TaskId): void {
+    const context = this.#context;
+    const stopped = context.tasks.get(taskId)?.task;
+    if (stopped === undefined || !context.runs(stopped) || this.#lost.has(taskId)) return;
+    const migrations = runningTasks(context, MIGRATION).filter(({ id }) => !this.#lost.has(id));
+    const needed = [...migrations, ...runningTasks(context, DATABASE)];
+    if (migrations.length > 0 && needed.some(({ id }) => id === taskId))
+      context.reportViolation(
+        "no migration is cut off",
+        `${imageOf(context.view, stopped)} is stopped`,
+      );
+  }
+
+  /** Only the loss of a host may take the last task from the route. */
+  #checkRoute(): void {
+    const context = this.#context;
+    const { view } = context;
+    const service = claimedRoutes(view).find(({ owner }) => owner === undefined)?.service;
+    const former = this.#serving.filter((task) => context.runs(task) && !this.#lost.has(task.id));
+    this.#serving = service === undefined ? [] : view.tasksOfService(service.id).filter(isServing);
+    if (former.length === 0) return;
+    if (this.#serving.length === 0)
+      context.reportViolation(
+        "the route always has a task",
+        `${service?.frame.Name ?? "no service"} has the route`,
+      );
+    const isBroken = (task: Task): boolean => withoutTag(imageOf(view, task)) === "web-answers-500";
+    const hasAnswered = former.every(
+      (task) => !isBroken(task) && task.status.answers !== undefined,
+    );
+    const broken = this.#serving.find(isBroken);
+    if (hasAnswered && broken !== undefined)
+      context.reportViolation("a version that answers 500 gets no visitor", broken.id);
+  }
+}

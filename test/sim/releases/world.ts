@@ -1,0 +1,203 @@
+/** A simulated cluster with one stack. Deployments, watches, the orchestration and the agents are the real code. */
+import { EventEmitter } from "node:events";
+
+import type { DeploymentOptions } from "../../../manager/deployments/deployments.js";
+import { releaseLoops } from "../../../manager/deployments/release-loops.js";
+import type { LeaderLoop } from "../../../manager/loops/leader-loops.js";
+import { runningOperations } from "../../../manager/operations/core/read-operations.js";
+import { listRecords, recordChange } from "../../../manager/records/core/read-records.js";
+import { RouterKeeper } from "../../../manager/routes/router-keeper.js";
+import { RouteMonitor } from "../../../manager/routes/traffic/route-monitor.js";
+import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { Operation } from "../../../shared/docker-api/operation.js";
+import type { TaskId } from "../../../shared/model/ids.js";
+import { seededRandom } from "../../../shared/ports/random.js";
+import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
+import type { Term } from "../cluster/sim-manager.js";
+import type { SimWorker } from "../cluster/sim-worker.js";
+import { VolumeHost } from "../volumes/volume-host.js";
+import { CheckContext, type Violation } from "../whole/check-context.js";
+import { describeEvent } from "../whole/describe-event.js";
+import { Clients } from "./clients.js";
+import { findEndViolation } from "./end-check.js";
+import { openTunnel, reportTraffic, statusOf } from "./routers.js";
+import { currentLease } from "./stack-state.js";
+import { StepCheck } from "./step-check.js";
+import { behaviourOf, FIRST_VERSION, type Version } from "./versions.js";
+
+interface WorldOptions extends Pick<SimClusterOptions, "consensus" | "seed"> {
+  readonly print?: ((line: string) => void) | undefined;
+}
+
+/** It is enough for three deployments and their undos to reach their timeouts. */
+const OPERATIONS_LIMIT_MS = 15 * MINUTE_MS;
+/** The back-off of a task and the delay of a flapping node take a minute each. */
+const CONVERGENCE_LIMIT_MS = 3 * MINUTE_MS;
+const POLL_MS = 250;
+
+export class World {
+  readonly cluster: SimCluster;
+  readonly context: CheckContext;
+  readonly clients: Clients;
+  readonly ended: Operation[] = [];
+
+  /** The first version runs when this returns. */
+  static async start(options: WorldOptions): Promise<World> {
+    const world = new World(options);
+    await world.cluster.start();
+    await world.deployWithoutFaults(FIRST_VERSION);
+    return world;
+  }
+
+  private constructor({ print, ...options }: WorldOptions) {
+    this.cluster = new SimCluster({
+      ...options,
+      managers: 3,
+      workers: 3,
+      ownWorkers: 1,
+      hasWitnesses: true,
+    });
+    this.context = new CheckContext(this.cluster, print ?? (() => undefined));
+    this.clients = new Clients(this.context);
+    const { consensus, managers, store, workers } = this.cluster;
+    for (const manager of managers) manager.moreLoops = (term) => this.#loopsOf(term);
+    for (const worker of workers) this.#setUpHost(worker);
+    consensus.onViolation = (property, detail) => this.context.reportViolation(property, detail);
+    const check = new StepCheck(this.context, this.clients.versions);
+    store.watch(({ events }) => {
+      for (const event of events) this.#observe(event);
+      check.committed(events);
+    });
+    this.#tick();
+  }
+
+  /** The first violation ends the run. */
+  get violation(): Violation | undefined {
+    return this.context.violations[0];
+  }
+
+  /** @returns false if the limit or a violation came first */
+  async until(holds: () => boolean, limitMs = OPERATIONS_LIMIT_MS): Promise<boolean> {
+    const { clock } = this.cluster;
+    const endMs = clock.nowMs() + limitMs;
+    while (this.violation === undefined && clock.nowMs() < endMs) {
+      if (holds()) return true;
+      await clock.advance(Math.min(POLL_MS, endMs - clock.nowMs()));
+    }
+    return false;
+  }
+
+  async advance(ms: number): Promise<void> {
+    await this.until(() => false, ms);
+  }
+
+  /** A good version must succeed from any state of the stack. This does not wait for its watch. */
+  async deployWithoutFaults(version: Version): Promise<void> {
+    if (this.violation !== undefined) return;
+    const id = this.clients.deploy(version);
+    await this.until(
+      () => !this.clients.running.has(id) && currentLease(this.cluster.view) === undefined,
+    );
+    const operation = this.ended.find(({ ID }) => ID === id);
+    if (operation?.State !== "succeeded")
+      this.context.reportViolation(
+        "a good release succeeds without faults",
+        operation?.Message ?? id,
+      );
+    if (listRecords(this.cluster.view, "route-owners").length > 0)
+      this.context.reportViolation("a release that succeeds leaves no route moving", id);
+    await this.checkStack();
+  }
+
+  async awaitOperations(): Promise<void> {
+    const unfinished = (): string[] => [
+      ...this.clients.running,
+      ...runningOperations(this.cluster.view, "deploy", "rollback", "watch").map(
+        ({ operation }) => operation.ID,
+      ),
+      ...listRecords(this.cluster.view, "deployment", "deployment-part").map(({ key }) => key),
+    ];
+    if (!(await this.until(() => unfinished().length === 0)) && this.violation === undefined)
+      this.context.reportViolation(
+        "every operation ends, and leaves no lease or part",
+        unfinished().join(", "),
+      );
+  }
+
+  async checkStack(): Promise<void> {
+    const find = (): Violation | undefined => findEndViolation(this.context, this.clients.versions);
+    await this.until(() => find() === undefined, CONVERGENCE_LIMIT_MS);
+    const violation = this.violation === undefined ? find() : undefined;
+    if (violation !== undefined) this.context.reportViolation(violation.property, violation.detail);
+  }
+
+  #loopsOf(term: Term): LeaderLoop[] {
+    const { clock, dispatcher, random, store, taskLoops } = term;
+    const manager: DeploymentOptions["manager"] = {
+      store: Object.assign(store, { audit: () => [] }),
+      logs: { read: (_request, signal) => clock.sleep(SECOND_MS, signal) },
+      tunnels: { open: (nodeId) => clock.deliver(openTunnel(this.context, nodeId)) },
+      get knowledge() {
+        return taskLoops.orchestrator.observations;
+      },
+      get routers() {
+        return dispatcher.routers;
+      },
+    };
+    return [
+      ...releaseLoops({ ...term, manager }),
+      new RouterKeeper({ ...term, random: random.fork("router") }),
+      new RouteMonitor({ ...term, routers: () => dispatcher.routers }),
+    ];
+  }
+
+  #setUpHost(worker: SimWorker): void {
+    const { clock, random } = this.cluster;
+    const host = new VolumeHost(worker, {
+      clock,
+      random: random.fork(`disk ${worker.name}`),
+      events: new EventEmitter(),
+    });
+    const { engine } = host.worker;
+    const registerVolumes = engine.behaviourOf;
+    const images = new Map<TaskId, string>();
+    engine.description = {
+      ...engine.description,
+      Engine: { Plugins: [{ Type: "Network", Name: "overlay" }] },
+    };
+    engine.behaviourOf = (run) => {
+      registerVolumes(run);
+      const image = run.template.template.ContainerSpec?.Image ?? "";
+      images.set(run.taskId, image);
+      return behaviourOf(image, seededRandom(run.taskId));
+    };
+    engine.httpStatusOf = (taskId) => statusOf(this.context, images.get(taskId) ?? "");
+  }
+
+  #observe(event: StoreEvent): void {
+    this.context.onEvent(event);
+    const text = describeEvent(event);
+    if (text !== undefined) this.context.log(text);
+    const record = recordChange(event)?.after;
+    if (record?.kind !== "operation") return;
+    const { operation } = record.facts;
+    const progress =
+      operation.Message ?? operation.Rows.map(({ Name, Text }) => `${Name}: ${Text}`).join("; ");
+    this.context.log(
+      `operation ${operation.ID} (${operation.Kind}) ${operation.State}: ${progress}`,
+    );
+    if (operation.State !== "running") this.ended.push(operation);
+  }
+
+  #tick(): void {
+    const { clock, failures, workers } = this.cluster;
+    for (const failure of failures.splice(0))
+      this.context.reportViolation(
+        "no unexpected errors",
+        (failure as Error).stack ?? String(failure),
+      );
+    for (const worker of workers) reportTraffic(this.context, worker);
+    clock.after(SECOND_MS, () => this.#tick());
+  }
+}
