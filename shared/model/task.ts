@@ -102,6 +102,8 @@ export interface TaskStatus {
   readonly role?: TaskRole;
   /** The first answer of each route that was no server error. Only running tasks report them. */
   readonly answers?: readonly RouteAnswer[];
+  /** The container ended while its agent was not running, as in a reboot of the host. */
+  readonly endedUnobserved?: true;
 }
 
 export const ROLE_CLAIMS = ["primary", "standby", "unresponsive"] as const;

@@ -140,7 +140,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
     Revision: 12,
     RouteAnswer: 2,
     Task: 20,
-    TaskStatus: 10,
+    TaskStatus: 11,
   },
 ];
 

@@ -59,6 +59,7 @@ export class TaskRunner {
   #desired: DesiredTaskState;
   #stopWithinMs: number | undefined;
   #observed: TaskObservation | undefined;
+  #firstObserved: TaskObservation["kind"] | undefined;
   /** Counts engine events: an observation older than the last event is discarded. */
   #events = 0;
   #eventsSeen = 0;
@@ -155,6 +156,7 @@ export class TaskRunner {
       if (this.#events !== this.#eventsSeen) this.#observed = undefined;
       this.#eventsSeen = this.#events;
       this.#observed ??= await this.#ports.engine.observe(this.taskId, signal);
+      this.#firstObserved ??= this.#observed.kind;
       this.#followChecks(this.#observed, signal);
       let step = this.#nextStep(this.#observed);
       while (step.kind === "report" && !isTerminal(step.change.state)) {
@@ -197,6 +199,7 @@ export class TaskRunner {
       isReportedUnhealthy: container?.isUnhealthy === true,
       reportedError: error,
       observed,
+      wasFoundExited: this.#firstObserved === "exited",
       readiness: this.#checks?.readiness(),
       role: this.#checks?.role(),
       reportedRole: role,

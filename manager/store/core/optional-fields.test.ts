@@ -69,3 +69,26 @@ test("a task is not ready also beside a manager that has not announced its relea
   expect(tx.view.tasks().map(isReady)).toEqual([false]);
   expect(decodeCommand(tx.finish().data).format).toBe(1);
 });
+
+test.each([
+  { state: 10, manager: 10, format: 10 },
+  { state: 9, manager: 10, format: 1 },
+  { state: 10, manager: 9, format: 1 },
+])(
+  "a state of format $state, whose manager reads $manager, stores an unobserved end in format $format",
+  ({ format, manager, state }) => {
+    const tables = new Tables();
+    const node = sampleNode({ release: { Version: "any", StateFormat: manager } });
+    tables.setNode(node.id, undefined, { ...node, manager: { memberId: "1.a", address: "" } });
+    tables.raiseFormat(state);
+    const task = sampleTask({ node: node.id, state: "running" });
+    const status = { ...task.status, state: "failed", endedUnobserved: true } as const;
+
+    const tx = new HeadTransaction(new Head(tables), { atMs: 0 }, new ProtoWriter());
+    tx.apply({ kind: "create-service", ...sampleService() });
+    tx.apply({ kind: "create-task", task });
+    tx.apply({ kind: "observe-task", taskId: task.id, status });
+
+    expect(decodeCommand(tx.finish().data).format).toBe(format);
+  },
+);

@@ -9,6 +9,7 @@ import type { Head } from "./head.js";
 import { isReadableByManagers } from "./manager-formats.js";
 
 const FORMAT = 9;
+const UNOBSERVED_END_FORMAT = 10;
 
 /** Leaves these fields out unless the state already has their format, and every manager reads it. */
 export function fitToFormat(change: Change, head: Head): Change {
@@ -37,9 +38,22 @@ export function fitToFormat(change: Change, head: Head): Change {
     const { notReady: _inError, role: _unknown, ...status } = change.status;
     return { ...change, status };
   }
+  // A reboot alone must not raise the format. Every deployment does, with its operation.
+  if (
+    change.kind === "observe-task" &&
+    change.status.endedUnobserved &&
+    !hasFormat(head, UNOBSERVED_END_FORMAT)
+  ) {
+    const { endedUnobserved: _countsAsFailure, ...status } = change.status;
+    return { ...change, status };
+  }
   const plain = withoutOptionalFields(change);
   if (plain === change) return change;
-  return head.committedFormat >= FORMAT && isReadableByManagers(head, FORMAT) ? change : plain;
+  return hasFormat(head, FORMAT) ? change : plain;
+}
+
+function hasFormat(head: Head, format: number): boolean {
+  return head.committedFormat >= format && isReadableByManagers(head, format);
 }
 
 function withoutOptionalFields(change: Change): Change {

@@ -2,6 +2,7 @@
 import { AGENT_MUTANTS } from "./agent-mutants.js";
 import { CLUSTER_MUTANTS } from "./cluster-mutants.js";
 import { CORE_MUTANTS } from "./core-mutants.js";
+import { DEPLOYMENT_MUTANTS } from "./deployment-mutants.js";
 import { DISK_MUTANTS } from "./disk-mutants.js";
 import { DRIVER_MUTANTS } from "./driver-mutants.js";
 import { ELECTION_MUTANTS } from "./election-mutants.js";
@@ -32,4 +33,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...VOLUME_MUTANTS,
   ...WATCH_MUTANTS,
   ...MINIMUM_MUTANTS,
+  ...DEPLOYMENT_MUTANTS,
 ];

@@ -75,6 +75,7 @@ export class UpdateCheck implements Check {
     }
     if (made.restartsAtMs !== undefined) {
       this.#checkRestart(made, making);
+      this.#progress.onRestartCreated(made, service);
       return;
     }
     this.#progress.onTaskCreated(made, service, making);

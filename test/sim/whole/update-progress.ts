@@ -85,6 +85,22 @@ export class UpdateTracker {
     });
   }
 
+  /** The restart of a task that ended unobserved counts instead of it, also after a move to another node. */
+  onRestartCreated(restart: Task, service: Service): void {
+    const first = this.of(service).firsts.get(slotName(restart));
+    if (first === undefined) return;
+    const { restartsAtMs, status } = first.task;
+    const hasMoved = restartsAtMs !== undefined && !SELF_ENDED.includes(status.state);
+    if (!status.endedUnobserved && !hasMoved) return;
+    this.of(service).firsts.set(slotName(restart), {
+      ...first,
+      task: restart,
+      countsAs: "none",
+      arrivedAtMs: undefined,
+      isIgnored: false,
+    });
+  }
+
   /** A task that completes for good is no failure after one that ended by itself, unless it replaced a server. */
   mayRunOnce({ replacedId, task }: UpdatedTask): boolean {
     const { tasks, view } = this.#context;

@@ -46,6 +46,8 @@ export interface TaskSituation {
   /** The error of the last report. */
   readonly reportedError?: string | undefined;
   readonly observed: TaskObservation;
+  /** The container had already exited when this process of the agent first inspected it. */
+  readonly wasFoundExited?: boolean;
   /** Absent if the task has nothing to check. */
   readonly readiness?: Readiness | undefined;
   /** The latest result of its primary check, and the one in the last report. */
@@ -71,6 +73,7 @@ export interface StatusChange {
   readonly notReady?: NotReady;
   readonly role?: TaskRole;
   readonly answers?: readonly RouteAnswer[];
+  readonly endedUnobserved?: true;
 }
 
 export type Step =
@@ -217,7 +220,7 @@ function whileHealthy(situation: TaskSituation): Step {
 
 /** The end of a task that was not ordered to stop, in Docker's wording. */
 function exitStatus(
-  { isReportedUnhealthy, reportedError = UNHEALTHY }: TaskSituation,
+  { isReportedUnhealthy, reportedError = UNHEALTHY, wasFoundExited = false }: TaskSituation,
   observed: TaskObservation & { kind: "exited" },
 ): StatusChange {
   const exit = withDetail(nonZeroExit(observed.exitCode), observed.reason);
@@ -225,10 +228,12 @@ function exitStatus(
     const error = withDetail(exit, reportedError);
     return { state: "failed", message: "unhealthy", error, ...containerOf(observed) };
   }
-  if (observed.exitCode === 0) {
-    return { state: "complete", message: "finished", ...containerOf(observed) };
-  }
-  return { state: "failed", message: "started", error: exit, ...containerOf(observed) };
+  const facts = {
+    ...containerOf(observed),
+    ...(wasFoundExited && { endedUnobserved: true as const }),
+  };
+  if (observed.exitCode === 0) return { state: "complete", message: "finished", ...facts };
+  return { state: "failed", message: "started", error: exit, ...facts };
 }
 
 function withDetail(text: string, detail: string | undefined): string {

@@ -39,7 +39,7 @@ export function slotProgress(
   if (isOutdated(slot, context)) return OUTDATED;
   const task = taskOfUpdate(slot, context.service);
   if (task === undefined) return isStarting(slot) ? starting(slot, context) : UNTOUCHED;
-  if (!isSettledTask(task)) return starting(slot, context);
+  if (!isSettledTask(task) || awaitsSecondTry(task, context)) return starting(slot, context);
   const agoMs = context.time.nowMs - settledMs(task);
   const failed = hasFailed(task, context.service, rules) && !hasRunOnce(task, slot, context);
   return { kind: "settled", task, agoMs, failed };
@@ -67,7 +67,24 @@ function isSettledTask(task: Task): boolean {
 /** The newest one: the replacement of a drained node's task counts instead of it. */
 function taskOfUpdate(slot: Slot, service: Service): Task | undefined {
   const made = (task: Task): boolean => isMadeByUpdate(task, service);
-  return slot.active.findLast(made) ?? slot.past.findLast(made);
+  const task = slot.active.findLast(made) ?? slot.past.findLast(made);
+  return task?.status.endedUnobserved ? (secondTryOf(task, slot) ?? task) : task;
+}
+
+/** A reboot of the host says nothing about the revision, so the update judges the task's restart instead. */
+function secondTryOf(task: Task, { active, past }: Slot): Task | undefined {
+  const restarts = [...past, ...active].filter(
+    ({ revision, version }) => revision === task.revision && version >= task.version,
+  );
+  const ended = restarts.find(
+    (restart) => hasEndedByItself(restart) && !restart.status.endedUnobserved,
+  );
+  return ended ?? restarts.at(-1);
+}
+
+function awaitsSecondTry(task: Task, context: ServiceContext): boolean {
+  if (!task.status.endedUnobserved || !shouldRun(task.desired)) return false;
+  return context.decideRestart(task, context.time.atMs).kind !== "finish";
 }
 
 /** The task was created by a previous update to the same template and is not running yet. */

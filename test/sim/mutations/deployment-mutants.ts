@@ -1,0 +1,76 @@
+/** Mutants of deployments on the leader, and of their undo. */
+import type { Mutant } from "./mutant.js";
+
+export const DEPLOYMENT_MUTANTS: readonly Mutant[] = [
+  {
+    name: "a started deployment loses its lease with its client",
+    file: "manager/releases/lease-keeper.ts",
+    find: " || isStarted(tx.view, lease)",
+    replace: "",
+    caughtBy: "test/sim/releases/scenarios.sim.test.ts",
+  },
+  {
+    name: "a deployment repeats a write after an election",
+    file: "manager/deployments/deployments.ts",
+    find: "const { deployment: state, epoch, operation } = facts;",
+    replace:
+      "const { epoch, operation } = facts; const state = common.results.size === 0 ? { ...facts.deployment, deployed: [] } : facts.deployment;",
+    caughtBy: "test/scenarios/deployments.test.ts",
+  },
+  {
+    name: "a failed deployment is not undone by default",
+    file: "cli/stack/deploy.ts",
+    find: 'readAs === "compose" ? "default" : "never"',
+    replace: '"never"',
+    caughtBy: "test/scenarios/undo.test.ts",
+  },
+  {
+    name: "a rollback after an undone deployment goes back twice",
+    file: "manager/releases/core/history.ts",
+    find: "if (release.UndoOf !== undefined) return release;",
+    replace: "",
+    caughtBy: "test/scenarios/undo.test.ts",
+  },
+  {
+    name: "the undo of a deployment downgrades a database",
+    file: "manager/deployments/core/choose-undo.ts",
+    find: "keeps.push(name);",
+    replace: "continue;",
+    caughtBy: "test/scenarios/undo.test.ts",
+  },
+  {
+    name: "a deployment cuts off a running migration",
+    file: "manager/deployments/core/roll-out.ts",
+    find: 'write === "keep" ? undefined : untilMigrated(input, name)',
+    replace: "undefined",
+    caughtBy: "test/scenarios/deployments.test.ts",
+  },
+  {
+    name: "a cancelled deployment leaves a service deleted",
+    file: "manager/deployments/core/planner.ts",
+    find: "if (removed !== undefined) return deploy(input, removed);",
+    replace: "",
+    caughtBy: "test/scenarios/deployments.test.ts",
+  },
+  {
+    name: "a cancelled deployment leaves a route on an untried service",
+    file: "manager/deployments/core/planner.ts",
+    find: "...(unfinished && { action: unfinished.action }),",
+    replace: "",
+    caughtBy: "test/sim/releases/scenarios.sim.test.ts",
+  },
+  {
+    name: "a deployment writes without its user's role",
+    file: "manager/deployments/deployments.ts",
+    find: "checkWritesOf(tx, actor.by);",
+    replace: 'checkWritesOf(tx, { ...actor.by, Role: "admin" });',
+    caughtBy: "test/scenarios/deployments.test.ts",
+  },
+  {
+    name: "a reboot during a deployment undoes a good release",
+    file: "worker/agent/task-runner.ts",
+    find: 'this.#firstObserved === "exited"',
+    replace: "false",
+    caughtBy: "test/sim/releases/scenarios.sim.test.ts",
+  },
+];

@@ -1,0 +1,75 @@
+// Faults at chosen moments of a deployment, under the checks of the seeds.
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import { requestCancellation } from "../../../manager/operations/operation-records.js";
+import { routeOwners } from "../../../manager/routes/core/claimed-routes.js";
+import { LEASE_MS } from "../../../shared/model/release.js";
+import type { SimWorker } from "../cluster/sim-worker.js";
+import { cutPower } from "../whole/faults.js";
+import { currentLease, runningTasks } from "./stack-state.js";
+import { ADDRESS, DATABASE, FIRST_VERSION, STACK } from "./versions.js";
+import { World } from "./world.js";
+
+const SECOND_VERSION = { ...FIRST_VERSION, tag: 2 };
+
+let world: World;
+
+beforeEach(async () => {
+  world = await World.start({ seed: "scenarios" });
+});
+afterEach(() => {
+  expect(world.violation).toBeUndefined();
+});
+
+/** Waits for the deployment and its undo. */
+async function resultOf(id: string): Promise<string | undefined> {
+  const result = () => world.ended.find(({ ID }) => ID === id)?.State;
+  await world.until(() => result() !== undefined && currentLease(world.cluster.view) === undefined);
+  await world.checkStack();
+  return result();
+}
+
+async function hostOfTask(service: string, revision: number): Promise<SimWorker> {
+  const find = () =>
+    runningTasks(world.context, service).find((task) => task.revision === revision);
+  await world.until(() => find() !== undefined);
+  return world.context.worker(find()?.nodeId)!;
+}
+
+async function reboot(host: SimWorker, forMs: number): Promise<void> {
+  const powerOn = cutPower(host);
+  await world.advance(forMs);
+  powerOn();
+}
+
+test.each([
+  [undefined, "succeeded"],
+  ["worker-crashes", "failed"],
+] as const)(
+  "after a reboot of a new task's host, a release with the defect %s has %s",
+  async (defect, result) => {
+    const id = world.clients.deploy({ ...SECOND_VERSION, defect });
+    await reboot(await hostOfTask("shop_worker", 2), 2_000);
+    expect(await resultOf(id)).toBe(result);
+  },
+);
+
+test("a deployment without a client waits for the database's host for longer than a lease lasts", async () => {
+  const id = world.clients.deploy({ ...SECOND_VERSION, databaseTag: 2 });
+  await reboot(await hostOfTask(DATABASE, 2), LEASE_MS + 5_000);
+  expect(await resultOf(id)).toBe("succeeded");
+});
+
+test("a cancellation takes a route back from a service that no router has tried", async () => {
+  const { consensus, store } = world.cluster;
+  const owner = () => routeOwners(store.committed, STACK).get(ADDRESS);
+  const id = world.clients.deploy({ ...SECOND_VERSION, webName: "site" });
+  const switched = new Promise<void>((resolve) => {
+    store.watch(() => {
+      if (owner() === "shop_site") resolve();
+    });
+  });
+  void switched.then(() => consensus.update((tx) => requestCancellation(tx, id)));
+  expect(await resultOf(id)).toBe("cancelled");
+  expect(owner()).toBe("shop_web");
+});
