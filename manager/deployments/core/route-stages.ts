@@ -45,11 +45,13 @@ export function planRouteStage(input: StageInput, stage: RouteStage): Deployment
       return awaitRequests(input);
     case "await-routes": {
       const list = routesOfServices(input.routes(), stage.services);
-      if (!areRoutesSettled(list) && waitedMs(input) < ROUTES_WAIT_MS)
+      const lacksRouter = list.Routers.every(({ State }) => State !== "ready");
+      // After a reboot, the routers count as failing until they have restarted.
+      const mayReturn = lacksRouter && !hasNewRouter(input);
+      if ((mayReturn || !areRoutesSettled(list)) && waitedMs(input) < ROUTES_WAIT_MS)
         return waitFor(input, "for routers and certificates");
       const failures = routeFailures(list);
-      if (failures.length > 0 && list.Routers.every(({ State }) => State !== "ready"))
-        return failWithoutRouter(input, failures.join("\n"));
+      if (failures.length > 0 && lacksRouter) return failWithoutRouter(input, failures.join("\n"));
       failWith(failures);
       return nextStage(input);
     }
@@ -186,11 +188,14 @@ function tryRoutes(input: StageInput, services: readonly string[]): DeploymentSt
 }
 
 /** The release is at fault only if it has brought the cluster's first route, or if its routes could not move. */
-function failWithoutRouter({ operation, plan, view }: StageInput, message: string): DeploymentStep {
-  const router = routerService(view);
-  const isNew = router === undefined || router.createdAtMs >= Date.parse(operation.StartedAt);
-  if (isNew || plan.moves.length > 0) fail(message);
+function failWithoutRouter(input: StageInput, message: string): DeploymentStep {
+  if (hasNewRouter(input) || input.plan.moves.length > 0) fail(message);
   return failAndKeep(message, "the release has not changed the routers");
+}
+
+function hasNewRouter({ operation, view }: StageInput): boolean {
+  const router = routerService(view);
+  return router === undefined || router.createdAtMs >= Date.parse(operation.StartedAt);
 }
 
 /** Readiness compares only new tasks, and a route may move to tasks that already run. */

@@ -118,6 +118,8 @@ function countReplicatedJob(
 ): TaskProgress {
   const tasks = ofThisRun(observation);
   const slots = new Map(earliestBy((task) => task.Slot ?? 0, tasks));
+  // A task on a lost node stays `running`, also after its replacement has completed.
+  for (const task of tasks.filter(isComplete)) slots.set(task.Slot ?? 0, task);
   const completed = [...slots.values()].filter(isComplete).length;
   const active = [...slots.values()].filter((task) => stepOf(task.Status.State) < COMPLETE_STEP);
   const numbered = Array.from({ length: total > TASK_ROWS_MAX ? 0 : total }, (_, slot) => {

@@ -73,4 +73,18 @@ export const DEPLOYMENT_MUTANTS: readonly Mutant[] = [
     replace: "false",
     caughtBy: "test/sim/releases/scenarios.sim.test.ts",
   },
+  {
+    name: "a deployment waits for the lost task of a completed migration",
+    file: "shared/rollout/core/count-tasks.ts",
+    find: "slots.set(task.Slot ?? 0, task);",
+    replace: "continue;",
+    caughtBy: "test/sim/releases/scenarios.sim.test.ts",
+  },
+  {
+    name: "a deployment fails while the routers restart",
+    file: "manager/deployments/core/route-stages.ts",
+    find: "mayReturn || ",
+    replace: "",
+    caughtBy: "test/sim/releases/scenarios.sim.test.ts",
+  },
 ];

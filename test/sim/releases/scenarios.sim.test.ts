@@ -4,10 +4,11 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { requestCancellation } from "../../../manager/operations/operation-records.js";
 import { routeOwners } from "../../../manager/routes/core/claimed-routes.js";
 import { LEASE_MS } from "../../../shared/model/release.js";
+import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
 import { cutPower } from "../whole/faults.js";
 import { currentLease, runningTasks } from "./stack-state.js";
-import { ADDRESS, DATABASE, FIRST_VERSION, STACK } from "./versions.js";
+import { ADDRESS, DATABASE, FIRST_VERSION, MIGRATION, STACK } from "./versions.js";
 import { World } from "./world.js";
 
 const SECOND_VERSION = { ...FIRST_VERSION, tag: 2 };
@@ -57,6 +58,24 @@ test.each([
 test("a deployment without a client waits for the database's host for longer than a lease lasts", async () => {
   const id = world.clients.deploy({ ...SECOND_VERSION, databaseTag: 2 });
   await reboot(await hostOfTask(DATABASE, 2), LEASE_MS + 5_000);
+  expect(await resultOf(id)).toBe("succeeded");
+});
+
+test("a migration whose host stays lost completes on another one", async () => {
+  const id = world.clients.deploy(SECOND_VERSION);
+  cutPower(await hostOfTask(MIGRATION, 2));
+  expect(await resultOf(id)).toBe("succeeded");
+});
+
+test("a deployment waits for routers that restart", async () => {
+  const id = world.clients.deploy(SECOND_VERSION);
+  const { context } = world;
+  await hostOfTask("shop_web", 2);
+  await world.until(() => {
+    for (const task of runningTasks(context, ROUTER_SERVICE))
+      context.worker(task.nodeId)?.engine.end(task.id, 137);
+    return currentLease(context.view) === undefined;
+  }, 20_000);
   expect(await resultOf(id)).toBe("succeeded");
 });
 

@@ -108,6 +108,7 @@ export function wantedRelease(version: Version): WantedRelease {
     Mounts: [{ Type: "volume", Source: "shop_data", Target: "/data" }],
     Healthcheck: { Test: ["CMD", "ready"] },
   });
+  // It keeps the default restart policy. Without restarts, the loss of its host would fail the deployment.
   const migration: ServiceSpec = {
     ...specOf(version, "migrate"),
     Labels: LABELS,

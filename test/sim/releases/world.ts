@@ -116,7 +116,9 @@ export class World {
       ...runningOperations(this.cluster.view, "deploy", "rollback", "watch").map(
         ({ operation }) => operation.ID,
       ),
-      ...listRecords(this.cluster.view, "deployment", "deployment-part").map(({ key }) => key),
+      ...listRecords(this.cluster.view, "deployment", "deployment-part", "one-off").map(
+        ({ key }) => key,
+      ),
     ];
     if (!(await this.until(() => unfinished().length === 0)) && this.violation === undefined)
       this.context.reportViolation(
