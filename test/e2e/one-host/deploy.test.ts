@@ -67,11 +67,14 @@ describeWithEngine("skep deploy", (engineSocket) => {
 
     // The container is not stopped for an image that the host cannot get.
     const serving = await runningContainer();
-    folder.write("compose.yaml", service("").replace("busybox:1", "busybox:mistyped"));
-    const { code, stderr } = await shared().skep.run([...DEPLOY, folder.composeFile]);
-    expect(code).toBe(1);
-    expect(stderr).toContain("cannot create its container (No such image: skep/busybox:mistyped");
-    expect(await runningContainer()).toBe(serving);
+    const mistyped = service("").replace("busybox:1", "busybox:mistyped");
+    for (const compose of [mistyped, mistyped.replace("deploy: {", "deploy: { mode: global,")]) {
+      folder.write("compose.yaml", compose);
+      const { code, stderr } = await shared().skep.run([...DEPLOY, folder.composeFile]);
+      expect(code).toBe(1);
+      expect(stderr).toContain("cannot create its container (No such image: skep/busybox:mistyped");
+      expect(await runningContainer()).toBe(serving);
+    }
   });
 
   test("options reach the container, also after an update by the official CLI", async () => {
