@@ -14,6 +14,8 @@ import type { Link } from "./endpoint.js";
 
 /** This outlasts the election of a large cluster, and the 45 s in which a login through a lost jump host ends. */
 const FAILOVER_LIMIT_MS = MINUTE_MS;
+/** A daemon that is locked, or is no manager, mostly stays so. Only a command that polls it waits. */
+const ROLE_LIMIT_MS = 10 * SECOND_MS;
 /** A shorter wait needs no explanation. */
 const SILENT_WAIT_MS = SECOND_MS;
 const BACK_OFF = { firstMs: 100, limitMs: 1_000 };
@@ -127,6 +129,7 @@ export class Failover {
   readonly #link: Link | undefined;
   readonly #clock: Clock;
   readonly #asksAllManagers: boolean;
+  readonly #answeredRoutes = new Set<ApiRoute>();
   #hasSeenDaemon = false;
   #hasSeenLeader = false;
   /** A command with many requests waits for the limit only once. */
@@ -162,8 +165,8 @@ export class Failover {
         if (error instanceof DaemonResponseError) this.#noteRefusal(error);
         if (error.code !== "unavailable") throw error;
         isUnknown ||= isSent && !isRead && this.#hasReachedDaemon && leavesOutcomeOpen(error);
-        this.#hasGivenUp ||= wait.isOver;
-        const mayPass = this.#mayPass(error, { route, waits, repeats: wait.repeats });
+        this.#hasGivenUp ||= wait.waitedMs >= FAILOVER_LIMIT_MS;
+        const mayPass = this.#mayPass(error, { route, wait, waits });
         if ((isSent && !isRepeatable) || this.#hasGivenUp || !mayPass)
           throw isUnknown ? asUnknown(error) : error;
         await wait.pause(error, signal);
@@ -201,6 +204,7 @@ export class Failover {
 
   #noteAnswer(route: ApiRoute): void {
     this.#hasSeenDaemon = true;
+    this.#answeredRoutes.add(route);
     this.#hasSeenLeader ||= !NEEDS_NO_LEADER.test(route);
     this.#hasGivenUp = false;
   }
@@ -211,24 +215,26 @@ export class Failover {
     this.#hasSeenLeader ||= daemonCode === "outcome-unknown" || daemonCode === "proposal-dropped";
   }
 
-  #mayPass(error: ClusterError, { repeats, route, waits }: Attempt): boolean {
+  #mayPass(error: ClusterError, { route, wait, waits }: Attempt): boolean {
     if (!(error instanceof DaemonResponseError)) return this.#hasReachedDaemon;
     const canChangeManager = this.#asksAllManagers || this.#link?.reached === "manager";
     const code = error.daemonCode ?? "unavailable";
-    if (code === "not-a-manager" || code === "locked" || code === "member-removed")
-      return canChangeManager;
+    if (code === "not-a-manager" || code === "locked" || code === "member-removed") {
+      const isPolled = route.startsWith("GET ") && this.#answeredRoutes.has(route);
+      return canChangeManager || (isPolled && wait.waitedMs < ROLE_LIMIT_MS);
+    }
     if (waits === "always") return true;
     if (!canChangeManager && !this.#hasSeenLeader) return false;
     if (code !== "unavailable") return true;
     // Without a more exact code, the cause is a manager that stops, or a node that stays down.
-    return repeats === 0 || NEEDS_ONLY_MANAGERS.some((routes) => routes.test(route));
+    return wait.repeats === 0 || NEEDS_ONLY_MANAGERS.some((routes) => routes.test(route));
   }
 }
 
 interface Attempt {
   readonly route: ApiRoute;
   readonly waits: RetryPolicy["waits"];
-  readonly repeats: number;
+  readonly wait: Wait;
 }
 
 /** The pauses of one request, from its first failure on. */
@@ -246,8 +252,8 @@ class Wait implements Disposable {
     this.#notice = notice;
   }
 
-  get isOver(): boolean {
-    return this.#sinceMs !== undefined && this.#clock.nowMs() - this.#sinceMs >= FAILOVER_LIMIT_MS;
+  get waitedMs(): number {
+    return this.#sinceMs === undefined ? 0 : this.#clock.nowMs() - this.#sinceMs;
   }
 
   async pause(error: ClusterError, signal: AbortSignal): Promise<void> {
@@ -257,7 +263,7 @@ class Wait implements Disposable {
       this.#sinceMs = this.#clock.nowMs();
       return;
     }
-    const waitedMs = this.#clock.nowMs() - this.#sinceMs;
+    const { waitedMs } = this;
     const delayMs = backOffMs(this.#backOff, this.repeats - 1);
     if (!this.#isAnnounced && waitedMs + delayMs > SILENT_WAIT_MS) {
       this.#isAnnounced = true;
