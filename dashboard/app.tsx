@@ -10,11 +10,11 @@ import { NodePage } from "./pages/node-page.js";
 import { SearchPage } from "./pages/search-page.js";
 import { SecretsPage } from "./pages/secrets-page.js";
 import { ServicePage } from "./pages/service-page.js";
+import { StackPage } from "./pages/stack-page.js";
 import { TaskPage } from "./pages/task-page.js";
 import { Header } from "./parts/header.js";
 import { ServiceList } from "./parts/service-list.js";
 import { Problem } from "./parts/status.js";
-import { Verdicts } from "./parts/verdicts.js";
 import type { Cluster } from "./state/cluster.js";
 import { useRoute } from "./state/route.js";
 import { useCluster } from "./state/use-cluster.js";
@@ -64,17 +64,8 @@ function pageFor(
       const service = cluster.services.find(name);
       return service && <ServicePage cluster={cluster} service={service} tab={tab} />;
     }
-    case "stacks": {
-      const services = cluster.services.sorted.filter(({ Stack }) => Stack === name);
-      if (name === "" || services.length === 0) return undefined;
-      return (
-        <>
-          <h1>{name}</h1>
-          <ServiceList services={services} />
-          <Verdicts stack={name} />
-        </>
-      );
-    }
+    case "stacks":
+      return name === "" ? undefined : <StackPage cluster={cluster} stack={name} />;
     case "nodes": {
       const node = cluster.nodes.find(name);
       return node && <NodePage cluster={cluster} node={node} />;

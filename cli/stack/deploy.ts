@@ -1,12 +1,12 @@
 /** Reads the stack of a project, builds its images, posts the wanted release, and follows its deployment. */
 import { changedFiles, type UndoPolicy } from "../../shared/docker-api/deployment.js";
+import { moveWarnings } from "../../shared/plan-text/route-moves.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { secretValuesOf } from "../flags/show-values.js";
 import { commitOf } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
-import { moveWarnings } from "./core/route-moves.js";
 import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
 import { type PlannedDeployment, planStack, stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";

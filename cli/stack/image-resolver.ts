@@ -2,13 +2,13 @@
 import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { containerOptions, withOptionLabels } from "../../shared/model/container-options.js";
+import { IMAGE_LABEL } from "../../shared/model/stack.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
 import { type CommandContext, printLine } from "../context.js";
 import { registryAuthFor } from "../operations/registry-auth.js";
 import { pinImage, withFormerDigest } from "../operations/resolve-image.js";
 import type { ImageResolution } from "./deploy-flags.js";
 import { requestedImage } from "./specs/image-name.js";
-import { IMAGE_LABEL } from "./specs/stack-names.js";
 import { nameOfCopy, storedCopyOf, unshippedWarning } from "./unshipped-images.js";
 
 interface ResolverOptions {

@@ -5,11 +5,11 @@ import type { Difference, ServiceStep } from "../../shared/docker-api/stack-plan
 import { composeKeyOf } from "../../shared/model/compose-keys.js";
 import { localVolumes } from "../../shared/model/local-volumes.js";
 import { isJob } from "../../shared/model/service.js";
+import { IMAGE_LABEL } from "../../shared/model/stack.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
-import { withoutConsequences } from "./compose-differences.js";
+import { withoutConsequences } from "../../shared/plan-text/compose-differences.js";
+import { fileOf } from "../../shared/plan-text/service-changes.js";
 import { modeOf } from "./mode-change.js";
-import { fileOf } from "./service-changes.js";
-import { IMAGE_LABEL } from "./specs/stack-names.js";
 
 const IMAGE = "TaskTemplate.ContainerSpec.Image";
 

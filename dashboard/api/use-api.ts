@@ -14,7 +14,11 @@ export interface Polled<T> {
 }
 
 /** @param version read again at once when it changes */
-export function usePolled<T>({ read, url }: Source<T>, periodMs: number, version = 0): Polled<T> {
+export function usePolled<T>(
+  { read, url }: Source<T>,
+  periodMs: number,
+  version: number | string = 0,
+): Polled<T> {
   const [value, setValue] = useState<T>();
   const error = useRepeated(`${url} ${version}`, periodMs, async (signal, succeeded) => {
     setValue(await read(signal));

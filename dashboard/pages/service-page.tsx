@@ -56,7 +56,7 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
         <UsagePlots query={{ service: ID }} />
       </div>
       <Facts {...service} />
-      <Routes serviceId={ID} />
+      <Routes serviceIds={[ID]} />
       <Volumes service={Name} />
       <Backups serviceId={ID} />
       {Schedule && <Runs cluster={cluster} runs={Schedule.Runs} />}

@@ -1,4 +1,4 @@
-/** The routes of the cluster, or of one service. Without routes it shows nothing. */
+/** The routes of the cluster, or of some services. Without routes it shows nothing. */
 import type { VNode } from "preact";
 
 import { formatErrors, formatLatency, formatRate } from "../../shared/docker-api/format-traffic.js";
@@ -14,9 +14,9 @@ import { Table } from "./table.js";
 const PERIOD_MS = 5_000;
 const TONES = { ready: "good", pending: "busy", failing: "bad" } as const;
 
-export function Routes({ serviceId }: { readonly serviceId?: string }): VNode | null {
+export function Routes({ serviceIds }: { readonly serviceIds?: readonly string[] }): VNode | null {
   const { error, value } = usePolled(jsonOf("GET /skep/v1/routes"), PERIOD_MS);
-  const rows = value?.Routes.filter(({ ServiceID }) => ServiceID === (serviceId ?? ServiceID));
+  const rows = value?.Routes.filter(({ ServiceID }) => serviceIds?.includes(ServiceID) ?? true);
   if (!rows?.length) return null;
   return (
     <>

@@ -11,9 +11,8 @@ import type {
   RestartPolicy,
 } from "../../../shared/docker-api/task-spec.js";
 import { NANO_CPUS_PER_CPU } from "../../../shared/model/resources.js";
-import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { IMAGE_LABEL, STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
-import { IMAGE_LABEL } from "../../stack/specs/stack-names.js";
 import type { ComposeSection } from "./compose-volumes.js";
 
 const DEFAULT_DELAY_NS = 5 * SECOND_NS;

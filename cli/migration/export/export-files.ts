@@ -1,11 +1,11 @@
 /** The files of an export: one per stack, one for services without a stack, configs and a script. */
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { IMAGE_LABEL, STACK_LABEL } from "../../../shared/model/stack.js";
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import { UsageError } from "../../errors.js";
 import { requestedImage } from "../../stack/specs/image-name.js";
-import { IMAGE_LABEL, scopedName } from "../../stack/specs/stack-names.js";
+import { scopedName } from "../../stack/specs/stack-names.js";
 import { withChosenSubnets } from "../chosen-subnets.js";
 import type { ClusterObjects } from "../cluster-objects.js";
 import { withHostPorts } from "../host-ports.js";

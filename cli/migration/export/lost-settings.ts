@@ -12,10 +12,10 @@ import { hasPrimaryCheck } from "../../../shared/model/primary.js";
 import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 import { ROUTE_LABEL, routesOf, routeUrl } from "../../../shared/model/route.js";
 import { SETTINGS } from "../../../shared/model/settings/settings.js";
-import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { IMAGE_LABEL, STACK_LABEL } from "../../../shared/model/stack.js";
 import { loadProject } from "../../stack/project.js";
 import { requestedImage } from "../../stack/specs/image-name.js";
-import { IMAGE_LABEL, scopedName } from "../../stack/specs/stack-names.js";
+import { scopedName } from "../../stack/specs/stack-names.js";
 import { type StackService, stackSpec } from "../../stack/specs/stack-spec.js";
 import { serviceKey } from "./stack-file.js";
 

@@ -1,11 +1,9 @@
 /** Puts releases into words: the table of `skep history`, the page of one release, and single lines. */
 import type { DeploymentResult, Release } from "../../../shared/docker-api/release.js";
-import { shortName } from "../../../shared/model/stack.js";
+import { authorOf, changesOf } from "../../../shared/model/describe-release.js";
 import { printable } from "../../../shared/printable-text.js";
 import { humanDuration } from "../../output/human.js";
 import { type ListView, renderTable } from "../../output/table.js";
-
-const SERVICES_SHOWN = 5;
 
 /** @param releases oldest first */
 export function historyView(releases: readonly Release[], wallMs: number): ListView<Release> {
@@ -64,12 +62,6 @@ export function releasePage(release: Release): string {
     .join("\n");
 }
 
-/** All users of the socket and of SSH are `local`, so the account that their client names is added. */
-export function authorOf({ By }: Release): string {
-  const account = By?.User === "local" && /^(.+) \(skep\)$/.exec(By.Agent)?.[1];
-  return printable(account ? `local (${account})` : (By?.User ?? ""));
-}
-
 export function summaryOf(release: Release): string {
   const commit = shortCommit(release);
   return printable(
@@ -85,28 +77,4 @@ export function resultLine({ IsStored, Release: release }: DeploymentResult): st
 
 function shortCommit({ Source }: Release): string {
   return Source?.Commit?.replace(/^([\da-f]{8})[\da-f]+/, "$1") ?? "";
-}
-
-/** `+cache` was added, and `-cache` removed. */
-function changesOf(release: Release, previous: Release | undefined): string {
-  const { IsTooLarge, Number, Outcome, RollbackOf, Stack } = release;
-  if (RollbackOf !== undefined)
-    return `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
-  if (Outcome === "running" || IsTooLarge || (previous === undefined && Number > 1)) return "";
-  const [before, after] = [versionsOf(previous), versionsOf(release)];
-  const names = [...new Set([...after.keys(), ...before.keys()])]
-    .filter((name) => before.get(name) !== after.get(name))
-    .map(
-      (name) =>
-        `${before.has(name) ? "" : "+"}${after.has(name) ? "" : "-"}${shortName(Stack, name)}`,
-    );
-  const more = names.length > SERVICES_SHOWN ? ` and ${names.length - SERVICES_SHOWN} more` : "";
-  return `${names.slice(0, SERVICES_SHOWN).join(", ")}${more}`;
-}
-
-function versionsOf(release: Release | undefined): ReadonlyMap<string, string> {
-  const replicas = new Map(release?.Source?.Services.map(({ Name, Replicas }) => [Name, Replicas]));
-  return new Map(
-    release?.Services.map(({ Digest, Name }) => [Name, `${Digest} ${replicas.get(Name) ?? ""}`]),
-  );
 }

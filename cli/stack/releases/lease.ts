@@ -9,13 +9,13 @@ import type {
   Release,
 } from "../../../shared/docker-api/release.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
+import { authorOf } from "../../../shared/model/describe-release.js";
 import { LEASE_MS } from "../../../shared/model/release.js";
 import type { Timer } from "../../../shared/ports/clock.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { isUnknownRoute, unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
-import { authorOf } from "./history-view.js";
 
 const RENEWAL_PERIOD_MS = LEASE_MS / 6;
 /** After Ctrl-C, the user should not wait for a manager that is silent: the lease also ends by itself. */

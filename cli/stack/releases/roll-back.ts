@@ -1,16 +1,20 @@
 /** Returns a stack to one of its releases. The managers have the specs, and the leader carries the rollback out. */
 import type { Operation } from "../../../shared/docker-api/operation.js";
 import type { RollbackRequest } from "../../../shared/docker-api/release.js";
-import { movesOfRollback } from "../../../shared/model/route-moves.js";
+import {
+  changesNothing,
+  ROLLBACK_KEEPS_DATA,
+  rollbackInterruptions,
+  rollbackLines,
+  rollbackWarnings,
+} from "../../../shared/plan-text/rollback.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { secretValuesOf } from "../../flags/show-values.js";
 import { followOperation, resultOf } from "../../operations/follow-operation.js";
 import { unless } from "../../optional-answer.js";
-import { moveLines, moveWarnings } from "../core/route-moves.js";
 import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
 import { fullReport } from "../reports.js";
-import { changesInShort } from "../service-changes.js";
 import { ofStack } from "../stack-objects.js";
 import { summaryOf } from "./history-view.js";
 import { Lease } from "./lease.js";
@@ -54,39 +58,21 @@ export async function planRollback(
     body: requestOf({ ...rollback, to }),
   });
   const { UndoOf: undone } = plan.Target;
-  const isUnchanged =
-    plan.Files.length + plan.Remove.length === 0 && plan.Services.every(({ Do }) => Do === "keep");
-  if (rollback.to === undefined && undone !== undefined && isUnchanged) {
+  if (rollback.to === undefined && undone !== undefined && changesNothing(plan)) {
     printLine(
       stdout,
       `Release ${undone} has already been undone. To go further back, name a release of \`skep history -p ${stack}\`.`,
     );
     return;
   }
-  const removals = plan.Remove.map(({ Name }) => `remove service ${Name}`);
   const lines = [
     `Plan: return ${stack} to release ${plan.Target.Number} (${summaryOf(plan.Target)})`,
-    ...(plan.RemovesFirst ? removals : []),
-    ...plan.Files.map(({ Kind, Name, Path }) => `restore ${Kind} ${Path ?? Name}`),
-    ...plan.Services.flatMap((step) => [
-      `${step.Do} service ${step.Name}`,
-      ...changesInShort({ ...step, Do: "update", Changes: [] }, secretValuesOf(flags)).map(
-        (change) => `  ${change}`,
-      ),
-    ]),
-    ...moveLines(movesOfRollback(plan)),
-    ...(plan.RemovesFirst ? [] : removals),
-    ...plan.Jobs.map((name) => `leave job ${name} as it is`),
+    ...rollbackLines(plan, secretValuesOf(flags)),
   ];
   printLine(stdout, lines.join("\n  "));
-  for (const { Interruption, Name } of plan.Services)
-    if (Interruption) printLine(stdout, `${Name} will be interrupted: ${Interruption}`);
-  printLine(
-    stdout,
-    "A rollback runs no migration again and undoes none: the data in volumes stays as it is.",
-  );
-  for (const warning of [...plan.Warnings, ...moveWarnings(movesOfRollback(plan))])
-    printLine(stderr, `WARNING: ${warning}`);
+  for (const line of rollbackInterruptions(plan)) printLine(stdout, line);
+  printLine(stdout, ROLLBACK_KEEPS_DATA);
+  for (const warning of rollbackWarnings(plan)) printLine(stderr, `WARNING: ${warning}`);
 }
 
 /** @throws ClusterError */

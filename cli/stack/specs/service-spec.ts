@@ -15,6 +15,7 @@ import type {
 import { BOUND_PORTS_LABEL } from "../../../shared/model/bound-ports.js";
 import { serviceNameProblem } from "../../../shared/model/service-name.js";
 import { withStoredLabels } from "../../../shared/model/settings/find-setting.js";
+import { IMAGE_LABEL } from "../../../shared/model/stack.js";
 import { parseDuration, parseNanoCpus } from "../../flags/amounts.js";
 import { capabilities } from "../../flags/container-values.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
@@ -28,7 +29,7 @@ import { withComposeOptions } from "./options.js";
 import { addressLabel, publishedPorts } from "./ports.js";
 import { routeLabel } from "./routes.js";
 import { settingLabels } from "./settings.js";
-import { IMAGE_LABEL, scopedName, stackLabels } from "./stack-names.js";
+import { scopedName, stackLabels } from "./stack-names.js";
 
 type Deploy = NonNullable<ComposeService["deploy"]>;
 

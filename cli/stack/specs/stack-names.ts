@@ -1,9 +1,6 @@
 /** Names and labels by which the objects of a stack are found again, as `docker stack` sets them. */
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 
-/** The image as in the Compose file, without the digest that is added to it. */
-export const IMAGE_LABEL = "com.docker.stack.image";
-
 export function scopedName(stack: string, name: string): string {
   return `${stack}_${name}`;
 }

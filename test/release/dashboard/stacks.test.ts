@@ -1,7 +1,10 @@
-/** The dashboard's stacks, ports, volumes, images, commits and manual in Chromium. No task is started. */
-import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, expect, test } from "vitest";
+/** The dashboard's stacks, ports, volumes, images, commits, releases and manual in Chromium. */
+import { join } from "node:path";
 
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+
+import { BUNDLE } from "../../../deploy/lab/built-programs.js";
 import { COMMIT_LABEL } from "../../../shared/model/commit-label.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
@@ -9,8 +12,10 @@ import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
 import { DESKTOP, reviewPage } from "../../browser/review-page.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
+import { ProjectFolder } from "../../project-folder.js";
 import { pushSample, sampleImage } from "../../samples/images.js";
-import type { RunningCommand } from "../../setup/command-line.js";
+import { closedAddress } from "../../setup/closed-address.js";
+import { commandLine, type CommandResult, type RunningCommand } from "../../setup/command-line.js";
 import { describeIf } from "../../setup/requirements.js";
 
 /** Without random content, because its digest must not match the searches. */
@@ -35,6 +40,8 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
   let browser: Browser;
   let page: Page;
   let url: string;
+  let apiAddress: string;
+  let project: ProjectFolder;
 
   const service = (...args: string[]) => manager.skep.output(["service", ...args]);
   const create = (Name: string, stack?: string) =>
@@ -50,7 +57,9 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
   const headings = () => page.locator("tbody th").allInnerTexts();
 
   beforeAll(async () => {
-    manager = await SkepdProcess.init({ engine: "process" });
+    project = new ProjectFolder({});
+    apiAddress = `tcp://${await closedAddress()}`;
+    manager = await SkepdProcess.init({ engine: "process", flags: ["--api", apiAddress] });
     await pushSample(manager.socketPath, "shop-web:latest", SAMPLE);
     await create("agent");
     dashboard = manager.skep.start(["dashboard", "--no-open"]);
@@ -64,6 +73,7 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
     dashboard.kill("SIGINT");
     await browser.close();
     await manager[Symbol.asyncDispose]();
+    project[Symbol.dispose]();
   });
 
   test("services are grouped as soon as there is a stack, and those outside come last", async () => {
@@ -145,6 +155,9 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
     await see(
       /^shop_web .* https:..shop.test shop_web 2 - - - - acme ready Requests, .* last minute. Tasks/,
     );
+    await page.getByRole("link", { name: "shop", exact: true }).click();
+    await see(/^shop Routes .* https:..shop.test .* Releases No releases. Services /);
+    expect(await text()).not.toContain("other.test");
   });
 
   test("many stacks are in natural order, and one that continues on the next page keeps its heading", async () => {
@@ -183,5 +196,90 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
     await page.goto(`${url}#/docs/aws`);
     await page.getByRole("link", { name: "This user-data" }).click();
     await see("#cloud-config");
+  });
+
+  const click = (name: string) => page.getByRole("button", { name, exact: true }).last().click();
+  const versionOfWeb = () =>
+    service("inspect", "--format={{.Spec.TaskTemplate.ContainerSpec.Env}}", "myshop_web");
+
+  function deploy(version: number, migration = "true"): Promise<CommandResult> {
+    const common = { image: "busybox", network_mode: "none", stop_signal: "SIGKILL" };
+    const migrate = { ...common, command: ["sh", "-c", migration], restart: "no" };
+    const web = {
+      ...common,
+      command: "sleep 999",
+      environment: { VERSION: `v${version}`, PASSWORD: `sesame${version}` },
+      depends_on: { migrate: { condition: "service_completed_successfully" } },
+      deploy: { update_config: { monitor: "1ms" } },
+    };
+    project.write("compose.yaml", JSON.stringify({ services: { migrate, web } }));
+    return manager.skep.run(["deploy", "--resolve-image=never", "-c", project.composeFile]);
+  }
+
+  /** Opens the stack's page with a client certificate that is named after its role. */
+  async function openStackAs(role: string): Promise<void> {
+    const folder = join(project.path, role);
+    await manager.skep.output(["client-cert", role, "--role", role, "-o", folder]);
+    const env = { ...process.env, SKEP_HOST: apiAddress, SKEP_CERT_PATH: folder };
+    const skep = commandLine([process.execPath, join(BUNDLE, "cli", "main.js")], env);
+    const proxy = skep.start(["dashboard", "--no-open"]);
+    onTestFinished(() => proxy.kill("SIGINT"));
+    const [address] = await proxy.waitForOutput(/http:\S+dashboard/);
+    await page.goto(`${address}#/stacks/myshop`);
+  }
+
+  test("a stack lists its releases, and a failed one has its cause and last lines", async () => {
+    await page.goto(`${url}#/stacks/myshop`);
+    await see("Not found: myshop");
+    for (const version of [1, 2]) expect(await deploy(version)).toMatchObject({ code: 0 });
+    await see(/Deployment succeeded .* 2 succeeded web \S+ local .* 1 succeeded \+migrate, \+web/);
+    await see("Watch running");
+    await reviewPage(page, "watch");
+    expect(await deploy(3, "echo no such table; exit 3")).toMatchObject({ code: 1 });
+    await see(/automatic rollback to 2 .* 3 failed .*migrate.* Release 4 has undone it/);
+    await page.locator("summary", { hasText: "Last lines" }).click();
+    await see(/undone it. Last lines .*no such table/);
+    await reviewPage(page, "releases");
+  });
+
+  test("an operator rolls back after seeing the plan, and again sees one that has changed", async () => {
+    await openStackAs("operator");
+    await click("Roll back");
+    await see("The stack already equals this release");
+    await click("Cancel");
+    await click("Restore");
+    await see(/myshop returns to release 1 .* update service myshop_web .*PASSWORD/);
+    expect(await text()).not.toContain("sesame");
+    await service("update", "--detach", "--no-resolve-image", "--env-add=DEBUG=1", "myshop_web");
+    await click("Apply");
+    await see(/This is the new plan.*DEBUG/);
+    await reviewPage(page, "rollback-plan");
+    expect(await versionOfWeb()).toContain("v2");
+    await click("Apply");
+    await see(/Rollback succeeded .* succeeded rollback to 1 \S+ operator /);
+    expect(await versionOfWeb()).toContain("v1");
+    expect(await text()).not.toContain("+web");
+    await click("Show all 6 releases");
+    await see("+web");
+  });
+
+  test("a viewer follows a deployment, and only another role can stop it", async () => {
+    const actions = page.getByRole("button", { name: /^(Roll back|Restore|Stop)$/ });
+    await openStackAs("viewer");
+    await see("rollback to 1");
+    expect(await actions.count()).toBe(0);
+    const deployment = deploy(4, "sleep 999");
+    await see(/Deployment running .* web waits for migrate.* 7 running/);
+    expect(await actions.count()).toBe(0);
+
+    await page.goto(`${url}#/stacks/myshop`);
+    await see(/Deployment running .* 7 running/);
+    expect(new Set(await actions.allInnerTexts())).toEqual(new Set(["Stop"]));
+    await reviewPage(page, "deployment");
+    await page.getByRole("region", { name: "Deployment" }).getByRole("button").click();
+    await click("Stop the deployment");
+    await see(/Deployment cancelled .* 7 interrupted/);
+    expect(await deployment).toMatchObject({ code: 1 });
+    expect(await versionOfWeb()).toContain("v1");
   });
 });

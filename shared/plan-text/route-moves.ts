@@ -1,5 +1,5 @@
 /** The routes that a deployment or a rollback moves, and their lines in its plan. */
-import type { Moves } from "../../../shared/model/route-moves.js";
+import type { Moves } from "../model/route-moves.js";
 
 export function moveLines({ MoveInterruption: reason, RouteMoves: moves }: Moves): string[] {
   const when = reason === undefined ? ", once that is ready" : "";

@@ -1,8 +1,8 @@
 /** Reads what the plan of a deployment changes in a service. */
-import { describeDifferences, type SecretValues } from "../../shared/differences.js";
-import type { Difference, ServiceStep } from "../../shared/docker-api/stack-plan.js";
-import { withHiddenValues } from "../../shared/hidden-values.js";
-import { earlierDifference } from "../../shared/model/earlier-releases.js";
+import { describeDifferences, type SecretValues } from "../differences.js";
+import type { Difference, ServiceStep } from "../docker-api/stack-plan.js";
+import { withHiddenValues } from "../hidden-values.js";
+import { earlierDifference } from "../model/earlier-releases.js";
 import { composeDifferences, FORCE_UPDATE, withoutConsequences } from "./compose-differences.js";
 
 type Step = Pick<ServiceStep, "Changes" | "Differences" | "Do">;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 
-import { differences, findDifferences } from "../../shared/differences.js";
+import { differences, findDifferences } from "../differences.js";
 import { changesInShort } from "./service-changes.js";
 
 describe.each(["this release", "0.3.0"])("in a plan of %s", (release) => {

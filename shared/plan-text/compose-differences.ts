@@ -1,19 +1,17 @@
 /** Rewrites the differences between two specs with the keys, the units and the short syntax of a Compose file. */
-import { GIB, KIB, MIB } from "../../shared/core/bytes.js";
-import { goDuration } from "../../shared/core/time.js";
-import { findDifferences } from "../../shared/differences.js";
-import type { EndpointPortConfig } from "../../shared/docker-api/endpoint.js";
-import type { Mount } from "../../shared/docker-api/mount.js";
-import type { Difference } from "../../shared/docker-api/stack-plan.js";
-import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
-import { type ComposeKey, composeKeyOf, CONTAINER } from "../../shared/model/compose-keys.js";
-import { DEFAULT_ORDER_LABEL } from "../../shared/model/default-order.js";
-import { NANO_CPUS_PER_CPU } from "../../shared/model/resources.js";
-import { ROUTE_LABEL } from "../../shared/model/route.js";
-import { MARKS } from "../../shared/model/settings/marks.js";
-import { STACK_LABEL } from "../../shared/model/stack.js";
-import { cut } from "../flags/parse-line.js";
-import { IMAGE_LABEL } from "./specs/stack-names.js";
+import { GIB, KIB, MIB } from "../core/bytes.js";
+import { goDuration } from "../core/time.js";
+import { findDifferences } from "../differences.js";
+import type { EndpointPortConfig } from "../docker-api/endpoint.js";
+import type { Mount } from "../docker-api/mount.js";
+import type { Difference } from "../docker-api/stack-plan.js";
+import type { NetworkAttachmentConfig } from "../docker-api/task-spec.js";
+import { type ComposeKey, composeKeyOf, CONTAINER } from "../model/compose-keys.js";
+import { DEFAULT_ORDER_LABEL } from "../model/default-order.js";
+import { NANO_CPUS_PER_CPU } from "../model/resources.js";
+import { ROUTE_LABEL } from "../model/route.js";
+import { MARKS } from "../model/settings/marks.js";
+import { IMAGE_LABEL, STACK_LABEL } from "../model/stack.js";
 
 export const FORCE_UPDATE = "TaskTemplate.ForceUpdate";
 const MOUNTS = `${CONTAINER}.Mounts`;
@@ -58,7 +56,7 @@ export function composeDifferences(all: readonly Difference[]): Difference[] {
       others.push(composeDifference(difference));
       continue;
     }
-    const [name, value = ""] = cut(difference.Entry ?? "", "=");
+    const [name = "", value = ""] = (difference.Entry ?? "").split(/=(.*)/s);
     const side = entryAs(difference, `environment.${name}`, value);
     variables.set(name, { ...variables.get(name), ...side });
   }

@@ -1,0 +1,36 @@
+/** The author and the changes of a release in words, for `skep history` and the dashboard. */
+import type { Release } from "../docker-api/release.js";
+import { printable } from "../printable-text.js";
+import { shortName } from "./stack.js";
+
+const SERVICES_SHOWN = 5;
+
+/** All users of the socket and of SSH are `local`, so the account that their client names is added. */
+export function authorOf({ By }: Pick<Release, "By">): string {
+  const account = By?.User === "local" && /^(.+) \(skep\)$/.exec(By.Agent)?.[1];
+  return printable(account ? `local (${account})` : (By?.User ?? ""));
+}
+
+/** `+cache` was added, and `-cache` removed. */
+export function changesOf(release: Release, previous: Release | undefined): string {
+  const { IsTooLarge, Number, Outcome, RollbackOf, Stack } = release;
+  if (RollbackOf !== undefined)
+    return `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
+  if (Outcome === "running" || IsTooLarge || (previous === undefined && Number > 1)) return "";
+  const [before, after] = [versionsOf(previous), versionsOf(release)];
+  const names = [...new Set([...after.keys(), ...before.keys()])]
+    .filter((name) => before.get(name) !== after.get(name))
+    .map(
+      (name) =>
+        `${before.has(name) ? "" : "+"}${after.has(name) ? "" : "-"}${shortName(Stack, name)}`,
+    );
+  const more = names.length > SERVICES_SHOWN ? ` and ${names.length - SERVICES_SHOWN} more` : "";
+  return `${names.slice(0, SERVICES_SHOWN).join(", ")}${more}`;
+}
+
+function versionsOf(release: Release | undefined): ReadonlyMap<string, string> {
+  const replicas = new Map(release?.Source?.Services.map(({ Name, Replicas }) => [Name, Replicas]));
+  return new Map(
+    release?.Services.map(({ Digest, Name }) => [Name, `${Digest} ${replicas.get(Name) ?? ""}`]),
+  );
+}
