@@ -1,11 +1,11 @@
 /** Says where a project's files differ from its deployed services, for the commands that ignore the files. */
 import { shortName } from "../../shared/model/stack.js";
+import { changedKeys } from "../../shared/plan-text/service-changes.js";
 import { type CommandContext, NO_OUTPUT, printLine } from "../context.js";
 import { unless } from "../optional-answer.js";
 import { lastSource, readLocalStack } from "./local-stack.js";
 import { planStack } from "./plan-stack.js";
 import type { ProjectFlags } from "./project-flags.js";
-import { changedKeys } from "./service-changes.js";
 
 const KEYS_SHOWN = 5;
 const OF_TASKS = /^TaskTemplate\./;

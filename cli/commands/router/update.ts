@@ -146,7 +146,7 @@ async function isChangedSoon(context: CommandContext, before: Service): Promise<
   const poller = new Poller(context);
   const deadlineMs = clock.nowMs() + CHANGE_WITHIN_MS;
   while (clock.nowMs() < deadlineMs) {
-    const now = await poller.observe(() => unless("missing", inspectService(client, before.ID)));
+    const now = await unless("missing", inspectService(client, before.ID));
     if (now && JSON.stringify(now.Spec) !== JSON.stringify(before.Spec)) return true;
     await poller.wait();
   }

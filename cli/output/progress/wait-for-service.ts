@@ -26,8 +26,6 @@ export interface WaitOptions {
   readonly progress: "shown" | "quiet";
 }
 
-export const UNAVAILABLE_ROW: ProgressRow = { id: "skepd", text: "unavailable, retrying" };
-
 /** @throws PartialFailureError if the update was paused or rolled back */
 export async function waitForService(context: CommandContext, options: WaitOptions): Promise<void> {
   const watch = new ServiceWatch(context, options);
