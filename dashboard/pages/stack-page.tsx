@@ -4,14 +4,14 @@ import type { VNode } from "preact";
 import { RollBackStack } from "../actions/stack-actions.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
-import { OperationCard } from "../parts/operation-card.js";
-import { ReleaseList } from "../parts/release-list.js";
 import { Routes } from "../parts/route-list.js";
 import { ServiceList } from "../parts/service-list.js";
 import { Problem } from "../parts/status.js";
 import { Verdicts } from "../parts/verdicts.js";
 import type { ClusterProps } from "../state/cluster.js";
 import { useStackOperations } from "../state/use-stack-operations.js";
+import { OperationCard } from "./operation-card.js";
+import { ReleaseList } from "./release-list.js";
 
 /** The releases are also read whenever an operation begins or ends. */
 const RELEASES_PERIOD_MS = 5_000;

@@ -1,6 +1,6 @@
 /** Puts releases into words: the table of `skep history`, the page of one release, and single lines. */
+import { authorOf, changesOf } from "../../../shared/describe-release.js";
 import type { DeploymentResult, Release } from "../../../shared/docker-api/release.js";
-import { authorOf, changesOf } from "../../../shared/model/describe-release.js";
 import { printable } from "../../../shared/printable-text.js";
 import { humanDuration } from "../../output/human.js";
 import { type ListView, renderTable } from "../../output/table.js";

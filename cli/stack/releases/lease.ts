@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { authorOf } from "../../../shared/describe-release.js";
 import type { DeploymentStart, FileUpload } from "../../../shared/docker-api/deployment.js";
 import type {
   DeploymentBegin,
@@ -9,7 +10,6 @@ import type {
   Release,
 } from "../../../shared/docker-api/release.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
-import { authorOf } from "../../../shared/model/describe-release.js";
 import { LEASE_MS } from "../../../shared/model/release.js";
 import type { Timer } from "../../../shared/ports/clock.js";
 import { type CommandContext, printLine } from "../../context.js";

@@ -1,7 +1,7 @@
 /** The author and the changes of a release in words, for `skep history` and the dashboard. */
-import type { Release } from "../docker-api/release.js";
-import { printable } from "../printable-text.js";
-import { shortName } from "./stack.js";
+import type { Release } from "./docker-api/release.js";
+import { shortName } from "./model/stack.js";
+import { printable } from "./printable-text.js";
 
 const SERVICES_SHOWN = 5;
 

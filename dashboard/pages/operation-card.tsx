@@ -1,15 +1,15 @@
 /** The progress of a stack's operation, with the lines that the command line shows. */
 import type { VNode } from "preact";
 
+import { authorOf } from "../../shared/describe-release.js";
 import type { OperationSummary } from "../../shared/docker-api/operation.js";
-import { authorOf } from "../../shared/model/describe-release.js";
 import { StopOperation } from "../actions/stack-actions.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
+import { formatTime } from "../parts/format.js";
+import { Message } from "../parts/message.js";
+import { Problem, Status } from "../parts/status.js";
 import { OPERATION_PERIOD_MS, OPERATION_TITLES } from "../state/use-stack-operations.js";
-import { formatTime } from "./format.js";
-import { Message } from "./message.js";
-import { Problem, Status } from "./status.js";
 
 const TONES = { running: "busy", succeeded: "good", failed: "bad", cancelled: "off" } as const;
 

@@ -2,13 +2,13 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
+import { authorOf, changesOf } from "../../shared/describe-release.js";
 import type { Release } from "../../shared/docker-api/release.js";
-import { authorOf, changesOf } from "../../shared/model/describe-release.js";
 import { RollBackStack } from "../actions/stack-actions.js";
-import { formatTime, shortCommit } from "./format.js";
-import { Message } from "./message.js";
-import { Status } from "./status.js";
-import { Table } from "./table.js";
+import { formatTime, shortCommit } from "../parts/format.js";
+import { Message } from "../parts/message.js";
+import { Status } from "../parts/status.js";
+import { Table } from "../parts/table.js";
 
 /** More releases would push the services off the screen. */
 const RELEASES_SHOWN = 5;
