@@ -29,7 +29,7 @@ export const deployCommand = defineCommand({
     const { checkRenamedStack, checkStackName } = await import("../stack/check-stack-name.js");
     const { deploy } = await import("../stack/deploy.js");
     const { readProject } = await import("../stack/read-project.js");
-    const { fullReport } = await import("../stack/reports.js");
+    const { fullReport } = await import("../stack/releases/reports.js");
     const reading = { stackName, dialect: "compose", interpolation: "replace-variables" } as const;
     const project = readProject(context, flags, reading);
     if (argument !== undefined) await checkStackName(context, project, flags);

@@ -12,7 +12,7 @@ import { type PlannedDeployment, planStack, stackPlanPage } from "./plan-stack.j
 import type { Project } from "./project.js";
 import { followDeployment } from "./releases/follow-deployment.js";
 import { explainEarlierManager, Lease } from "./releases/lease.js";
-import type { DeployReport } from "./reports.js";
+import type { DeployReport } from "./releases/reports.js";
 import { stackSpec } from "./specs/stack-spec.js";
 import { releaseSource } from "./wanted-release.js";
 

@@ -7,9 +7,9 @@ import { PartialFailureError } from "../../errors.js";
 import { followOperation, reportResult, resultOf } from "../../operations/follow-operation.js";
 import { unless } from "../../optional-answer.js";
 import type { DeployFlags } from "../deploy-flags.js";
-import type { DeployReport } from "../reports.js";
 import { findReleases } from "./find-releases.js";
 import type { Lease } from "./lease.js";
+import type { DeployReport } from "./reports.js";
 import { describeFailedRollback, rollbackCommandLine } from "./roll-back.js";
 
 interface Followed {

@@ -14,10 +14,10 @@ import { secretValuesOf } from "../../flags/show-values.js";
 import { followOperation, resultOf } from "../../operations/follow-operation.js";
 import { unless } from "../../optional-answer.js";
 import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
-import { fullReport } from "../reports.js";
 import { ofStack } from "../stack-objects.js";
 import { summaryOf } from "./history-view.js";
 import { Lease } from "./lease.js";
+import { fullReport } from "./reports.js";
 
 interface Rollback {
   readonly stack: string;

@@ -1,24 +1,24 @@
 /** What the two commands print around a deployment. */
-import type { DeploymentResult } from "../../shared/docker-api/release.js";
-import type { RouteList } from "../../shared/docker-api/routes.js";
-import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { StackPlan } from "../../shared/docker-api/stack-plan.js";
-import { describeTimedCanaries } from "../../shared/model/canary.js";
-import { routesOf } from "../../shared/model/route.js";
-import { isAddressJob } from "../../shared/model/schedule.js";
-import { serviceName } from "../../shared/model/service.js";
-import { routesOfServices } from "../../shared/rollout/core/route-waits.js";
-import { type CommandContext, printLine } from "../context.js";
-import { secretValuesOf } from "../flags/show-values.js";
-import { reportAddressJobs } from "../operations/address-jobs.js";
-import type { FollowOptions } from "../operations/follow-operation.js";
-import { listRoutes, reportRoutes, type RouteWait, warnOfChains } from "../operations/routes.js";
-import { unless } from "../optional-answer.js";
-import { printAddresses, printRoutes } from "./addresses.js";
-import type { DeployFlags } from "./deploy-flags.js";
-import { neededHostsLine } from "./needed-hosts.js";
-import { type PlannedDeployment, stackPlanSummary } from "./plan-stack.js";
-import { resultLine } from "./releases/history-view.js";
+import type { DeploymentResult } from "../../../shared/docker-api/release.js";
+import type { RouteList } from "../../../shared/docker-api/routes.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import type { StackPlan } from "../../../shared/docker-api/stack-plan.js";
+import { describeTimedCanaries } from "../../../shared/model/canary.js";
+import { routesOf } from "../../../shared/model/route.js";
+import { isAddressJob } from "../../../shared/model/schedule.js";
+import { serviceName } from "../../../shared/model/service.js";
+import { routesOfServices } from "../../../shared/rollout/core/route-waits.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { secretValuesOf } from "../../flags/show-values.js";
+import { reportAddressJobs } from "../../operations/address-jobs.js";
+import type { FollowOptions } from "../../operations/follow-operation.js";
+import { listRoutes, reportRoutes, type RouteWait, warnOfChains } from "../../operations/routes.js";
+import { unless } from "../../optional-answer.js";
+import { printAddresses, printRoutes } from "../addresses.js";
+import type { DeployFlags } from "../deploy-flags.js";
+import { neededHostsLine } from "../needed-hosts.js";
+import { type PlannedDeployment, stackPlanSummary } from "../plan-stack.js";
+import { resultLine } from "./history-view.js";
 
 type Flags = Pick<DeployFlags, "quiet" | "show-values"> & Partial<Pick<DeployFlags, "detach">>;
 
