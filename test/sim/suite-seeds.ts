@@ -59,7 +59,8 @@ export const VOLUME_SEEDS: SuiteSeeds = {
 };
 
 export const RELEASE_SEEDS: SuiteSeeds = {
-  gate: seedRange(1, 4),
+  // Seed 4 has real Raft.
+  gate: [1, 2, 4],
   release: seedRange(1, 30),
 };
 

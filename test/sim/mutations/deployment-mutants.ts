@@ -14,7 +14,7 @@ export const DEPLOYMENT_MUTANTS: readonly Mutant[] = [
     file: "manager/deployments/deployments.ts",
     find: "const { deployment: state, epoch, operation } = facts;",
     replace:
-      "const { epoch, operation } = facts; const state = common.results.size === 0 ? { ...facts.deployment, deployed: [] } : facts.deployment;",
+      "const { epoch, operation } = facts; const state = [...common.results.keys()].some((name) => name.startsWith('deploy ')) ? facts.deployment : { ...facts.deployment, deployed: facts.deployment.deployed.slice(0, -1) };",
     caughtBy: "test/scenarios/deployments.test.ts",
   },
   {
