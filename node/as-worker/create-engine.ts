@@ -10,6 +10,7 @@ import type { ContainerRequests } from "../../worker/container-api/container-api
 import { DockerRequests } from "../../worker/container-api/docker-requests.js";
 import { ProcessRequests } from "../../worker/container-api/process-requests.js";
 import { PulledImages } from "../../worker/disk/pulled-images.js";
+import { AnonymousVolumes } from "../../worker/engine/docker/anonymous-volumes.js";
 import type { AttachedContainers } from "../../worker/engine/docker/attached-containers.js";
 import { DockerEngine } from "../../worker/engine/docker/docker-engine.js";
 import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
@@ -72,8 +73,15 @@ export function createEngine(
     clock,
     logger,
   });
+  const volumeClient = new EngineClient(() => engineSocket, clock, host.measurements);
   const volumes = new VolumeList({
-    client: new EngineClient(() => engineSocket, clock, host.measurements),
+    client: volumeClient,
+    anonymous: new AnonymousVolumes({
+      client: volumeClient,
+      identity,
+      path: join(dataDir, "worker", "anonymous-volumes.json"),
+      logger,
+    }),
     onChange: host.onVolumesChanged,
     logger,
   });

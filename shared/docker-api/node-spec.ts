@@ -123,6 +123,24 @@ export const VolumeDetail = struct({
 });
 export type VolumeDetail = Static<typeof VolumeDetail>;
 
+export const AnonymousVolume = reply(
+  {
+    Name: Text,
+    ServiceID: Text,
+    /** `db.1`. In a global service, the node's id takes the place of the number. */
+    Slot: Text,
+    /** The path in the container. */
+    Target: Text,
+    /** The ids of the last tasks that had it. */
+    Tasks: TextList,
+    CreatedAt: Timestamp,
+    /** When a container with it was last created or stopped. */
+    UsedAt: Timestamp,
+  },
+  {},
+);
+export type AnonymousVolume = Static<typeof AnonymousVolume>;
+
 export const NodeDescription = struct({
   Hostname: Text,
   Platform,
@@ -143,10 +161,12 @@ export const NodeDescription = struct({
   RestoredVolumes: TextMap,
   /** Extension: for each of `Volumes`. Releases up to 0.3.0 do not report it. */
   VolumeDetails: Type.Record(Text, VolumeDetail),
+  /** Extension: the anonymous volumes that outlast their tasks. Absent if there are none. */
+  AnonymousVolumes: Type.Array(AnonymousVolume),
 });
 export type NodeDescription = Static<typeof NodeDescription>;
 export type ReportedVolumes = Required<Pick<NodeDescription, "Volumes">> &
-  Pick<NodeDescription, "RestoredVolumes" | "VolumeDetails">;
+  Pick<NodeDescription, "AnonymousVolumes" | "RestoredVolumes" | "VolumeDetails">;
 
 export const NodeState = choice("unknown", "down", "ready", "disconnected");
 export type NodeState = Static<typeof NodeState>;

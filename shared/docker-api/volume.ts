@@ -41,6 +41,8 @@ export const ClusterVolume = reply(
       /** The id of the backup, or the host of the original. */
       { From: Text },
     ),
+    /** Set for an anonymous volume, which is listed only with `?all=1`: its path in the container, and its last use. */
+    Anonymous: reply({ Target: Text, UsedAt: Timestamp }, {}),
     /** When it stopped being current. */
     ReplacedAt: Timestamp,
     /** Why it is out of reach: its node is `down`, is `gone` from the cluster, or reports it as `missing`. The last two are listed only with `?all=1`. */

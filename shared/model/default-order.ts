@@ -42,7 +42,11 @@ export function withDefaultOrder(spec: ServiceSpec): ServiceSpec {
 
 /** A default ends when the tasks begin to write to a volume, whichever client edits the service. */
 export function withSafeOrder(frame: ServiceFrame, template: TaskSpec): ServiceFrame {
-  if (writtenMount(template) === undefined) return frame;
+  return writtenMount(template) === undefined ? frame : withoutDefaultOrder(frame);
+}
+
+/** Replaces each order that is a default by stop-first. */
+export function withoutDefaultOrder(frame: ServiceFrame): ServiceFrame {
   const { RollbackConfig: rollback, UpdateConfig: update } = frame;
   const Order = "stop-first";
   return {

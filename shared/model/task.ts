@@ -55,6 +55,8 @@ export interface Task {
   readonly environment?: readonly string[];
   /** What the version before answered. The task becomes ready only once it answers these routes too. */
   readonly expectedAnswers?: readonly RouteAnswer[];
+  /** The anonymous volumes of its slot, which it takes over if it is placed on their node. */
+  readonly inheritedVolumes?: readonly string[];
 }
 
 /** The scheduler has assigned the task to a node, and the node may have received it. */

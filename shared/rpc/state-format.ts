@@ -139,7 +139,7 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
   {
     Revision: 12,
     RouteAnswer: 2,
-    Task: 20,
+    Task: 21,
     TaskStatus: 11,
   },
 ];

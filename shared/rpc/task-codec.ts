@@ -4,7 +4,14 @@ import { objectConverter, type ObjectRules } from "./object-codec.js";
 
 export const TASK_RULES: ObjectRules = {
   "skep.state.v1.Task": {
-    optionalLists: ["restartsAtMs", "addresses", "generics", "environment", "expectedAnswers"],
+    optionalLists: [
+      "restartsAtMs",
+      "addresses",
+      "generics",
+      "environment",
+      "expectedAnswers",
+      "inheritedVolumes",
+    ],
   },
   "skep.state.v1.TaskStatus": { optionalLists: ["ports", "answers"] },
   "skep.state.v1.GenericShare": { optionalLists: ["names"] },

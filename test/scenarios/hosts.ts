@@ -17,6 +17,7 @@ import { nonZeroExit, type Task, type TaskStatus, waitsForHold } from "../../sha
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 import { nextStep as stepOfAgent } from "../../worker/agent/core/task-machine.js";
+import { reportAnonymousVolumes } from "./anonymous-volumes.js";
 import { CheckedContainer } from "./checked-container.js";
 import { ProbedContainers, statusOfImage } from "./probed-containers.js";
 
@@ -164,6 +165,7 @@ export class SimulatedHosts {
 
   /** Only hosts that report their volumes have any. */
   #createVolumes(tx: Transaction, task: Task): void {
+    reportAnonymousVolumes(tx, task);
     const node = task.nodeId === undefined ? undefined : tx.view.node(task.nodeId);
     const service = tx.view.service(task.serviceId);
     const template = tx.view.revision(task.serviceId, task.revision)?.template;

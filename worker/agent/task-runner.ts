@@ -311,7 +311,7 @@ export class TaskRunner {
     const { taskId } = this;
     // The state machine prepares only assigned tasks.
     const { task, template, dependencies, registryAuths } = this.#assignment as Assignment;
-    const { addresses, generics, serviceId, slot, revision } = task;
+    const { addresses, generics, inheritedVolumes, serviceId, slot, revision } = task;
     const networkIds = addresses?.map(({ networkId }) => networkId);
     if (template === undefined) {
       throw new TaskRefusedError(`revision ${revision} of service ${serviceId} not found`);
@@ -326,6 +326,7 @@ export class TaskRunner {
       ...(networkIds && { networkIds }),
       ...(dependencies && { dependencies }),
       ...(generics && { generics }),
+      ...(inheritedVolumes && { inheritedVolumes }),
       ...(registryAuths && { registryAuths }),
     };
   }

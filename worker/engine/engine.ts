@@ -41,6 +41,8 @@ export interface TaskRun {
   readonly dependencies?: TaskDependencies;
   /** Generic resources assigned to the task; absent if there are none. */
   readonly generics?: readonly GenericShare[];
+  /** The anonymous volumes that the task takes over; absent if there are none. */
+  readonly inheritedVolumes?: readonly string[];
   /** Credentials to try for the pull of the image, as `authsFor` returns them. */
   readonly registryAuths?: readonly string[];
 }

@@ -139,8 +139,8 @@ export class VolumeContent {
   async remove(name: string, signal: AbortSignal): Promise<void> {
     const remove = async (until: AbortSignal): Promise<void> => {
       if (!(await this.#exists(name, until))) throw new NotFoundError("volume", name);
-      for (const { Id } of await this.#idleContainers(name, until))
-        await this.#engine.removeContainer(Id);
+      for (const { Id, Labels } of await this.#idleContainers(name, until))
+        await this.#engine.removeContainer(Id, Labels);
       await this.#engine.removeVolume(name);
     };
     await this.#queue.run([name], remove, signal);

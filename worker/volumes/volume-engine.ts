@@ -5,6 +5,7 @@ import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../shared/engine/engine-client.js";
 import { isConflict, isMissing, undefinedIfMissing } from "../../shared/engine/response-status.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { tracksAnonymousVolumes } from "../../shared/model/anonymous-volumes.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { EngineVolume } from "../engine/docker/volume-ids.js";
 
@@ -88,11 +89,15 @@ export class VolumeEngine {
     }
   }
 
-  /** Resolves when the container is gone, also if its removal had begun already. */
-  async removeContainer(id: string): Promise<void> {
+  /**
+   * Resolves when the container is gone, also if its removal had begun already.
+   * @param labels of a task's container, whose anonymous volumes may have to outlast it
+   */
+  async removeContainer(id: string, labels?: EngineContainer["Labels"]): Promise<void> {
     const container = dockerodeOf(this.client, uncancelled()).getContainer(id);
+    const keepsVolumes = tracksAnonymousVolumes(labels ?? {});
     try {
-      await container.remove({ force: true, v: true }).catch(undefinedIfMissing);
+      await container.remove({ force: true, v: !keepsVolumes }).catch(undefinedIfMissing);
     } catch (error) {
       if (!isConflict(error)) throw error;
       await container.wait({ condition: "removed" }).catch(undefinedIfMissing);

@@ -39,7 +39,9 @@ export class VolumeUsers {
   /** Afterwards the engine can remove the volume. @throws FailedPreconditionError */
   async remove(name: string, signal: AbortSignal): Promise<void> {
     const own = await this.#awaitIdle(name, "refuse", signal);
-    await Promise.all(own.map(({ Id }) => this.#options.engine.removeContainer(Id)));
+    await Promise.all(
+      own.map(({ Id, Labels }) => this.#options.engine.removeContainer(Id, Labels)),
+    );
   }
 
   /**

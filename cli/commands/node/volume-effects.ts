@@ -11,7 +11,10 @@ export async function volumeEffects(
   change: "drain" | "remove",
 ): Promise<string[]> {
   try {
-    const all = await client.request("GET /skep/v1/volumes");
+    const copies = await client.request("GET /skep/v1/volumes", { query: { all: true } });
+    const all = copies.filter(
+      ({ Unreachable }) => Unreachable !== "missing" && Unreachable !== "gone",
+    );
     if (all.length === 0) return [];
     const { ID } = await client.request("GET /nodes/:id", { id: reference });
     const own = all.filter(({ NodeID, Role }) => NodeID === ID && Role !== "scratch");
@@ -67,9 +70,13 @@ function unbound({
     : tasks.filter((one) => /\.\d+$/.test(one) && !bound.includes(one));
 }
 
-function startsEmpty(tasks: readonly string[], { Hostname, Name }: ClusterVolume): string[] {
+function startsEmpty(
+  tasks: readonly string[],
+  { Anonymous, Hostname, Name }: ClusterVolume,
+): string[] {
   if (tasks.length === 0) return [];
+  const volume = Anonymous ? `the anonymous volume at ${Anonymous.Target}` : `volume "${Name}"`;
   return [
-    `${tasks.join(", ")} will start on another node without the content of volume "${Name}" on ${Hostname}.`,
+    `${tasks.join(", ")} will start on another node without the content of ${volume} on ${Hostname}.`,
   ];
 }

@@ -27,6 +27,12 @@ export const listCommand = defineCommand({
 
 function copiesAt(wallMs: number): ListView<ClusterVolume> {
   const age = (time: string): string => humanDuration(wallMs - Date.parse(time)).toLowerCase();
+  const originOf = ({ Anonymous, Origin, Role }: ClusterVolume): string => {
+    if (Origin === undefined) return "";
+    if (Anonymous === undefined) return `${copyOrigin(Origin)} ${age(Origin.At)} ago`;
+    const origin = `anonymous at ${Anonymous.Target}, created ${age(Origin.At)} ago`;
+    return Role === "kept" ? `${origin}, last used ${age(Anonymous.UsedAt)} ago` : origin;
+  };
   return {
     fields: {
       Name: { header: "VOLUME", of: ({ Name }) => Name },
@@ -39,10 +45,7 @@ function copiesAt(wallMs: number): ListView<ClusterVolume> {
       Group: { header: "GROUP", of: ({ Group = [] }) => Group.join(", ") },
       Copy: { header: "COPY", of: shortCopyId },
       State: { header: "STATE", of: copyState },
-      Origin: {
-        header: "ORIGIN",
-        of: ({ Origin }) => (Origin ? `${copyOrigin(Origin)} ${age(Origin.At)} ago` : ""),
-      },
+      Origin: { header: "ORIGIN", of: originOf },
     },
     columns: ["Name", "Node", "Slot", "Tasks", "Copy", "State", "Origin"],
   };

@@ -33,6 +33,7 @@ import { routeOwners, stackOf } from "../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../store/core/view.js";
 import { findService } from "../core/find-object.js";
 import { usersOf } from "../secrets/core/rotation.js";
+import { anonymousVolumeWarnings } from "../services/core/anonymous-volume-warnings.js";
 import { modeOf } from "../services/core/service-changes.js";
 import { checkKeepsLogin } from "../stacks/core/check-login.js";
 import {
@@ -117,6 +118,7 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
       ...handOverWarnings(change, removedNames(rollback)),
       ...lostRouteWarnings(withoutKeeps, keeps),
       ...waitingWarnings(attempt),
+      ...volumeWarnings(view, attempt),
       ...fileWarnings(attempt),
       ...imageWarnings(target, attempt, steps),
       ...migrationWarnings(rollback),
@@ -257,6 +259,13 @@ function waitingWarnings({ services }: Attempt): string[] {
   return services.flatMap(({ effect, name }) =>
     (effect?.plan.Waiting ?? []).map(({ Reason }) => `tasks of ${name} would wait: ${Reason}`),
   );
+}
+
+function volumeWarnings(before: StoreView, { services, view }: Attempt): string[] {
+  return services
+    .map(({ effect }) => effect)
+    .filter((effect) => effect !== undefined)
+    .flatMap(({ after }) => anonymousVolumeWarnings(before, view, after));
 }
 
 function fileWarnings({ changedFiles, services, view }: Attempt): string[] {

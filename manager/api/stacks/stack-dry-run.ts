@@ -15,6 +15,7 @@ import type { Random } from "../../../shared/ports/random.js";
 import { isServing } from "../../networks/state/core/service-endpoints.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
+import { passVolumesOn } from "../../orchestration/orchestrator/core/inherited-volumes.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { switchRoutes } from "../../routes/route-owners.js";
 import { applyChange } from "../../store/core/apply/change.js";
@@ -210,13 +211,18 @@ class StackDryRun {
     const plan = dryRunChange(this.#input, () => change, this.#simulation);
     const after = findService(view, id);
     const template = view.revision(id, after.revision)?.template ?? {};
+    const inheritsVolumes = passVolumesOn(view, after, serving);
     return {
       before,
       after,
       wasServing: serving.length > 0,
       plan,
       differences: before ? findDifferences(formerSpec, namedSpec(view, after)) : [],
-      interruption: interruptionOf({ frame: after.frame, template }, serving, plan),
+      interruption: interruptionOf(
+        { frame: after.frame, template, inheritsVolumes },
+        serving,
+        plan,
+      ),
       interimWarnings: before ? policyWarnings(view, [before]) : [],
       losses: before ? lostParts(view, before, after) : [],
     };

@@ -2,6 +2,7 @@
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { ANONYMOUS_VOLUMES_LABEL } from "../../../shared/model/anonymous-volumes.js";
 import type { RepositorySettings } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
@@ -107,8 +108,9 @@ export function standInTemplate(
     const { DriverConfig: _driver, Labels: _labels, ...VolumeOptions } = mount.VolumeOptions ?? {};
     return { ...(copy.hasCommand ? writable : mount), Source: copy.name, VolumeOptions };
   });
+  const Labels = { ...ContainerSpec.Labels, [ANONYMOUS_VOLUMES_LABEL]: "renew" };
   return {
-    ContainerSpec: { ...ContainerSpec, Mounts },
+    ContainerSpec: { ...ContainerSpec, Labels, Mounts },
     ...(Resources?.Limits && { Resources: { Limits: Resources.Limits } }),
     Networks: [{ Target: "none" }],
     ...once(nodeId),

@@ -13,6 +13,7 @@ export const AGENT_MARKS = {
   ],
   volume: [
     "skep.copy",
+    "skep.inherited",
     "skep.lineage",
     "skep.renamed",
     "skep.restored",

@@ -170,7 +170,7 @@ export function flagNamed({ flagPrefix }: Heading, name: string): string {
 function withNames(heading: Heading, id: string, row: Row<unknown>): Setting {
   const { compose, flagPrefix, labelPrefix, main, place } = heading;
   const name = id.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  const hasKey = compose !== undefined || place === "container";
+  const hasKey = compose !== undefined || (place === "container" && id !== main);
   return {
     label: id === main ? labelPrefix : `${labelPrefix}.${row.formerName ?? name}`,
     flag: id === main || flagPrefix === undefined ? flagPrefix : flagNamed(heading, name),

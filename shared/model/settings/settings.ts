@@ -16,7 +16,7 @@ import { READY } from "./table/ready.js";
 import { ROUTE } from "./table/route.js";
 import { ROUTER } from "./table/router.js";
 import { CRONJOB, SCHEDULE } from "./table/schedule.js";
-import { SHARED, VOLUMES } from "./table/volumes.js";
+import { ANONYMOUS_VOLUMES, SHARED, VOLUMES } from "./table/volumes.js";
 import { WATCH } from "./table/watch.js";
 
 export const GROUPS: readonly Group[] = [
@@ -30,6 +30,7 @@ export const GROUPS: readonly Group[] = [
   AVAILABILITY,
   PUBLISH,
   VOLUMES,
+  ANONYMOUS_VOLUMES,
   SHARED,
   BACKUP,
   OPTION,

@@ -1,4 +1,4 @@
-/** `skep deploy` with a real engine: what a container sees of shipped files and of its options. */
+/** `skep deploy` with a real engine: what a container sees of shipped files, of its options and of its volumes. */
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 
@@ -9,6 +9,7 @@ import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
 import { containersOf } from "../cluster-containers.js";
 import { eventuallyPasses } from "../eventually.js";
+import { imageWithVolume } from "../image-with-volume.js";
 import { sharedSkepd } from "../shared-skepd.js";
 
 const DEPLOY = ["deploy", "--quiet", "--resolve-image=never", "-c"];
@@ -108,6 +109,34 @@ describeWithEngine("skep deploy", (engineSocket) => {
     expect(
       await dockerCommand(engineSocket)!.output(["inspect", format, await runningContainer()]),
     ).toBe(`host none [${folder.path}:/project:ro,z]`);
+  });
+
+  test("the data in an image's VOLUME outlasts a deployment, and can be given a name", async () => {
+    const { skep } = shared();
+    const image = await imageWithVolume(engineSocket);
+    using folder = new ProjectFolder({});
+    const deploy = (keys: string): Promise<string> => {
+      folder.write("compose.yaml", service(keys).replace("skep/busybox:1", image));
+      return skep.output([...DEPLOY, folder.composeFile]);
+    };
+    await deploy("");
+    const first = await runningContainer();
+    await within("echo order >/data/rows");
+    await deploy("    environment: [V=2]");
+    expect(await runningContainer()).not.toBe(first);
+    expect(await within("cat /data/rows")).toBe("order");
+
+    await skep.output(["service", "scale", "myshop_web=0"]);
+    const [name = ""] =
+      /^\w{64}(?= .* kept +anonymous at \/data)/m.exec(await skep.output(["volume", "ls"])) ?? [];
+    const archive = join(folder.path, "data.tar");
+    await skep.output(["volume", "backup", name, archive]);
+    await skep.output(["volume", "restore", "myshop_rows", archive]);
+    await deploy("    volumes: [rows:/data]\nvolumes: { rows: }");
+    await skep.output(["service", "scale", "myshop_web=1"]);
+    expect(await within("cat /data/rows")).toBe("order");
+    await skep.output(["service", "scale", "myshop_web=0"]);
+    await skep.output(["volume", "rm", name, "myshop_rows"]);
   });
 
   test("the pull policy never names itself as the reason for a missing image", async () => {

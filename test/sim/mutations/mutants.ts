@@ -1,5 +1,6 @@
 /** All mutants that the test suite must detect. */
 import { AGENT_MUTANTS } from "./agent-mutants.js";
+import { ANONYMOUS_VOLUME_MUTANTS } from "./anonymous-volume-mutants.js";
 import { CLUSTER_MUTANTS } from "./cluster-mutants.js";
 import { CORE_MUTANTS } from "./core-mutants.js";
 import { DEPLOYMENT_MUTANTS } from "./deployment-mutants.js";
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SUCCESSOR_MUTANTS,
   ...OPERATION_MUTANTS,
   ...VOLUME_MUTANTS,
+  ...ANONYMOUS_VOLUME_MUTANTS,
   ...WATCH_MUTANTS,
   ...MINIMUM_MUTANTS,
   ...DEPLOYMENT_MUTANTS,

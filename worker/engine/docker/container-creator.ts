@@ -1,9 +1,9 @@
-/** Creates the containers of tasks, and pulls their images. */
+/** Creates and removes the containers of tasks, and pulls their images. */
 import { Limiter } from "../../../shared/async/limiter.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
 import { isConflict, isMissing } from "../../../shared/engine/response-status.js";
-import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
+import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { engineImageName } from "../../../shared/model/image-name.js";
 import { imageRequestOf } from "../../../shared/model/image-request.js";
@@ -19,6 +19,7 @@ import { type ContainerInspect, observationOf } from "./container-state.js";
 import { ImagePuller } from "./image-puller.js";
 import { LogLimits } from "./log-limits.js";
 import type { TaskContainers } from "./task-containers.js";
+import type { VolumeList } from "./volume-list.js";
 
 /** Separate from that of starts, so that the first containers start while the last are created. */
 const CONCURRENT_CREATES = 4;
@@ -29,6 +30,7 @@ export class ContainerCreator {
   readonly #identity: EngineIdentity;
   readonly images: ImagePuller;
   readonly #pulledImages: PulledImages | undefined;
+  readonly #volumes: VolumeList | undefined;
   readonly logs: LogLimits;
   readonly #creates = new Limiter(CONCURRENT_CREATES);
 
@@ -38,12 +40,14 @@ export class ContainerCreator {
     readonly identity: EngineIdentity;
     readonly pulledImages?: PulledImages | undefined;
     readonly clusterImages?: ClusterImages | undefined;
+    readonly volumes?: VolumeList | undefined;
     readonly logger: Logger;
   }) {
     this.#client = options.client;
     this.#containers = options.containers;
     this.#identity = options.identity;
     this.#pulledImages = options.pulledImages;
+    this.#volumes = options.volumes;
     this.logs = new LogLimits(options.client);
     this.images = new ImagePuller(
       options.client,
@@ -65,22 +69,44 @@ export class ContainerCreator {
     const failure = await this.images.refresh(request, signal);
     await this.#pulledImages?.used(request.image);
     try {
-      return await this.#createOnce(run.taskId, name, config, signal);
+      return await this.#createOnce(run, name, config, signal);
     } catch (cause) {
       if (!isMissingImage(cause)) throw cause;
       // A second attempt would only repeat a refused login.
       if (failure !== undefined) throw failure;
     }
     await this.images.pull(request, signal);
-    return this.#createOnce(run.taskId, name, config, signal);
+    return this.#createOnce(run, name, config, signal);
+  }
+
+  /** Anonymous volumes are removed with the container, as in Swarm, unless this host tracks them. */
+  async remove(taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {
+    const keepsVolumes = (await this.#volumes?.anonymous?.areMountedBy(taskId, signal)) === true;
+    // Only the container knows until when the volumes were used.
+    if (keepsVolumes) await this.#volumes?.refresh(signal);
+    try {
+      await dockerodeOf(this.#client, signal)
+        .getContainer(containerId)
+        .remove({ force: true, v: !keepsVolumes });
+    } catch (cause) {
+      if (isConflict(cause)) {
+        // Another removal is in progress; the retry finds out whether it succeeded.
+        throw new EngineUnavailableError(cause.message, { cause });
+      }
+      if (!isMissing(cause)) throw cause;
+    }
+    this.#containers.forget(taskId);
+    if (keepsVolumes) await this.#volumes?.refresh(signal);
   }
 
   async #createOnce(
-    taskId: TaskId,
+    { inheritedVolumes = [], taskId }: TaskRun,
     name: string,
-    config: ContainerConfig,
+    given: ContainerConfig,
     signal: AbortSignal,
   ): Promise<TaskObservation> {
+    const config =
+      (await this.#volumes?.anonymous?.mountIn(given, inheritedVolumes, signal)) ?? given;
     try {
       const create = (): Promise<string> => this.#createBounded(name, config, signal);
       const Id = await this.#creates.run(create, signal);

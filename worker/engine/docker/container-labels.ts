@@ -12,6 +12,8 @@ const CLUSTER = "skep.cluster.id";
 const NODE = "skep.node.id";
 const TASK = "skep.task.id";
 const ATTACHMENT = "skep.attachment.id";
+const SERVICE_ID = "com.docker.swarm.service.id";
+const TASK_NAME = "com.docker.swarm.task.name";
 const ALIASES = "skep.attachment.aliases";
 
 /** System labels override the user's. */
@@ -25,12 +27,21 @@ export function taskLabels(
     [NODE]: identity.nodeId,
     [TASK]: run.taskId,
     "com.docker.swarm.node.id": identity.nodeId,
-    "com.docker.swarm.service.id": run.serviceId,
+    [SERVICE_ID]: run.serviceId,
     "com.docker.swarm.service.name": run.template.serviceName,
     "com.docker.swarm.task": "",
     "com.docker.swarm.task.id": run.taskId,
-    "com.docker.swarm.task.name": name,
+    [TASK_NAME]: name,
   };
+}
+
+/** The service and the slot (`db.1`) of a task's container. */
+export function slotOf(labels: Readonly<Record<string, string>>): {
+  readonly ServiceID: string;
+  readonly Slot: string;
+} {
+  const name = labels[TASK_NAME] ?? "";
+  return { ServiceID: labels[SERVICE_ID] ?? "", Slot: name.slice(0, name.lastIndexOf(".")) };
 }
 
 export function networkLabels(

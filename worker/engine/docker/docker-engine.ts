@@ -12,13 +12,10 @@ import {
   EngineClient,
   EngineResponseError,
 } from "../../../shared/engine/engine-client.js";
-import {
-  isConflict,
-  isMissing,
-  undefinedIfMissing,
-} from "../../../shared/engine/response-status.js";
+import { isMissing, undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { Measurements } from "../../../shared/metrics/measurements.js";
+import { tracksAnonymousVolumes } from "../../../shared/model/anonymous-volumes.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { localVolumes } from "../../../shared/model/local-volumes.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
@@ -214,8 +211,16 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     if (networks !== undefined && created.kind === "created")
       await this.#networks?.connect(created.containerId, networks.attachments, api, signal);
     const volumes = localVolumes(spec).map((volume) => fillPlaceholders(volume, values));
+    if (tracksAnonymousVolumes(spec.ContainerSpec?.Labels))
+      volumes.push(...(await this.#volumesOf(name, signal)));
     await this.#volumes?.include(volumes, signal);
     return created;
+  }
+
+  /** Unlike the spec, the container also has the volumes of its image. */
+  async #volumesOf(container: string, signal: AbortSignal): Promise<string[]> {
+    const { Mounts } = await dockerodeOf(this.#client, signal).getContainer(container).inspect();
+    return Mounts.map(({ Name }) => Name).filter((name) => name !== undefined);
   }
 
   /** @returns undefined for a task without cluster networks */
@@ -235,7 +240,11 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     if (containerId === undefined) return ABSENT;
     try {
       const container = dockerodeOf(this.#client, signal).getContainer(containerId);
-      await this.#starts.run(() => container.start(), signal);
+      const start = async (): Promise<void> => {
+        await this.#starts.run(() => container.start(), signal);
+      };
+      const anonymous = this.#volumes?.anonymous;
+      await (anonymous === undefined ? start() : anonymous.startAlone(taskId, start, signal));
     } catch (cause) {
       if (isMissing(cause)) return ABSENT;
       if (!(cause instanceof EngineResponseError)) throw cause;
@@ -270,28 +279,12 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     return this.#files.release(taskId);
   }
 
-  /** As in Swarm, anonymous volumes are removed with the container. */
   async remove(taskId: TaskId, signal: AbortSignal): Promise<void> {
     const containerId = await this.#containers.idOf(taskId, signal);
-    if (containerId !== undefined) await this.#removeContainer(taskId, containerId, signal);
+    if (containerId !== undefined) await this.#creator.remove(taskId, containerId, signal);
     await this.#files.remove(taskId);
     await this.#networks?.plane.removeTask(taskId);
     await this.#networks?.pruneIfNeeded(signal);
-  }
-
-  async #removeContainer(taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {
-    try {
-      await dockerodeOf(this.#client, signal)
-        .getContainer(containerId)
-        .remove({ force: true, v: true });
-    } catch (cause) {
-      if (isConflict(cause)) {
-        // Another removal is in progress; the retry finds out whether it succeeded.
-        throw new EngineUnavailableError(cause.message, { cause });
-      }
-      if (!isMissing(cause)) throw cause;
-    }
-    this.#containers.forget(taskId);
   }
 
   /** Includes tasks of which only secrets or configs are left. */

@@ -6,6 +6,7 @@ import { Limiter } from "../../../shared/async/limiter.js";
 import type { ReportedVolumes, VolumeDetail } from "../../../shared/docker-api/node-spec.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import { isGeneratedVolumeName } from "../../../shared/model/anonymous-volumes.js";
 import {
   isLocalVolume,
   VOLUME_COPY_LABEL,
@@ -14,6 +15,7 @@ import {
 } from "../../../shared/model/local-volumes.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import type { AnonymousVolumes } from "./anonymous-volumes.js";
 import {
   type EngineVolume,
   type LocalCopy,
@@ -29,10 +31,10 @@ export const UNFINISHED_VOLUME_LABEL = "skep.volume.unfinished";
 const VOLUMES_MAX = 1_000;
 /** Operators choose labels, and a node whose description does not fit into a command cannot register. */
 const LABEL_BYTES_MAX = { ofVolume: 16 * 1_024, ofNode: 384 * 1_024 };
-/** The engine's name for a volume without one, which is removed with its container. */
-const ANONYMOUS = /^[0-9a-f]{64}$/;
 
 export class VolumeList {
+  /** Absent: anonymous volumes are removed with their containers. */
+  readonly anonymous: AnonymousVolumes | undefined;
   readonly #client: EngineClient;
   readonly #onChange: () => void;
   readonly #logger: Logger;
@@ -42,9 +44,11 @@ export class VolumeList {
 
   constructor(options: {
     readonly client: EngineClient;
+    readonly anonymous?: AnonymousVolumes;
     readonly onChange: () => void;
     readonly logger: Logger;
   }) {
+    this.anonymous = options.anonymous;
     this.#client = options.client;
     this.#onChange = options.onChange;
     this.#logger = options.logger;
@@ -64,12 +68,17 @@ export class VolumeList {
     const [copies, writers] = await Promise.all([
       localCopies(this.#client, signal),
       dockerodeOf(this.#client, signal).listContainers({ all: true, filters: UNFINISHED }),
+      this.anonymous?.refresh(signal),
     ]);
     const unfinished = new Set([
       ...writers.map(({ Labels }) => Labels[UNFINISHED_VOLUME_LABEL]),
       ...unfinishedRenames(copies).map(({ to }) => to.Name),
     ]);
-    const found = reportedVolumes(copies.filter(({ Name }) => !unfinished.has(Name)));
+    const anonymous = this.anonymous?.reported ?? [];
+    const found = {
+      ...reportedVolumes(copies.filter(({ Name }) => !unfinished.has(Name))),
+      ...(anonymous.length > 0 && { AnonymousVolumes: anonymous }),
+    };
     if (canonicalText(found) === canonicalText(this.#reported)) return;
     if (Object.keys(found.Volumes).length === VOLUMES_MAX)
       this.#logger.warn({ limit: VOLUMES_MAX }, "too many volumes: the managers only know some");
@@ -94,7 +103,7 @@ export async function localCopies(client: EngineClient, signal: AbortSignal): Pr
   ).listVolumes();
   const local = listed.Volumes?.filter(
     ({ Driver: Name, Name: name, Options }) =>
-      isLocalVolume({ Name, ...(Options && { Options }) }) && !ANONYMOUS.test(name),
+      isLocalVolume({ Name, ...(Options && { Options }) }) && !isGeneratedVolumeName(name),
   );
   return await withIds(local ?? []);
 }

@@ -20,6 +20,7 @@ import { SimulatedState } from "../../../orchestration/explain/core/simulated-st
 import { waitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { anonymousVolumeWarnings } from "../../services/core/anonymous-volume-warnings.js";
 import { changedService } from "../../services/core/service-changes.js";
 import { serviceWarnings } from "../../services/core/service-warnings.js";
 import { showSteps, showWaiting } from "./show-steps.js";
@@ -45,6 +46,7 @@ export function dryRunChange(
   assert(service !== undefined, `service ${serviceId} disappeared during the dry run`);
   if (outlook === "waiting")
     Warnings.push(...describeHeldStops(contextFor(simulation, service, input.observations)));
+  Warnings.push(...anonymousVolumeWarnings(input.copyState(), view, service));
   const Obstacle = planObstacle(view, service, before, result);
   const plannedSteps = showSteps(view, serviceId, steps);
   const unchangedSteps = before === undefined ? [] : stepsWithoutChange(input, serviceId);

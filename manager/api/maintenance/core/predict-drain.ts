@@ -21,6 +21,7 @@ import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/s
 import { copyState } from "../../../store/core/copy-state.js";
 import { Head } from "../../../store/core/head.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { mountedCopies } from "../../../volumes/core/anonymous-volumes.js";
 import { findNode } from "../../core/find-object.js";
 import { dryRunDrain, readySlots } from "./dry-run-drain.js";
 
@@ -58,7 +59,7 @@ export function* predictDrain(
     const Tasks = own.map((task): DrainedTask => {
       const [Name, fate] = [taskName(before, task), fateOf(after, service, task)];
       return fate.Outcome === "waits" && carried.has(task.id)
-        ? { Name, Outcome: "moves" }
+        ? { Name, ...moveOf(before, task) }
         : { Name, ...fate };
     });
     const working = readySlots(before, id);
@@ -90,8 +91,15 @@ function fateOf(after: StoreView, service: Service, task: Task): Omit<DrainedTas
   if (isGlobal(service)) return { Outcome: "ends" };
   const next = successorOf(after, task);
   if (next === undefined) return { Outcome: "stops" };
-  if (isPlaced(next)) return { Outcome: "moves" };
+  if (isPlaced(next)) return moveOf(after, task);
   return { Outcome: "waits", Reason: next.status.error ?? next.status.message };
+}
+
+function moveOf(view: StoreView, task: Task): Omit<DrainedTask, "Name"> {
+  const losses = mountedCopies(view, task).map(
+    ({ Target }) => `its anonymous volume at ${Target} stays behind`,
+  );
+  return { Outcome: "moves", ...(losses.length > 0 && { Reason: losses.join(", ") }) };
 }
 
 function obstacleOf(after: StoreView, task: Task): string {

@@ -6,9 +6,14 @@ import { isJob } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { AcceptedSpec } from "../../services/core/service-changes.js";
 
+interface UpdatedService extends AcceptedSpec {
+  /** The new tasks take over anonymous volumes. */
+  readonly inheritsVolumes: boolean;
+}
+
 /** @param serving the tasks before the update */
 export function interruptionOf(
-  spec: AcceptedSpec,
+  spec: UpdatedService,
   serving: readonly Task[],
   { Steps, Totals }: ServicePlan,
 ): string | undefined {
@@ -29,14 +34,19 @@ export function interruptionOf(
   return undefined;
 }
 
-function whyStoppedFirst({ frame, template }: AcceptedSpec, count: number): string {
+function whyStoppedFirst(
+  { frame, inheritsVolumes, template }: UpdatedService,
+  count: number,
+): string {
   const what =
     count === 1
       ? "its only task stops before the new one starts"
       : `all of its ${count} tasks stop at once, before the new ones start`;
+  const written = writtenMount(template);
+  if (count === 1 && inheritsVolumes && written === undefined)
+    return `${what}, which takes over its anonymous volumes`;
   if (frame.UpdateConfig?.Order === "start-first") return `${what}, as no node has room for both`;
   if (count > 1) return `${what}; a lower update_config.parallelism avoids that`;
-  const written = writtenMount(template);
   if (written !== undefined) return `${what}, as the service writes to ${written.Source ?? ""}`;
   if (frame.EndpointSpec?.Ports?.some(({ PublishMode }) => PublishMode === "host"))
     return `${what}, which needs the same port of a host`;

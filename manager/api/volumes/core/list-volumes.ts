@@ -1,7 +1,7 @@
 /** The copies of volumes: what their nodes report, what their records say, and the tasks that use them. */
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
-import type { NodeId } from "../../../../shared/model/ids.js";
+import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
 import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
@@ -13,16 +13,17 @@ import { volumePlace } from "../../../orchestration/orchestrator/core/volume-nod
 import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { anonymousCopies, type AnonymousCopy } from "../../../volumes/core/anonymous-volumes.js";
 import { allVolumes, nodeOfCopy } from "../../../volumes/core/read-volumes.js";
 import { groupOf } from "../../../volumes/core/volume-group.js";
 import { formatTime } from "../../core/format-time.js";
 
-/** The copies that nodes of the cluster have, ordered by name and then by host. */
+/** The copies of named volumes that nodes of the cluster have, ordered by name and then by host. */
 export function listVolumes(view: StoreView): ClusterVolume[] {
-  return listCopies(view).filter((copy) => !isOnNoNode(copy));
+  return listCopies(view).filter((copy) => !isOnNoNode(copy) && copy.Anonymous === undefined);
 }
 
-/** As `listVolumes`, with the copies that only their records still name. */
+/** As `listVolumes`, with anonymous volumes and the copies that only their records still name. */
 export function listCopies(view: StoreView): ClusterVolume[] {
   const reported = new Map(reportedCopies(view).map((one) => [`${one.NodeID}/${one.Name}`, one]));
   const copies: ClusterVolume[] = [];
@@ -47,7 +48,8 @@ export function listCopies(view: StoreView): ClusterVolume[] {
   const unrecorded = [...reported.values()].filter(
     ({ NodeID }) => view.node(NodeID as NodeId)?.status.state !== "down",
   );
-  return [...copies, ...unrecorded].sort(
+  const anonymous = anonymousCopies(view.nodes()).map((copy) => showAnonymous(view, copy));
+  return [...copies, ...unrecorded, ...anonymous].sort(
     (a, b) => compare(a.Name, b.Name) || compare(a.Hostname, b.Hostname),
   );
 }
@@ -85,6 +87,25 @@ function showCopy({ slots }: Volume, copy: VolumeCopy): ClusterVolume {
     Role: copy.role,
     Origin: { Kind: kind, At: formatTime(atMs), ...(from !== undefined && { From: from }) },
     ...(copy.replacedAtMs !== undefined && { ReplacedAt: formatTime(copy.replacedAtMs) }),
+  };
+}
+
+function showAnonymous(view: StoreView, copy: AnonymousCopy): ClusterVolume {
+  const { CreatedAt, Name, node, Slot, Target, Tasks, UsedAt } = copy;
+  const tasks = Tasks.map((id) => view.task(id as TaskId));
+  const isUsed = tasks.some(
+    (task) => task !== undefined && shouldRun(task.desired) && !isTerminal(task.status.state),
+  );
+  return {
+    Name,
+    NodeID: node.id,
+    Hostname: nodeHostname(node),
+    Slot,
+    Tasks: isUsed ? [Slot] : [],
+    Role: isUsed ? "current" : "kept",
+    Origin: { Kind: "empty", At: CreatedAt },
+    Anonymous: { Target, UsedAt },
+    ...(node.status.state === "down" && { Unreachable: "down" }),
   };
 }
 

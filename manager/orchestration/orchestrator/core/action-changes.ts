@@ -23,10 +23,10 @@ import { absenceChanges } from "./absent-tasks.js";
 import type { Action, NewTask } from "./action.js";
 import { addressEnvironment } from "./address-environment.js";
 import { expectedAnswersOf } from "./expected-answers.js";
+import { placeOfTask, volumesToInherit } from "./inherited-volumes.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
 import { restoreRevision } from "./updater/restore-revision.js";
 import { planServiceCredential } from "./updater/service-credential.js";
-import { volumePlace } from "./volume-node.js";
 
 export interface CommandContext {
   readonly serviceId: ServiceId;
@@ -42,12 +42,15 @@ export function actionChanges(view: StoreView, action: Action, context: CommandC
     case "create-task":
       if (activeTasks(view, serviceId, action.task).length > 0) return [];
       if (!nodeExists(view, action.task.slot)) return [];
-      return [create(view, action.task, context)];
+      return [create(view, withInheritance(view, serviceId, action.task), context)];
     case "replace-task": {
       const old = view.task(action.taskId);
       if (old === undefined || !shouldRun(old.desired)) return [];
       if (!nodeExists(view, action.successor.move?.to ?? action.successor.slot)) return [];
-      const created = create(view, { ...action.successor, run: old.run }, context, old);
+      const successor = startsBesideOthers(view, action, old)
+        ? action.successor
+        : withInheritance(view, serviceId, action.successor);
+      const created = create(view, { ...successor, run: old.run }, context, old);
       const stopsNow = action.order === "stop-first" && action.successor.replaces !== old.id;
       if (stopsNow) return [stop(old, "shutdown"), created];
       return activeTasks(view, serviceId, { slot: slotKey(old), run: old.run }).length === 1
@@ -182,6 +185,24 @@ function forget(task: Task | undefined): Change[] {
   return [{ kind: "remove-task", taskId: task.id }];
 }
 
+/** A start-first successor that has failed is replaced stop-first, while the slot's old task runs on. */
+function startsBesideOthers(
+  view: StoreView,
+  { order, successor }: Extract<Action, { kind: "replace-task" }>,
+  old: Task,
+): boolean {
+  if (successor.replaces !== undefined || successor.hold !== undefined) return false;
+  if (order === "start-first") return true;
+  const active = activeTasks(view, old.serviceId, { slot: slotKey(old), run: old.run });
+  return active.some((task) => task.id !== old.id && !hasStopped(task));
+}
+
+function withInheritance(view: StoreView, serviceId: ServiceId, task: NewTask): NewTask {
+  const service = view.service(serviceId);
+  const inheritedVolumes = service ? volumesToInherit(view, service, task.slot, task.revision) : [];
+  return inheritedVolumes.length === 0 ? task : { ...task, inheritedVolumes };
+}
+
 function create(
   view: StoreView,
   task: NewTask,
@@ -209,6 +230,7 @@ function create(
       status: initialStatus(view, serviceId, task.revision, atMs),
       ...placementOf(view, { serviceId, atMs }, task),
       ...(task.replaces !== undefined && { replaces: task.replaces }),
+      ...(task.inheritedVolumes && { inheritedVolumes: task.inheritedVolumes }),
       ...(restartsAtMs.length === 0 ? {} : { restartsAtMs }),
       ...(expectedAnswers && { expectedAnswers }),
       ...(task.run !== undefined && { run: task.run, ...addressEnvironment(view, serviceId) }),
@@ -232,13 +254,14 @@ function initialStatus(
 function placementOf(
   view: StoreView,
   { atMs, serviceId }: Omit<CommandContext, "newTaskId">,
-  { slot, hold, move, revision }: NewTask,
+  task: NewTask,
 ): Pick<Task, "slot" | "nodeId" | "relieves" | "holdId"> & Partial<Pick<Task, "status">> {
+  const { hold, move, slot } = task;
   if (hold !== undefined) return { slot: typeof slot === "number" ? slot : NO_SLOT, ...hold };
   const own = typeof slot === "number" ? { slot } : { slot: NO_SLOT, nodeId: slot };
   if (move !== undefined) return { ...own, nodeId: move.to, relieves: move.from };
   const service = view.service(serviceId);
-  const { nodeId, wait } = service === undefined ? {} : volumePlace(view, service, slot, revision);
+  const { nodeId, wait } = service === undefined ? {} : placeOfTask(view, service, task);
   if (wait === undefined) return nodeId === undefined ? own : { ...own, nodeId };
   const message = "waiting for its volumes";
   return { ...own, status: { state: "new", heldBack: true, atMs, message, error: wait.reason } };

@@ -24,6 +24,8 @@ export interface NewTask {
   readonly restarts: RestartHistory;
   /** The task that serves until the new one is prepared. */
   readonly replaces?: TaskId;
+  /** Set when the action is executed, from the anonymous volumes that the slot has then. */
+  readonly inheritedVolumes?: readonly string[];
   /** Set by the rebalancer: the new task is bound to the node `to`. */
   readonly move?: { readonly from: NodeId; readonly to: NodeId };
   /** Set for the successor of a task that an operation stops. It waits on that task's node. */

@@ -135,6 +135,8 @@ function advancesStop(before: Task, after: Task, view: StoreView): boolean {
 /** There is no room for the task of a rebalance, or of another replacement whose old task still runs. */
 function wasRefused(before: Task, after: Task, view: StoreView): boolean {
   if (after.status.error === before.status.error) return false;
+  // The task gives up the node of its anonymous volumes.
+  if (after.inheritedVolumes !== undefined && isRefused(after)) return true;
   return after.relieves !== undefined || (isRefused(after) && hasPredecessor(after, view));
 }
 

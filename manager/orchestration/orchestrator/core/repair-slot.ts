@@ -11,6 +11,7 @@ import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/mod
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { admitStops } from "./admit-stops.js";
+import { passVolumesOn, placeOfTask } from "./inherited-volumes.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { stopTimeoutMs } from "./orchestration-settings.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
@@ -19,7 +20,7 @@ import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";
 import type { VolumePlace } from "./slot-placement.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
-import { staysOnNode, usesWrongCopy, volumePlace } from "./volume-node.js";
+import { staysOnNode, usesWrongCopy } from "./volume-node.js";
 
 export interface Repair {
   readonly actions: readonly Action[];
@@ -187,7 +188,11 @@ function repairTask(task: Task, slot: Slot, context: ServiceContext): Repair {
 
 function placeIfWaiting(task: Task, context: ServiceContext): VolumePlace | undefined {
   if (isPlaced(task) || task.relieves !== undefined) return undefined;
-  return volumePlace(context.view, context.service, slotKey(task), context.revisionAfter(task));
+  return placeOfTask(context.view, context.service, {
+    slot: slotKey(task),
+    revision: context.revisionAfter(task),
+    inheritedVolumes: task.inheritedVolumes,
+  });
 }
 
 /**
@@ -230,10 +235,15 @@ export function moveAway(task: Task, slot: Slot, context: ServiceContext): Repai
     const desired = isOccupied(slot, context) ? "ready" : context.goal;
     return replace(task, "stop-first", successor(task, desired, restarts, context));
   }
+  // A successor that finds no other node returns to this one, and then needs its anonymous volumes.
+  const orderGivesWay =
+    hasDefaultOrder(context.service.frame, "update") &&
+    passVolumesOn(context.view, context.service, [task]);
   // In a global service the node is the slot, and volumes are on one node: there is no other one to
   // start first on.
   const startFirst =
     context.updateConfig().Order === "start-first" &&
+    !orderGivesWay &&
     typeof slot.key === "number" &&
     !staysOnNode(context.view, task) &&
     !usesWrongCopy(context.view, task) &&

@@ -157,6 +157,7 @@ function copyTask(task: Task): { -readonly [Field in keyof Task]: Task[Field] } 
     run: task.run,
     holdId: task.holdId,
     environment: task.environment,
+    inheritedVolumes: task.inheritedVolumes,
     expectedAnswers: task.expectedAnswers,
   };
   return copy as Task;

@@ -1,6 +1,6 @@
 /** The settings that apply to all volumes of a service, and that of a single volume. */
 import { group } from "../setting.js";
-import type { Syntax } from "../syntax.js";
+import { oneOf, type Syntax } from "../syntax.js";
 
 /** Without the short forms of `BOOLEAN`, which earlier releases do not read in this place. */
 const TRUE_OR_FALSE: Syntax<boolean> = {
@@ -48,6 +48,25 @@ export const SHARED = group(
     shared: {
       summary: "Every node sees the same files in this volume (x-shared in a Compose file)",
       syntax: TRUE_OR_FALSE,
+      role: "operator",
+    },
+  },
+);
+
+export const ANONYMOUS_VOLUMES = group(
+  {
+    title: "Anonymous volumes",
+    page: "concepts/anonymous-volumes.md",
+    place: "container",
+    labelPrefix: "skep.anonymous-volumes",
+    main: "policy",
+    unknown: "ignored",
+  },
+  {
+    policy: {
+      summary:
+        "Whether a new task takes over the anonymous volumes of its slot, as it does by default after skep deploy",
+      syntax: oneOf("keep", "renew"),
       role: "operator",
     },
   },

@@ -15,6 +15,7 @@ import type { Task } from "../../../../../shared/model/task.js";
 import { avoidanceSettings, FailureLog } from "../../../scheduler/core/failure-log.js";
 import { type Action, NO_RESTART_HISTORY } from "../action.js";
 import { Destinations } from "../destinations.js";
+import { passVolumesOn } from "../inherited-volumes.js";
 import type { ServiceContext } from "../service-context.js";
 import { hasStopped, type Slot, type SlotKey } from "../slot.js";
 import { isStopped } from "../stop-slot.js";
@@ -207,6 +208,7 @@ class Rebalance {
       return undefined;
     }
     if (staysOnNode(this.#context.view, task)) return undefined;
+    if (passVolumesOn(this.#context.view, this.#context.service, [task])) return undefined;
     return {
       slot,
       node,

@@ -4,6 +4,7 @@
  * monitor period does not delay the next slot: a failure within it counts whenever it occurs. All
  * progress is stored in the tasks and on the service, so that a new leader can continue.
  */
+import { withoutDefaultOrder } from "../../../../../shared/model/default-order.js";
 import type { TaskId } from "../../../../../shared/model/ids.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
@@ -12,6 +13,7 @@ import { aliasConflict } from "../../../../store/core/alias-conflict.js";
 import { missingFiles } from "../../../../store/core/missing-files.js";
 import { outdatedVolumesOfService } from "../../../../volumes/core/outdated-volumes.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY } from "../action.js";
+import { passVolumesOn } from "../inherited-volumes.js";
 import { isOccupied } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
 import type { Slot, SlotKey } from "../slot.js";
@@ -59,7 +61,7 @@ export function planUpdate(
   known: SettledTimes,
 ): UpdatePlan {
   if (!needsUpdate(slots, context)) return NOTHING;
-  const rules = updateSettings(context.service);
+  const rules = settingsFor(slots, context);
   const settledTimes = new Map<TaskId, number>();
   const settledMs = (task: Task): number => {
     const ms = known.get(task.id) ?? firstSeenMs(task, context.time);
@@ -105,6 +107,15 @@ function rollbackObstacle({ service, time, view }: ServiceContext): string | und
     aliasConflict(view, id, { frame: previous.frame, template }) ??
     outdatedVolumesOfService(view, service, previous, time.atMs)[0]
   );
+}
+
+/** A default order gives way to anonymous volumes, which only one task at a time can have. */
+function settingsFor(slots: readonly Slot[], { service, view }: ServiceContext): UpdateSettings {
+  const rules = updateSettings(service);
+  if (!rules.isDefaultOrder) return rules;
+  const tasks = slots.flatMap(({ active }) => active);
+  if (!passVolumesOn(view, service, tasks)) return rules;
+  return updateSettings({ ...service, frame: withoutDefaultOrder(service.frame) });
 }
 
 /** Fast path: most services are not being updated, and some have 100,000 slots. */

@@ -1,0 +1,255 @@
+// Which anonymous volume a new task gets, and what the commands say about it, in a simulated swarm.
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+
+import { nodeHostname } from "../../../shared/model/node.js";
+import type { Task } from "../../../shared/model/task.js";
+import { ReleasedProject, web } from "../../../test/setup/released-project.js";
+
+let project: ReleasedProject;
+beforeEach(async () => {
+  project = await ReleasedProject.start();
+});
+afterEach(() => project[Symbol.asyncDispose]());
+
+function file(version: number, keys = "", image = "db:1"): string {
+  return web(image, `volumes: [/data], environment: { V: ${version} }, ${keys}`);
+}
+
+function on(constraint: string): string {
+  return `deploy: { placement: { constraints: ["node.hostname${constraint}"] } }`;
+}
+
+function settle(): Promise<void> {
+  return project.swarm.clock.advance(20_000);
+}
+
+/** @returns the warnings */
+async function deploy(compose: string): Promise<string> {
+  const { stderr } = await project.deployed(compose);
+  await settle();
+  return stderr;
+}
+
+async function run(line: string): Promise<void> {
+  await project.output(line);
+  await settle();
+}
+
+function runningTasks(): Task[] {
+  return project.state
+    .tasks()
+    .filter(({ serviceId }) => project.state.service(serviceId)?.frame.Name?.endsWith("_web"))
+    .filter(({ desired, status }) => desired === "running" && status.state === "running")
+    .sort((a, b) => a.slot - b.slot || a.nodeId!.localeCompare(b.nodeId!));
+}
+
+/** The volume of each running task. */
+function volumes(): { name: string; host: string }[] {
+  const copies = runningTasks().flatMap(({ id, nodeId }) => {
+    const node = project.state.node(nodeId!)!;
+    return (node.description?.AnonymousVolumes ?? [])
+      .filter(({ Tasks }) => Tasks.includes(id))
+      .map(({ Name }) => ({ name: Name, host: nodeHostname(node) }));
+  });
+  expect(copies).not.toEqual([]);
+  return copies;
+}
+
+async function crash(): Promise<void> {
+  await project.swarm.hosts.end(runningTasks()[0]!.id, 1);
+  await project.swarm.clock.advance(70_000);
+}
+
+/** Without its volume, the next task would go to a less loaded host. */
+function crowd(host: string): Promise<void> {
+  return run(
+    `service create -d --no-resolve-image --replicas 3 --constraint node.hostname==${host} load`,
+  );
+}
+
+describe("the volume stays with its slot", () => {
+  test("through a deployment, a rollback, a restart, crashes and a scale to 0", async () => {
+    await deploy(file(1));
+    const first = volumes();
+    await crowd(first[0]!.host);
+    expect(await deploy(file(2))).not.toContain("anonymous");
+    expect(volumes()).toEqual(first);
+    await run("rollback -p myshop");
+    await run("service update -d --force myshop_web");
+    for (let count = 0; count < 6; count++) await crash();
+    expect(volumes()).toEqual(first);
+    await run("service scale -d myshop_web=0");
+    await run("service scale -d myshop_web=1");
+    expect(volumes()).toEqual(first);
+  });
+
+  test.each([
+    ["replicas", "deploy: { replicas: 4 }"],
+    ["a global service", "deploy: { mode: global }"],
+    ["a task with a port of its host", "ports: [{ target: 80, published: 81, mode: host }]"],
+  ])("for %s", async (_what, keys) => {
+    await deploy(file(1, keys));
+    const first = volumes();
+    expect(await deploy(file(2, keys))).not.toContain("anonymous");
+    expect(volumes()).toEqual(first);
+  });
+
+  test("for a route, whose default order gives way, also in a drain that is taken back", async () => {
+    const route = `x-route: "shop.test:80", ${on("==n1")}`;
+    await project.deployed(file(1, route), "-d");
+    await settle();
+    const first = volumes();
+    const { stdout } = await project.deployed(file(2, route), "--plan");
+    expect(stdout).toContain("which takes over its anonymous volumes");
+    await project.deployed(file(2, route), "-d");
+    await settle();
+    expect(runningTasks()).toMatchObject([{ revision: 2 }]);
+    await run("node drain n1");
+    await run("node update --availability active n1");
+    expect(volumes()).toEqual(first);
+  });
+
+  test("in a rebalance, and while its node has yet to connect", async () => {
+    await deploy(file(1, on("==n1")));
+    await run("service scale -d myshop_web=3");
+    const first = volumes();
+    await run("service update -d --constraint-rm node.hostname==n1 myshop_web");
+    await run("service rebalance -d myshop_web");
+    await project.swarm.report("n1", {}, "unknown");
+    await crash();
+    await project.swarm.report("n1", {}, "ready");
+    await settle();
+    expect(volumes()).toEqual(first);
+  });
+
+  test("with a new image, whose files it hides until a label decides", async () => {
+    await deploy(file(1));
+    const first = volumes();
+    expect(await deploy(file(1, "", "db:2"))).toContain(
+      "does not get the files that the new image has",
+    );
+    expect(await deploy(file(1, "labels: [skep.anonymous-volumes=keep]", "db:3"))).not.toContain(
+      "anonymous volume",
+    );
+    expect(volumes()).toEqual(first);
+    expect(await deploy(file(1, "labels: [skep.anonymous-volumes=renew]"))).not.toContain(
+      "anonymous volume",
+    );
+    expect(runningTasks()[0]!.inheritedVolumes).toBeUndefined();
+  });
+
+  test("for the rollback of a release that has mounted something else", async () => {
+    await deploy(file(1));
+    const first = volumes();
+    const named = `${web("db:1", "volumes: [data:/data]")}volumes: { data: }`;
+    expect(await deploy(named)).toContain("because something else is mounted there now");
+    await run("rollback -p myshop");
+    expect(volumes()).toEqual(first);
+  });
+});
+
+describe("the volume holds no task", () => {
+  test("on a lost host, and its outdated copy is not used again", async () => {
+    await deploy(file(1));
+    const [first] = volumes();
+    await project.swarm.report(first!.host, {}, "down");
+    await settle();
+    const second = volumes();
+    expect(second[0]!.host).not.toBe(first!.host);
+    await project.swarm.report(first!.host, {}, "ready");
+    await crash();
+    expect(volumes()).toEqual(second);
+    expect(await project.output("volume ls")).toMatch(
+      new RegExp(`${first!.name} +${first!.host} +myshop_web.1 +kept +anonymous at /data`),
+    );
+  });
+
+  test("on a drained host, which the drain and its plan say", async () => {
+    await deploy(file(1));
+    const { host } = volumes()[0]!;
+    expect(await project.output(`node drain --plan ${host}`)).toContain(
+      "its anonymous volume at /data stays behind",
+    );
+    const { stderr } = await project.swarm.skep(`node drain ${host}`);
+    expect(stderr).toContain(`without the content of the anonymous volume at /data on ${host}`);
+    await settle();
+    expect(volumes()[0]!.host).not.toBe(host);
+  });
+
+  test("on a host that has room for only one of two returning tasks", async () => {
+    await deploy(file(1, on("==n1")));
+    await run("service scale -d myshop_web=2");
+    await run("service scale -d myshop_web=0");
+    await run(
+      "service update -d --constraint-rm node.hostname==n1 --replicas-max-per-node 1 myshop_web",
+    );
+    await run("service scale -d myshop_web=2");
+    expect(
+      volumes()
+        .map(({ host }) => host === "n1")
+        .sort(),
+    ).toEqual([false, true]);
+  });
+});
+
+describe("the plan says why the volume does not follow", () => {
+  const NAMED = "`volumes: [web-data:/data]`";
+
+  test.each([
+    ["the new task runs on another host", on("!=n1"), NAMED],
+    [
+      "the new task starts while the old one runs",
+      "deploy: { update_config: { order: start-first } }",
+      "`deploy: { update_config: { order: stop-first } }`",
+    ],
+    ["its mode changes", "deploy: { mode: global }", NAMED],
+    [
+      "a promoted canary takes the place of a task",
+      "deploy: { update_config: { canary: 1 } }",
+      NAMED,
+    ],
+  ])("%s", async (reason, keys, line) => {
+    await deploy(file(1, on("==n1")));
+    const [first] = volumes();
+    expect(await deploy(file(2, keys))).toContain(
+      `myshop_web starts without the data in its anonymous volume at /data, because ${reason}. The line ${line} keeps such data. The last copy stays on n1`,
+    );
+    if (keys.includes("canary")) await run("service promote myshop_web");
+    expect(volumes()).not.toContainEqual(first);
+  });
+
+  test("also for a rollback", async () => {
+    await deploy(file(1, on("==n1")));
+    await deploy(file(1, on("==n2")));
+    const { stderr } = await project.swarm.skep("rollback -p myshop --plan");
+    expect(stderr).toContain("The last copy stays on n2");
+  });
+
+  test("`stack deploy` gives a new one, unless the service has the advised label", async () => {
+    const { swarm } = project;
+    await swarm.deploy(file(1));
+    await settle();
+    const first = volumes();
+    const { stderr } = await swarm.deploy(file(2));
+    await settle();
+    const second = volumes();
+    expect(second).not.toEqual(first);
+    await swarm.deploy(file(3, /The line `(.*?)`/.exec(stderr)![1]));
+    await settle();
+    expect(runningTasks()).toMatchObject([{ revision: 3 }]);
+    expect(volumes()).toEqual(second);
+  });
+
+  test("a manager of an earlier release could not store the task", async () => {
+    await deploy(file(1));
+    const first = volumes();
+    await project.swarm.report("manager1", { Release: { Version: "0.4.0", StateFormat: 9 } });
+    const { managerId: nodeId, store } = project.swarm.api;
+    const manager = { memberId: "1.0", address: "" };
+    await store.update((tx) => tx.apply({ kind: "set-manager", nodeId, manager }));
+    const { stderr } = await project.swarm.skep("service plan update --force myshop_web");
+    expect(stderr).toContain("because a manager has an earlier release");
+    await crash();
+    expect(volumes()).not.toEqual(first);
+  });
+});

@@ -1,0 +1,151 @@
+/** What a change does to the data in anonymous volumes, as its dry run shows it. */
+import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
+import {
+  ANONYMOUS_VOLUMES_LABEL,
+  anonymousVolumePolicy,
+  INHERITED_VOLUMES_FORMAT,
+  isAnonymousMount,
+  mountAt,
+} from "../../../../shared/model/anonymous-volumes.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
+import { docsCommand } from "../../../../shared/model/docs-command.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
+import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
+import { isRollback } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
+import { isReadableByManagers } from "../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../store/core/view.js";
+import {
+  type AnonymousCopy,
+  keepsAnonymousVolumes,
+  mountedCopies,
+} from "../../../volumes/core/anonymous-volumes.js";
+
+/** Why a volume does not reach the new task. */
+type Loss =
+  | "canary"
+  | "earlier-manager"
+  | "mode"
+  | "other-mount"
+  | "other-node"
+  | "start-first"
+  | "swarm";
+
+const REASONS: Readonly<Record<Loss, string>> = {
+  canary: "a promoted canary takes the place of a task",
+  "earlier-manager": "a manager has an earlier release of Skep",
+  mode: "its mode changes",
+  "other-mount": "something else is mounted there now",
+  "other-node": "the new task runs on another host",
+  "start-first": "the new task starts while the old one runs",
+  swarm: "a stack that is not from skep deploy gets new ones, as in Docker Swarm",
+};
+
+/**
+ * @param after the state at the end of the dry run
+ * @param service as `after` has it
+ */
+export function anonymousVolumeWarnings(
+  before: StoreView,
+  after: StoreView,
+  service: Service,
+): string[] {
+  // A service whose mode changes gets another id.
+  const former = before.serviceByName(serviceName(service.frame));
+  const container = containerOf(after, service);
+  const policy = anonymousVolumePolicy(container.Labels);
+  if (former === undefined || isJob(former.frame) || policy === "renew") return [];
+  if (former.id === service.id && former.revision === service.revision) return [];
+  const lost = new Map<Loss, AnonymousCopy[]>();
+  const kept: AnonymousCopy[] = [];
+  for (const task of before.tasksOfService(former.id).filter(({ desired }) => shouldRun(desired))) {
+    for (const copy of mountedCopies(before, task)) {
+      const outcome = outcomeOf(after, service, task, copy);
+      if (outcome === "kept") kept.push(copy);
+      else if (outcome !== undefined) lost.set(outcome, [...(lost.get(outcome) ?? []), copy]);
+    }
+  }
+  const warnings = [...lost].map(([loss, copies]) => describeLoss(service, loss, copies));
+  const hasNewImage = containerOf(before, former).Image !== container.Image;
+  if (kept.length > 0 && hasNewImage && policy === undefined)
+    warnings.push(describeHiddenFiles(service, kept));
+  return warnings;
+}
+
+/** @returns undefined if the task gets no successor */
+function outcomeOf(
+  after: StoreView,
+  service: Service,
+  task: Task,
+  copy: AnonymousCopy,
+): Loss | "kept" | undefined {
+  const mount = mountAt(containerOf(after, service).Mounts ?? [], copy.Target);
+  if (mount !== undefined && !isAnonymousMount(mount)) return "other-mount";
+  if (task.serviceId !== service.id) return "mode";
+  if (canaryRevision(service) !== undefined) return "canary";
+  const successor = tasksOfSlot(after, service.id, slotKey(task)).find(
+    (other) => other.id !== task.id && shouldRun(other.desired) && isPlaced(other),
+  );
+  if (successor === undefined) return undefined;
+  if (!keepsAnonymousVolumes(after, service)) return "swarm";
+  if (!isReadableByManagers(after, INHERITED_VOLUMES_FORMAT)) return "earlier-manager";
+  if (successor.inheritedVolumes === undefined) return "start-first";
+  return successor.nodeId === copy.node.id ? "kept" : "other-node";
+}
+
+function describeLoss(service: Service, loss: Loss, copies: readonly AnonymousCopy[]): string {
+  const hosts = distinct(copies.map(({ node }) => nodeHostname(node)));
+  const line = lineThatKeeps(service, loss, copies);
+  const remedy = line === undefined ? "" : ` The line \`${line}\` keeps such data.`;
+  return (
+    `${serviceName(service.frame)} starts without the data in its ${describeVolumes(copies)}, because ${REASONS[loss]}.${remedy}` +
+    ` The last copy stays on ${hosts.join(", ")}: see ${docsCommand("anonymous-volumes get-the-data-back")}.`
+  );
+}
+
+function lineThatKeeps(
+  service: Service,
+  loss: Loss,
+  copies: readonly AnonymousCopy[],
+): string | undefined {
+  if (loss === "other-mount") return undefined;
+  if (loss === "swarm") return `labels: [${ANONYMOUS_VOLUMES_LABEL}=keep]`;
+  // With a named volume, both tasks would write to the data.
+  if (loss === "start-first") {
+    const key = isRollback(service.update) ? "rollback_config" : "update_config";
+    return `deploy: { ${key}: { order: stop-first } }`;
+  }
+  const { Labels: labels = {} } = service.frame;
+  const shortName = serviceName(service.frame).replace(`${labels[STACK_LABEL] ?? ""}_`, "");
+  const mounts = pathsOf(copies).map(
+    (path) => `${shortName}${path.replaceAll(/\W+/g, "-")}:${path}`,
+  );
+  return `volumes: [${mounts.join(", ")}]`;
+}
+
+function describeHiddenFiles({ frame }: Service, copies: readonly AnonymousCopy[]): string {
+  return (
+    `${serviceName(frame)} keeps its ${describeVolumes(copies)}, so it does not get the files that the new image has there.` +
+    ` If it needs them, add \`labels: [${ANONYMOUS_VOLUMES_LABEL}=renew]\`. The value keep ends this warning.`
+  );
+}
+
+function describeVolumes(copies: readonly AnonymousCopy[]): string {
+  const paths = pathsOf(copies);
+  return `anonymous ${paths.length === 1 ? "volume" : "volumes"} at ${paths.join(", ")}`;
+}
+
+function pathsOf(copies: readonly AnonymousCopy[]): string[] {
+  return distinct(copies.map(({ Target }) => Target));
+}
+
+function distinct(texts: readonly string[]): string[] {
+  return [...new Set(texts)].sort();
+}
+
+function containerOf(view: StoreView, { id, revision }: Service): ContainerSpec {
+  return view.revision(id, revision)?.template.ContainerSpec ?? {};
+}

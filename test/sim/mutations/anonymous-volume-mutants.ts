@@ -1,0 +1,29 @@
+/** Mutants that lose or share the data in anonymous volumes. */
+import type { Mutant } from "./mutant.js";
+
+const INHERITED = "manager/orchestration/orchestrator/core/inherited-volumes.ts";
+const COMMANDS = "cli/commands/volume/anonymous.test.ts";
+
+export const ANONYMOUS_VOLUME_MUTANTS: readonly Mutant[] = [
+  {
+    name: "a new task leaves the host of its anonymous volume",
+    file: INHERITED,
+    find: "return nodeId === undefined ? place : { nodeId };",
+    replace: "return place;",
+    caughtBy: COMMANDS,
+  },
+  {
+    name: "a start-first task gets the anonymous volume of a running one",
+    file: "manager/orchestration/orchestrator/core/action-changes.ts",
+    find: 'if (order === "start-first") return true;',
+    replace: "",
+    caughtBy: COMMANDS,
+  },
+  {
+    name: "restarts remove the anonymous volume that was used longest",
+    file: "worker/engine/core/anonymous-volumes.ts",
+    find: "volume !== longestUsed && ",
+    replace: "",
+    caughtBy: "worker/engine/core/anonymous-volumes.test.ts",
+  },
+];

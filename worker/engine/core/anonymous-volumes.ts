@@ -1,0 +1,93 @@
+/** Which anonymous volumes belong to the tasks of this host, and which of the unused ones are kept. */
+import type { Mount } from "../../../shared/docker-api/mount.js";
+import type { AnonymousVolume } from "../../../shared/docker-api/node-spec.js";
+import {
+  compareUse,
+  isAnonymousMount,
+  isSamePath,
+  mountAt,
+} from "../../../shared/model/anonymous-volumes.js";
+
+/** On a mount, it tells a volume that was taken over from one that the user has mounted by its name. */
+export const INHERITED_LABEL = "skep.inherited";
+
+/** The managers look for the active tasks of a slot, and the task history may have no limit. */
+const TASKS_MAX = 4;
+/** The unused copies of a slot and path that are kept for being recent: a release's, and its rollback's. */
+const RECENT_COPIES = 2;
+
+/** A task's container has a volume with a generated name. */
+export interface VolumeUse extends Omit<AnonymousVolume, "Tasks"> {
+  readonly taskId: string;
+  readonly isRunning: boolean;
+  /** The service names the volume as its source, so only the user may remove it. */
+  readonly isNamed: boolean;
+}
+
+/** @returns the known volumes with what containers say about them, ordered by name */
+export function followUses(
+  known: readonly AnonymousVolume[],
+  uses: readonly VolumeUse[],
+): AnonymousVolume[] {
+  const volumes = new Map(known.map((volume) => [volume.Name, volume]));
+  for (const use of uses.toSorted(latestLast)) {
+    const { isNamed: _named, isRunning: _running, taskId, ...facts } = use;
+    const before = volumes.get(use.Name) ?? { ...facts, Tasks: [] };
+    const others = before.Tasks.filter((id) => id !== taskId);
+    volumes.set(use.Name, {
+      ...before,
+      Tasks: [taskId, ...others].slice(0, TASKS_MAX),
+      UsedAt: compareUse(use, before) > 0 ? use.UsedAt : before.UsedAt,
+    });
+  }
+  for (const { isNamed, Name } of uses) if (isNamed) volumes.delete(Name);
+  return [...volumes.values()].sort((a, b) => (a.Name < b.Name ? -1 : 1));
+}
+
+/**
+ * The copy that was in use for the longest time stays beside the recent ones. Otherwise a few restarts
+ * of a database that has started empty would remove the data of months.
+ * @param unused the volumes that have content and no container
+ */
+export function surplusCopies(unused: readonly AnonymousVolume[]): AnonymousVolume[] {
+  return unused.filter((volume) => {
+    const copies = unused.filter(
+      ({ Slot, Target }) => Slot === volume.Slot && Target === volume.Target,
+    );
+    const recent = copies.toSorted(compareUse).slice(-RECENT_COPIES);
+    const longestUsed = copies.toSorted((a, b) => usedForMs(a) - usedForMs(b)).at(-1);
+    return volume !== longestUsed && !recent.includes(volume);
+  });
+}
+
+/**
+ * Mounts each volume where the engine would otherwise create an anonymous one.
+ * @param imagePaths the paths of the image's `VOLUME`s
+ */
+export function withInherited(
+  mounts: readonly Mount[],
+  inherited: readonly AnonymousVolume[],
+  imagePaths: readonly string[],
+): Mount[] {
+  let result = [...mounts];
+  for (const { Name, Target } of inherited) {
+    const given = mountAt(mounts, Target);
+    const isAnonymous = given
+      ? isAnonymousMount(given)
+      : imagePaths.some((path) => isSamePath(path, Target));
+    if (!isAnonymous) continue;
+    const VolumeOptions = { ...given?.VolumeOptions, Labels: { [INHERITED_LABEL]: "" } };
+    result = result.filter((mount) => mount !== given);
+    result.push({ ...given, Type: "volume", Source: Name, Target, VolumeOptions });
+  }
+  return result;
+}
+
+function latestLast(a: VolumeUse, b: VolumeUse): number {
+  if (a.isRunning !== b.isRunning) return a.isRunning ? 1 : -1;
+  return compareUse(a, b);
+}
+
+function usedForMs({ CreatedAt, UsedAt }: AnonymousVolume): number {
+  return Date.parse(UsedAt) - Date.parse(CreatedAt);
+}
