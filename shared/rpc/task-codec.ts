@@ -1,4 +1,4 @@
-/** Tasks as the log, snapshots and assignments carry them (`proto/state.proto`). */
+/** Tasks as the log, snapshots and assignments carry them (`proto/task.proto`). */
 import type { TaskStatus } from "../model/task.js";
 import { objectConverter, type ObjectRules } from "./object-codec.js";
 

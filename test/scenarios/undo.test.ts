@@ -1,6 +1,7 @@
 // What `skep deploy` undoes by default, and what it leaves.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
+import { NotificationLog } from "../../manager/notifications/notification-log.js";
 import { runningOperations } from "../../manager/operations/core/read-operations.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 
@@ -50,6 +51,22 @@ test.each([
   const { stderr, stdout } = await shop.deploy(web(image));
   expect(stderr).toMatch(line);
   expect((stdout + stderr).split(cause)).toHaveLength(2);
+});
+
+test("the notification of an undo names the service whose update has failed", async () => {
+  const { api, clock } = shop.swarm;
+  const notifications: unknown[] = [];
+  new NotificationLog(api.events, api.store, clock).onAdded = (added) =>
+    void notifications.push(added);
+  await shop.deployed(web("web:1"));
+  await shop.deploy(web("crash"));
+  expect(notifications).toMatchObject([
+    {
+      event: "deployment.failed",
+      name: "myshop_web",
+      message: expect.stringContaining("returns to release 1"),
+    },
+  ]);
 });
 
 test("`stack deploy` undoes nothing", async () => {

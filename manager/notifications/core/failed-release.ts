@@ -47,11 +47,19 @@ export function describeFailedRelease(view: StoreView, release: Release): string
   return `Release ${release.Number} of ${release.Stack} failed, and ${undo}: ${cause}`;
 }
 
+/** Receivers may select by the name of the service whose update has failed. Other failures have the stack's name. */
+export function failedName(view: StoreView, release: Release): string {
+  return serviceWithFailedUpdate(view, release)?.frame.Name ?? release.Stack;
+}
+
 function failedUpdate(view: StoreView, release: Release): string | undefined {
-  for (const { frame, update } of servicesOf(view, release.Stack)) {
-    if (update === undefined || update.startedAtMs < Date.parse(release.StartedAt)) continue;
-    if (isUpdatePaused(update) || (isRollback(update) && !wasRequestedByUser(update)))
-      return `${serviceName(frame)}: ${update.message}`;
-  }
-  return undefined;
+  const service = serviceWithFailedUpdate(view, release);
+  return service?.update && `${serviceName(service.frame)}: ${service.update.message}`;
+}
+
+function serviceWithFailedUpdate(view: StoreView, release: Release): Service | undefined {
+  return servicesOf(view, release.Stack).find(({ update }) => {
+    if (update === undefined || update.startedAtMs < Date.parse(release.StartedAt)) return false;
+    return isUpdatePaused(update) || (isRollback(update) && !wasRequestedByUser(update));
+  });
 }

@@ -15,7 +15,12 @@ import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/up
 import { findRecord } from "../../records/core/read-records.js";
 import { releaseKey } from "../../releases/core/read-releases.js";
 import type { StoreView } from "../../store/core/view.js";
-import { describeFailedRelease, releaseOccurrence, reportingRelease } from "./failed-release.js";
+import {
+  describeFailedRelease,
+  failedName,
+  releaseOccurrence,
+  reportingRelease,
+} from "./failed-release.js";
 
 export interface Notification {
   /** All managers compute the same id for the same occurrence. */
@@ -118,7 +123,7 @@ function failedRelease(
   const message = release && describeFailedRelease(view, release);
   if (release === undefined || message === undefined) return undefined;
   return notification(
-    { event: "deployment.failed", name, message, atMs },
+    { event: "deployment.failed", name: failedName(view, release), message, atMs },
     releaseOccurrence(release),
   );
 }

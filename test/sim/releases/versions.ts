@@ -24,7 +24,7 @@ const SECRET = "shop_key";
 const LABELS = { [STACK_LABEL]: STACK };
 
 /** Each is the name of an image, and begins with the role of the service that gets it. */
-export const DEFECTS = [
+const DEFECTS = [
   "db-missing",
   "migrate-fails",
   "web-missing",
