@@ -55,11 +55,15 @@ const ADDED = [
   "ps",
   "restart",
   "run",
+  "scale",
   "port-forward",
   "export",
   "history",
   "import",
   "node drain",
+  "operation attach",
+  "operation cancel",
+  "operation ls",
   "stack logs",
   "secret rotate",
   "config rotate",
@@ -130,6 +134,7 @@ const ADDED_FLAGS = [
   "stack deploy --rollback",
   "stack deploy --show-values",
   "stack deploy --timeout",
+  "stack deploy --watch",
 ];
 
 const docker = dockerFlags();

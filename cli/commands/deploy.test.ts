@@ -195,7 +195,7 @@ describe("files beside the Compose file", () => {
     for (const text of ["one", "two", "three", "four"]) {
       folder.write("a", text);
       expect((await deploy(folder)).stdout).toMatch(
-        /Creating service|myshop_web\n {4}~ file \/a\n.*Updating service/s,
+        /create service|update service myshop_web\n {4}~ file \/a\n/,
       );
       await swarm.clock.advance(60_000);
     }

@@ -13,7 +13,11 @@ afterEach(() => shop[Symbol.asyncDispose]());
 
 const AFTER_DB = `${web("web:1", "depends_on: [db]")}  db: { image: db }`;
 
-const records = () => shop.state.records().filter(({ kind }) => kind !== "operation");
+const records = () =>
+  shop.state
+    .records()
+    .filter(({ kind }) => kind !== "operation")
+    .map(({ uid }) => uid);
 
 test("a release says who deployed what, and how the file was read", async () => {
   shop.folder.write("app.conf", "one");

@@ -30,7 +30,10 @@ test.each([
       const State = states[polls++] ?? states.at(-1);
       const own = { ServiceID: "id", ServiceName: "dns", State, Applied: ["192.0.2.1"] };
       const other = { ServiceID: "other", ServiceName: "other", State: "failing" };
-      return { AddressJobs: [own, other].map((job) => ({ ...job, Problems: ["the cause"] })) };
+      return {
+        Routes: [],
+        AddressJobs: [own, other].map((job) => ({ ...job, Problems: ["the cause"] })),
+      };
     },
   });
   const run = await runSkep(["service", "update", "id"], {

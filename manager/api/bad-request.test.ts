@@ -211,6 +211,8 @@ describe("a stalled connection", () => {
   test("is closed during its body, and does not block other clients", async () => {
     const clock = new ManualClock();
     await using stalled = await ApiFixture.start({ clock });
+    // The only timer is then the one of the connection.
+    await stalled.leader.stop();
     const raw = openRaw(stalled.socketPath);
     await raw.write(
       'POST /services/create HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{"Name"',

@@ -5,6 +5,8 @@ import type { Steps } from "../../shared/core/steps.js";
 import { changedFiles, type FileName } from "../../shared/docker-api/deployment.js";
 import type { PlannedFile } from "../../shared/docker-api/stack-plan.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { movesOfRollback } from "../../shared/model/route-moves.js";
+import { moveWarnings } from "../../shared/plan-text/route-moves.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
 import { planRollback } from "../api/releases/rollback-plan.js";
 import { countWanted, planDeployment } from "../api/stacks/deployment-plan.js";
@@ -33,10 +35,10 @@ export async function deriveStages(
 ): Promise<StagedPlan> {
   const { by, random, stack } = actor;
   const client = { name: by.User, role: by.Role, address: by.Address };
-  const { RollbackOf } = leaseOf(view, actor).facts.release;
+  const { Keeps: keeps = [], RollbackOf, UndoOf } = leaseOf(view, actor).facts.release;
   const target = releasesOf(view, stack).find((release) => release.Number === RollbackOf);
   if (target !== undefined) {
-    const { allowsOutdatedVolumes = false, keeps = [] } = state;
+    const { allowsOutdatedVolumes = false } = state;
     const specs = releasedSpecs(view, target);
     const rollBack = function* (input: ExplainContext): Steps<StagedPlan> {
       const plan = yield* planRollback({
@@ -47,7 +49,10 @@ export async function deriveStages(
         allowsOutdatedVolumes,
         keeps,
       });
-      return stagesOfRollback(input.copyState(), specs, plan);
+      // No client has printed the plan of an undo.
+      const warnings =
+        UndoOf === undefined ? [] : [...plan.Warnings, ...moveWarnings(movesOfRollback(plan))];
+      return { ...stagesOfRollback(input.copyState(), specs, plan), warnings };
     };
     return await runDry(rollBack, target.Files.length + target.Services.length, signal);
   }

@@ -4,11 +4,11 @@ import { newId } from "../../shared/model/ids.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
 import { endOperation } from "../operations/operation-records.js";
-import { findRecord } from "../records/core/read-records.js";
-import { releasesOf } from "../releases/core/read-releases.js";
+import { findRecord, listRecords } from "../records/core/read-records.js";
+import { releaseRecords } from "../releases/core/read-releases.js";
 import { endLease, historyOf } from "../releases/deployments.js";
-import { runningWatch } from "../releases/watch/core/watched-services.js";
 import { beginWatch } from "../releases/watch/watch.js";
+import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
 import type { DeploymentEnding } from "./core/deployment-step.js";
 import { undoRelease } from "./undo-release.js";
@@ -22,8 +22,15 @@ export function endDeploymentOperation(
   const { By: by, ID: id, Subject: stack } = operation;
   const { lastLines = [], message = "", outcome } = ending;
   const lease = findRecord(tx.view, "deployment", stack);
-  if (lease?.facts.id === id)
-    endLease(tx, lease, { Outcome: outcome, Message: message, LastLines: [...lastLines] });
+  if (lease?.facts.id === id) {
+    // The undo has been announced, so its refusal must reach the history and the webhooks.
+    const isRefusedUndo = outcome === "refused" && lease.facts.release.UndoOf !== undefined;
+    endLease(tx, lease, {
+      Outcome: isRefusedUndo ? "failed" : outcome,
+      Message: message,
+      LastLines: [...lastLines],
+    });
+  }
 
   if (outcome === "succeeded" || outcome === "detached") {
     const isWatched = outcome === "succeeded" && operation.Kind === "deploy";
@@ -35,12 +42,9 @@ export function endDeploymentOperation(
         by,
         undoes: state.undo !== "never",
       });
-    // After a deployment that has changed nothing, the watch of the release goes on.
-    const watch = runningWatch(tx.view, stack);
-    const isCurrent = watch?.watch?.number === releasesOf(tx.view, stack).at(-1)?.Number;
     endOperation(tx, id, {
       state: "succeeded",
-      nextId: isWatched && isCurrent ? watch?.operation.ID : undefined,
+      nextId: isWatched ? newestWatch(tx.view, stack) : undefined,
     });
   } else if (outcome === "failed" && state.failure !== undefined) {
     const failed = { policy: state.undo, failure: state.failure };
@@ -61,4 +65,17 @@ export function endDeploymentOperation(
       message,
     });
   }
+}
+
+/** A deployment that has changed nothing gets the verdict of the release that it has found. */
+function newestWatch(view: StoreView, stack: string): string | undefined {
+  const release = releaseRecords(view, stack).at(-1);
+  if (release === undefined) return undefined;
+  // A stack that is removed and deployed again repeats its numbers.
+  return listRecords(view, "operation")
+    .filter(({ createdAtMs }) => createdAtMs >= release.createdAtMs)
+    .find(
+      ({ facts }) =>
+        facts.operation.Subject === stack && facts.watch?.number === release.facts.release.Number,
+    )?.key;
 }

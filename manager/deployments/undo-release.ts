@@ -11,6 +11,7 @@ import {
   outdatedVolumesOf,
 } from "../releases/deployments.js";
 import { releasedSpecs } from "../releases/release-records.js";
+import { guardRollback } from "../releases/rollback-guard.js";
 import { startDeployment } from "../releases/start-deployment.js";
 import type { FailedWatch } from "../releases/watch/watch.js";
 import type { Transaction } from "../store/store-access.js";
@@ -48,11 +49,17 @@ export function undoRelease(
     target,
     targetSpecs: releasedSpecs(tx.view, target),
   };
-  const { keeps, notes, undoes } = chooseUndo(failed, input);
+  const { danger, keeps, notes, undoes } = chooseUndo(failed, input);
+  if (danger !== undefined) guardRollback(tx, deployer.stack, danger);
   if (!undoes) return { notes };
   const rollback = { To: target.Number };
-  beginDeployment(tx, deployer, { Rollback: rollback, UndoOf: release.Number });
-  startDeployment(tx, deployer, { Rollback: rollback, TimeoutMs: timeoutMs }, keeps);
+  beginDeployment(
+    tx,
+    deployer,
+    { Rollback: rollback },
+    { UndoOf: release.Number, ...(keeps.length > 0 && { Keeps: [...keeps] }) },
+  );
+  startDeployment(tx, deployer, { Rollback: rollback, TimeoutMs: timeoutMs });
   return { undoId: deployer.id, notes };
 }
 

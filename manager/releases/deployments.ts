@@ -2,6 +2,7 @@
  * Begins, renews and ends the deployments of stacks. A stack has at most one lease, and the command that
  * removes it stores the release. Each function can be repeated after its answer was lost.
  */
+import { MINUTE_MS } from "../../shared/core/time.js";
 import type { OperationUser } from "../../shared/docker-api/operation.js";
 import type {
   DeploymentBegin,
@@ -12,7 +13,7 @@ import type {
 } from "../../shared/docker-api/release.js";
 import { FailedPreconditionError, TooLargeError } from "../../shared/errors/cluster-error.js";
 import { canaryRevision } from "../../shared/model/canary.js";
-import { hasFailed } from "../../shared/model/release.js";
+import { hasEndedLongAgo, hasFailed } from "../../shared/model/release.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { StoredRecord } from "../../shared/records/record.js";
 import { runningOperations } from "../operations/core/read-operations.js";
@@ -42,6 +43,7 @@ import {
 } from "./core/stack-content.js";
 import { removeParts } from "./deployment-parts.js";
 import { releasedSpecs, SOURCE_BYTES_MAX, storeRelease } from "./release-records.js";
+import { checkRollbackGuard, guardRollback } from "./rollback-guard.js";
 
 /** The message of a failure can have many lines. */
 const MESSAGE_LENGTH_MAX = 1000;
@@ -66,7 +68,8 @@ class LeaseLostError extends FailedPreconditionError {
 export function beginDeployment(
   tx: Transaction,
   deployer: Deployer,
-  { OnlyPrepares, Rollback, Source, UndoOf }: DeploymentBegin & Pick<Release, "UndoOf">,
+  { OnlyPrepares, Rollback, Source }: DeploymentBegin,
+  undo: Pick<Release, "Keeps" | "UndoOf"> = {},
 ): DeploymentLease {
   const { by, id, stack } = deployer;
   const running = findRecord(tx.view, "deployment", stack);
@@ -80,6 +83,7 @@ export function beginDeployment(
   const content = stackContent(tx.view, stack);
   const { digest } = content;
   const target = Rollback && chooseTarget(history, { stack, digest, to: Rollback.To });
+  if (target !== undefined && Rollback?.To === undefined) checkRollbackGuard(tx, target);
   if (target !== undefined && Rollback?.AllowOutdatedVolumes !== true) {
     const outdated = outdatedVolumesOf(tx, target);
     if (outdated.length > 0) throw new OutdatedReleaseError(target, outdated);
@@ -92,7 +96,7 @@ export function beginDeployment(
     By: by,
     ...(source && { Source: source }),
     ...(target && { RollbackOf: target.Number }),
-    ...(UndoOf !== undefined && { UndoOf }),
+    ...undo,
   };
   const facts = {
     id,
@@ -125,6 +129,10 @@ function recordFoundStack(tx: Transaction, stack: string, content: StackContent)
     const Services = release.IsTooLarge === true ? [] : content.Services;
     updateRecord<"release">(tx, latest, { release: { ...release, ...confirmed, Services } });
   }
+  const hasLasted =
+    latest?.facts.digest === content.digest && hasEndedLongAgo(latest.facts.release, tx.atMs);
+  if (hasLasted && hasFailed(latest.facts.release) && isStackRunning(tx.view, stack))
+    updateRecord<"release">(tx, latest, { isAccepted: true });
   if (content.specs.length === 0 || !isUnrecorded(historyOf(tx.view, stack), content.digest))
     return;
   const release = { ...nextRelease(tx, stack, "found"), ...confirmed };
@@ -214,7 +222,11 @@ export function endLease(
   removeRecord(tx, "deployment", stack);
   removeParts(tx, stack);
   forgetFinishedMoves(tx, stack);
-  if (Outcome !== "refused") {
+  if (Outcome === "refused") {
+    // A script rolls back at once. A person who does so later has read the refusal.
+    if (facts.onlyPrepares === true && facts.release.RollbackOf === undefined)
+      guardRollback(tx, stack, "the last deployment has changed nothing", tx.atMs + MINUTE_MS);
+  } else {
     const holds = servicesOf(tx.view, stack).some((one) => canaryRevision(one) !== undefined);
     const release: Release = {
       ...facts.release,

@@ -15,14 +15,12 @@ import { beginDeployment, type Deployer, leaseOf } from "./deployments.js";
 
 /**
  * A repeated call returns the same operation.
- * @param keeps the services that a rollback leaves as they are
  * @throws FailedPreconditionError the caller does not hold the stack's lease
  */
 export function startDeployment(
   tx: Transaction,
   deployer: Deployer,
   start: DeploymentStart,
-  keeps: readonly string[] = [],
 ): Operation {
   const { by, id, stack } = deployer;
   const {
@@ -53,7 +51,6 @@ export function startDeployment(
     timeoutMs,
     undo: isRollback || wanted?.Detach === true ? "never" : undo,
     allowsOutdatedVolumes: rollback?.AllowOutdatedVolumes === true,
-    keeps: [...keeps],
     stage: 0,
     deployed: [],
   };

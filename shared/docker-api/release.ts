@@ -78,6 +78,8 @@ export const Release = reply(
     RollbackOf: Uint64,
     /** The number of the failed release, if this rollback began by itself. */
     UndoOf: Uint64,
+    /** The services that such a rollback has left as they were. */
+    Keeps: TextList,
     /** How the failed tasks ended and what they printed last, with the values of their variables masked. */
     LastLines: TextList,
     /** No client saw it succeed, but its services ran when the next deployment began, and it is no remainder of a failure. */

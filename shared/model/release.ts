@@ -1,5 +1,5 @@
 /** What clients and managers agree on about releases, and about the lease of a deployment. */
-import { MINUTE_MS } from "../core/time.js";
+import { HOUR_MS, MINUTE_MS } from "../core/time.js";
 import type { Release } from "../docker-api/release.js";
 
 /** It has the id of a deployment. The leader refuses the request's writes once that has ended. */
@@ -21,4 +21,11 @@ export function hasWorked({ Outcome, WasRunning }: Release): boolean {
 
 export function hasFailed({ Outcome }: Release): boolean {
   return Outcome === "failed" || Outcome === "interrupted";
+}
+
+/** A failed release that its user has left in place for this time is what the site now runs. */
+const ACCEPTED_AFTER_MS = HOUR_MS;
+
+export function hasEndedLongAgo({ EndedAt, StartedAt }: Release, atMs: number): boolean {
+  return atMs - Date.parse(EndedAt ?? StartedAt) >= ACCEPTED_AFTER_MS;
 }

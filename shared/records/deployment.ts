@@ -30,8 +30,6 @@ export const DeploymentState = Type.Object({
   timeoutMs: Type.Number(),
   undo: UndoPolicy,
   allowsOutdatedVolumes: Type.Optional(Flag),
-  /** The services that an undo leaves as they are. */
-  keeps: Type.Optional(TextList),
   /** The index of the present stage. */
   stage: Uint64,
   /** The services that the present stage has reached. */

@@ -28,6 +28,10 @@ export const RELEASE_KINDS = {
     release: Release,
     digest: Text,
     formerDigest: Type.Optional(Text),
+    /** The release has failed or was interrupted, but it still ran long afterwards, when the next deployment began. */
+    isAccepted: Type.Optional(Flag),
+    /** Why a rollback from this release needs a number, and until when. */
+    guard: Type.Optional(Type.Object({ reason: Text, untilMs: Type.Optional(Type.Number()) })),
   }),
   /** What the watch compares the next release with. Its key is the stack's name. */
   "release-baseline": BaselineFacts,

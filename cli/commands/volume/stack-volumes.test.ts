@@ -128,6 +128,12 @@ describe("other data at a mount point", () => {
     expect(await warningsOf(before, after)).toContain(`shop_db gets ${warning}`);
   });
 
+  test("is announced in place of an anonymous volume", async () => {
+    expect(await warningsOf("/data", "a:/data")).toContain(
+      "without the data in its anonymous volume",
+    );
+  });
+
   test("is announced if the service is created again in another mode", async () => {
     expect(await warningsOf("a:/data", "b:/data", "deploy: { mode: global }")).toContain(
       'shop_db gets volume "shop_b"',
@@ -137,7 +143,6 @@ describe("other data at a mount point", () => {
   test.each([
     ["a:/data", "a:/data:ro, b:/more"],
     ["a:/data", "a:/moved"],
-    ["/data", "a:/data"],
     ["/one:/etc/db:ro", "/other:/etc/db:ro"],
   ])("is not announced from [%s] to [%s]", async (before, after) => {
     expect(await warningsOf(before, after)).toBe("");

@@ -42,6 +42,12 @@ export async function followDeployment(
     reportResult(context, watch);
   }
   await report.deployed({ stack: lease.stack, specs, result });
+  if (flags.watch !== true || operation.NextID !== undefined) return;
+  if (result.Release?.Outcome === "canaries")
+    throw new PartialFailureError([
+      "The release has no verdict, because it is not watched while its canaries wait for you. To have it watched, give them `promote_after`.",
+    ]);
+  printLine(context.stderr, "This deployment has changed no service that is watched.");
 }
 
 function reportCancellation(

@@ -24,6 +24,7 @@ import {
   removeHistory,
   renewDeployment,
 } from "../../releases/deployments.js";
+import { checkRollbackGuard } from "../../releases/rollback-guard.js";
 import { switchRoutes } from "../../routes/route-owners.js";
 import { checkReadableByManagers, isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -65,7 +66,11 @@ export function serveReleases(app: FastifyInstance, context: ApiContext): void {
     );
     const targetIn = (view: StoreView): Release =>
       chooseTarget(historyOf(view, stack), { stack, digest: stackContent(view, stack).digest, to });
-    const { Files, Services } = await readCommitted(context, targetIn);
+    const { Files, Services } = await readCommitted(context, (view) => {
+      const target = targetIn(view);
+      if (to === undefined) checkRollbackGuard({ view, atMs: context.clock.wallMs() }, target);
+      return target;
+    });
     const caller = { client: clientOf(request), random: context.random, allowsOutdatedVolumes };
     return await runDry(
       (input) => planRollback({ ...input, ...caller, target: targetIn(input.copyState()) }),

@@ -4,7 +4,6 @@ import { FailedPreconditionError, NotFoundError } from "../../../shared/errors/c
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { withKeptRoutes } from "../../../shared/model/route-moves.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { findOperation } from "../../operations/core/read-operations.js";
 import { releasesOf } from "../../releases/core/read-releases.js";
 import { type Deployer, leaseOf } from "../../releases/deployments.js";
 import { releasedSpecs } from "../../releases/release-records.js";
@@ -19,12 +18,11 @@ export function restoreChanges(
   { ForceUpdate: forceUpdate, KeptRoutes = [], Kind, Name }: ObjectRestore,
   random: Random,
 ): readonly Change[] {
-  const { RollbackOf } = leaseOf(view, deployer).facts.release;
+  const { Keeps: keeps, RollbackOf } = leaseOf(view, deployer).facts.release;
   const target = releasesOf(view, deployer.stack).find(({ Number }) => Number === RollbackOf);
   if (target === undefined) throw new FailedPreconditionError("this deployment is no rollback");
   const file = target.Files.find((one) => one.Kind === Kind && one.Name === Name && one.IsCurrent);
   if (file !== undefined) return restoreFile(view, target, file);
-  const keeps = findOperation(view, deployer.id)?.deployment?.keeps;
   const spec = specsToRestore(view, target, releasedSpecs, keeps).find(
     (one) => Kind === "service" && one.Name === Name,
   );

@@ -24,6 +24,7 @@ import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { servicesOf, stackContent } from "../../releases/core/stack-content.js";
 import { routeOwners } from "../../routes/core/claimed-routes.js";
 import { decodeRegistryAuth } from "../registries/registry-auth.js";
+import { prunedVolumeWarnings } from "../services/core/anonymous-volume-warnings.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";
 import { completeWantedSpec, serviceInOtherMode } from "./core/wanted-spec.js";
@@ -76,7 +77,11 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
   return {
     ...plan,
     GainedSources: gainedSources(change),
-    Warnings: [...plan.Warnings, ...handOverWarnings(change, removed)],
+    Warnings: [
+      ...plan.Warnings,
+      ...handOverWarnings(change, removed),
+      ...removed.flatMap((name) => prunedVolumeWarnings(view, name)),
+    ],
   };
 }
 

@@ -1,14 +1,16 @@
 /** Decides whether a failed release undoes itself, and which of its services stay. */
 import type { UndoPolicy } from "../../../shared/docker-api/deployment.js";
-import type { Release, ReleasedService } from "../../../shared/docker-api/release.js";
+import type { Release } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { writtenSources } from "../../../shared/model/hand-overs.js";
 import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 import { isRouted } from "../../../shared/model/route.js";
 import { shortName } from "../../../shared/model/stack.js";
+import type { Task } from "../../../shared/model/task.js";
 import type { DeploymentFailure } from "../../../shared/records/deployment.js";
 import type { StoreView } from "../../store/core/view.js";
+import { hasMembers } from "../../volumes/core/members.js";
 import { hasServed } from "../../volumes/core/volume-use.js";
 
 export interface FailedRelease {
@@ -29,57 +31,87 @@ interface UndoChoice {
   readonly keeps: readonly string[];
   /** Sentences for the user. */
   readonly notes: readonly string[];
+  /** Why a rollback would endanger data. */
+  readonly danger?: string;
 }
 
-export function chooseUndo({ failure, policy }: FailedRelease, input: UndoInput): UndoChoice {
-  const { release, target, targetSpecs } = input;
-  const { Services, Source, Stack: stack } = release;
-  const isChanged = ({ Digest }: ReleasedService): boolean =>
-    !target.Services.some((former) => former.Digest === Digest);
-  if (policy === "default") {
-    const suspects =
-      failure.services.length > 0
-        ? failure.services
-        : Services.filter(isChanged).map(({ Name }) => Name);
-    const pausing = Source?.Services.find(
-      ({ Name, Pauses }) => Pauses === true && suspects.includes(Name),
-    );
-    if (pausing !== undefined)
-      return notUndone(`${shortName(stack, pausing.Name)} has \`failure_action: pause\``);
-    if (failure.reasonToKeep !== undefined) return notUndone(failure.reasonToKeep);
-  }
+interface ReadyTask {
+  readonly task: Task;
+  readonly template: TaskSpec;
+}
 
-  const servers = Services.filter(({ RunsOnce }) => RunsOnce !== true);
+export function chooseUndo(failed: FailedRelease, input: UndoInput): UndoChoice {
+  const { release, targetSpecs } = input;
+  const { Services, Stack: stack } = release;
+  const reason = failed.policy === "default" ? reasonToKeep(failed.failure, input) : undefined;
+  if (reason !== undefined) return notUndone(reason);
+
+  const servers = Services.filter(({ RunsOnce }) => RunsOnce !== true).map(({ Name }) => Name);
   const wasRemoved = (former: ServiceSpec): boolean =>
     !Services.some(({ Name }) => Name === former.Name);
-  const keeps: string[] = [];
-  for (const { Name: name } of servers) {
-    const ready = readyTemplates(input, name);
+  const upgraded: string[] = [];
+  for (const name of servers) {
+    const ready = readyTasks(input, name);
+    if (hasNewMemberSecrets(input, name, ready))
+      return endangered(
+        `the members of ${shortName(stack, name)} have become ready with new secrets, and may no longer replicate with the former ones`,
+      );
     const outdated = targetSpecs.filter((former) =>
-      ready.some((template) => mayHaveUpgraded(template, former)),
+      ready.some((task) => mayHaveUpgraded(name, task, former)),
     );
-    if (outdated.some(({ Name }) => Name === name)) keeps.push(name);
+    if (outdated.some(({ Name }) => Name === name)) upgraded.push(name);
     // The service was renamed, and would open the same data under its former name.
-    else if (outdated.some(wasRemoved)) return notUndone(describeUpgrade(stack, name));
+    else if (outdated.some(wasRemoved)) return endangered(describeUpgrade(stack, name));
   }
+  const needed = addedDependencies(input, upgraded).filter((name) => servers.includes(name));
+  const keeps = [...upgraded, ...needed];
   const hasOtherChanges =
     targetSpecs.some(wasRemoved) ||
-    servers.filter(isChanged).some(({ Name }) => !keeps.includes(Name));
+    changedServices(input).some((name) => servers.includes(name) && !keeps.includes(name));
   if (keeps.length > 0 && !hasOtherChanges)
-    return notUndone(keeps.map((name) => describeUpgrade(stack, name)).join("; "));
-  const notes = keeps.map(
-    (name) =>
-      `${shortName(stack, name)} stays as it is, because its new image has become ready, and may have upgraded its data.`,
-  );
+    return endangered(upgraded.map((name) => describeUpgrade(stack, name)).join("; "));
+  const notes = [
+    ...upgraded.map(
+      (name) =>
+        `${shortName(stack, name)} stays as it is, because its new image has become ready, and may have upgraded its data.`,
+    ),
+    ...needed.map(
+      (name) => `${shortName(stack, name)} stays too, because a service that stays depends on it.`,
+    ),
+  ];
   return { undoes: true, keeps, notes };
 }
 
-/** The templates with which a task of the service has become ready since the target, in whichever deployment. */
-function readyTemplates({ atMs, target, view }: UndoInput, name: string): TaskSpec[] {
+function reasonToKeep(failure: DeploymentFailure, input: UndoInput): string | undefined {
+  const { Source, Stack: stack } = input.release;
+  const suspects = failure.services.length > 0 ? failure.services : changedServices(input);
+  const pausing = Source?.Services.find(
+    ({ Name, Pauses }) => Pauses === true && suspects.includes(Name),
+  );
+  return pausing
+    ? `${shortName(stack, pausing.Name)} has \`failure_action: pause\``
+    : failure.reasonToKeep;
+}
+
+function changedServices({ release, target }: UndoInput): string[] {
+  const digests = new Set(target.Services.map(({ Digest }) => Digest));
+  return release.Services.filter(({ Digest }) => !digests.has(Digest)).map(({ Name }) => Name);
+}
+
+/** The services that an undo would remove, although these services need them. */
+function addedDependencies({ release, target }: UndoInput, services: readonly string[]): string[] {
+  const needed = new Set(services);
+  for (const { DependsOn, Name } of release.Source?.Services.toReversed() ?? [])
+    if (needed.has(Name)) for (const dependency of DependsOn) needed.add(dependency.Name);
+  return [...needed].filter((name) => !target.Services.some(({ Name }) => Name === name));
+}
+
+/** The tasks of the service that have become ready since the target, in whichever deployment. */
+function readyTasks({ atMs, target, view }: UndoInput, name: string): ReadyTask[] {
   const service = view.serviceByName(name);
   if (service === undefined) return [];
   const sinceMs = Date.parse(target.EndedAt ?? target.StartedAt);
-  const templates = new Set<TaskSpec>();
+  const ready: ReadyTask[] = [];
   for (const task of view.tasksOfService(service.id)) {
     const template = view.revision(service.id, task.revision)?.template;
     if (template === undefined || task.ranAtMs === undefined || task.createdAtMs < sinceMs)
@@ -87,20 +119,50 @@ function readyTemplates({ atMs, target, view }: UndoInput, name: string): TaskSp
     const [test = "NONE"] = template.ContainerSpec?.Healthcheck?.Test ?? [];
     const isChecked = test !== "NONE" || hasReadinessSettings(template) || isRouted(service.frame);
     // A database without a check runs for a moment even if it refuses the data of another version.
-    if (isChecked || hasServed(task, atMs)) templates.add(template);
+    if (isChecked || hasServed(task, atMs)) ready.push({ task, template });
   }
-  return [...templates];
+  return ready;
 }
 
-function mayHaveUpgraded(present: TaskSpec, { TaskTemplate: former }: ServiceSpec): boolean {
-  const hasSameData = writtenSources(present).some((source) =>
-    writtenSources(former).includes(source),
+function mayHaveUpgraded(
+  name: string,
+  { task, template }: ReadyTask,
+  former: ServiceSpec,
+): boolean {
+  if (template.ContainerSpec?.Image === former.TaskTemplate?.ContainerSpec?.Image) return false;
+  if (former.Name === name && task.inheritedVolumes !== undefined) return true;
+  return writtenSources(template).some((source) =>
+    writtenSources(former.TaskTemplate).includes(source),
   );
-  return hasSameData && present.ContainerSpec?.Image !== former?.ContainerSpec?.Image;
+}
+
+/** The members of a database log in to each other, so their new password is already in their data. */
+function hasNewMemberSecrets(
+  { target, targetSpecs, view }: UndoInput,
+  name: string,
+  ready: readonly ReadyTask[],
+): boolean {
+  const service = view.serviceByName(name);
+  if (service === undefined || !hasMembers(service)) return false;
+  const { Secrets: former = [] } =
+    targetSpecs.find(({ Name }) => Name === name)?.TaskTemplate?.ContainerSpec ?? {};
+  return ready.some(({ template }) => {
+    const { Secrets: present = [] } = template.ContainerSpec ?? {};
+    // A rollback leaves an external secret at its present version.
+    return former.some(({ SecretID, SecretName }) =>
+      target.Files.some(({ ID }) => ID === SecretID)
+        ? !present.some((secret) => secret.SecretID === SecretID)
+        : !present.some((secret) => secret.SecretName === SecretName),
+    );
+  });
 }
 
 function describeUpgrade(stack: string, name: string): string {
   return `the new image of ${shortName(stack, name)} has become ready, and may have upgraded its data`;
+}
+
+function endangered(danger: string): UndoChoice {
+  return { ...notUndone(danger), danger };
 }
 
 function notUndone(reason: string): UndoChoice {

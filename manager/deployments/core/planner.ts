@@ -60,7 +60,11 @@ function planDryRun({ epoch, operation, results, view }: DeploymentInput): Deplo
   if (error !== undefined) return end({ outcome: "refused", message: error.message });
   if (dryRun?.plan === undefined)
     return { kind: "effect", name: "dry run", effect: { kind: "dry-run" } };
-  return { kind: "change", name: "plan", plan: dryRun.plan };
+  const log = dryRun.plan.warnings?.map((warning) => ({
+    Text: `WARNING: ${warning}`,
+    IsWarning: true,
+  }));
+  return { kind: "change", name: "plan", plan: dryRun.plan, log };
 }
 
 function advance(input: StageInput): DeploymentStep {

@@ -12,6 +12,7 @@ export interface StagedPlan {
   readonly stages: readonly Stage[];
   readonly moves: readonly RouteMove[];
   readonly isDetached: boolean;
+  readonly warnings?: readonly string[];
 }
 
 export type Stage =

@@ -48,6 +48,7 @@ export function undoTarget(history: History): Release | undefined {
   const start = history[at]?.release;
   if (start === undefined || failed?.release.RollbackOf !== undefined)
     return defaultTarget(history, failed?.digest ?? "");
+  if (history[at]?.isAccepted === true) return start;
   if (hasFailed(start)) return undoTarget(history.slice(0, at + 1));
   // A rollback to canaries would promote them. An earlier release will do if it differs in nothing else.
   const stable = history

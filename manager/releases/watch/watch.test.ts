@@ -60,6 +60,15 @@ describe("a release fails", () => {
     },
   );
 
+  test("again if the pipeline is repeated while the failed version runs", async () => {
+    const shop = await released("update web image=v2");
+    shop.visit("web.test", 20);
+    await shop.run("wait 3m");
+    await shop.deploy();
+    await shop.run("wait 1m");
+    expect(shop.failures).toMatchObject([{ number: 2 }, { number: 3 }]);
+  });
+
   test("if its errors begin late", async () => {
     const shop = await released("update web image=v2");
     shop.visit("web.test", 0);

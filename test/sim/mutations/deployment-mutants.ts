@@ -34,7 +34,7 @@ export const DEPLOYMENT_MUTANTS: readonly Mutant[] = [
   {
     name: "the undo of a deployment downgrades a database",
     file: "manager/deployments/core/choose-undo.ts",
-    find: "keeps.push(name);",
+    find: "upgraded.push(name);",
     replace: "continue;",
     caughtBy: "test/scenarios/undo.test.ts",
   },

@@ -41,7 +41,7 @@ const REASONS: Readonly<Record<Loss, string>> = {
   "other-mount": "something else is mounted there now",
   "other-node": "the new task runs on another host",
   "start-first": "the new task starts while the old one runs",
-  swarm: "a stack that is not from skep deploy gets new ones, as in Docker Swarm",
+  swarm: "a stack that is not from `skep deploy` gets new ones, as in Docker Swarm",
 };
 
 /**
@@ -73,6 +73,20 @@ export function anonymousVolumeWarnings(
   if (kept.length > 0 && hasNewImage && policy === undefined)
     warnings.push(describeHiddenFiles(service, kept));
   return warnings;
+}
+
+/** A pruned service may go on under another name, which does not get its volumes. */
+export function prunedVolumeWarnings(view: StoreView, name: string): string[] {
+  const service = view.serviceByName(name);
+  if (service === undefined || !keepsAnonymousVolumes(view, service)) return [];
+  const copies = view
+    .tasksOfService(service.id)
+    .filter(({ desired }) => shouldRun(desired))
+    .flatMap((task) => mountedCopies(view, task));
+  if (copies.length === 0) return [];
+  return [
+    `${name} is removed, and no other service gets the data in its ${describeVolumes(copies)}. The last copy stays: see ${docsCommand("anonymous-volumes get-the-data-back")}.`,
+  ];
 }
 
 /** @returns undefined if the task gets no successor */

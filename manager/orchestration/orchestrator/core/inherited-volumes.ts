@@ -10,8 +10,10 @@ import {
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isDown, type Node } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import { findRecord } from "../../../records/core/read-records.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import {
@@ -108,9 +110,12 @@ function inheritedCopies(view: StoreView, { inheritedVolumes }: UnplacedTask): A
 /** A slot that was scaled away has no task left that knows its volumes. */
 function lastCopies(view: StoreView, service: Service, slot: SlotKey): AnonymousCopy[] {
   const name = slotName({ service, slot });
+  // A rollback creates a pruned service again, with another id.
+  const running = findRecord(view, "deployment", service.frame.Labels?.[STACK_LABEL] ?? "");
+  const isRestored = running?.facts.release.RollbackOf !== undefined;
   const copies = anonymousCopies(
     view.nodes(),
-    ({ ServiceID, Slot }) => ServiceID === service.id && Slot === name,
+    ({ ServiceID, Slot }) => (isRestored || ServiceID === service.id) && Slot === name,
   );
   const lastTaskId = copies.sort(compareUse).at(-1)?.Tasks[0];
   return copies.filter(({ Tasks }) => Tasks[0] === lastTaskId);

@@ -3,6 +3,7 @@
  * quiet nights, and changes only when the counts say something new.
  */
 import { SECOND_MS } from "../../../../shared/core/time.js";
+import { hasEndedLongAgo } from "../../../../shared/model/release.js";
 import { routeAddress, routesOf } from "../../../../shared/model/route.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { addCounts, type Counts, NO_COUNTS } from "../../../../shared/model/traffic.js";
@@ -20,7 +21,7 @@ import {
 import type { StoreView } from "../../../store/core/view.js";
 import { releasesOf } from "../../core/read-releases.js";
 import { servicesOf } from "../../core/stack-content.js";
-import { runningWatch } from "./watched-services.js";
+import { hasFailedVersion, runningWatch } from "./watched-services.js";
 
 /** Errors that began just before a deployment are few in the total, so this period counts by itself. */
 const LATEST_MS = 15 * SECOND_MS;
@@ -55,7 +56,7 @@ export function planBaseline(
   stack: string,
   traffic: CountedTraffic,
 ): BaselineFacts["routes"] {
-  if (isBeingCompared(view, stack)) return storedRoutes(view, stack);
+  if (isBeingCompared(view, stack, traffic.atMs)) return storedRoutes(view, stack);
   const endedAt = releasesOf(view, stack).at(-1)?.EndedAt;
   const fromMs = endedAt === undefined ? 0 : Date.parse(endedAt);
   return servicesOf(view, stack)
@@ -70,8 +71,12 @@ export function planBaseline(
 }
 
 /** The errors of a new release must not become its own baseline. */
-function isBeingCompared(view: StoreView, stack: string): boolean {
+function isBeingCompared(view: StoreView, stack: string, atMs: number): boolean {
   if (findRecord(view, "deployment", stack) !== undefined) return true;
+  // A repeated pipeline would otherwise pass a failed version that has stayed.
+  const newest = releasesOf(view, stack).at(-1);
+  if (newest !== undefined && hasFailedVersion(newest) && !hasEndedLongAgo(newest, atMs))
+    return true;
   const watched = runningWatch(view, stack)?.watch?.services ?? [];
   return watched.some(({ former }) => former !== undefined);
 }

@@ -55,8 +55,13 @@ export function servicesToWatch(
   return watched;
 }
 
+/** An undo may have kept services of the release that failed. */
+export function hasFailedVersion(release: Release): boolean {
+  return hasFailed(release) || release.Keeps !== undefined;
+}
+
 function wasLive(release: Release): boolean {
-  return !hasFailed(release) && !release.Services.some(({ HasCanaries }) => HasCanaries);
+  return !hasFailedVersion(release) && !release.Services.some(({ HasCanaries }) => HasCanaries);
 }
 
 /** Labels alone replace no task, but they can break a route. */
