@@ -5,7 +5,7 @@ import { NS_PER_MS } from "../shared/core/time.js";
 import type { EngineCalls } from "./engine-calls.js";
 
 /** Label whose value is the id of a benchmark run. */
-export const RUN_LABEL = "skep.bench.run";
+export const RUN_LABEL = "bench.run";
 
 interface StartEvent {
   readonly timeNano: number;

@@ -1,8 +1,9 @@
 /** The plan of a deployment: all of it is checked before anything changes, and `--plan` prints it. */
 import type { SecretValues } from "../../shared/differences.js";
 import type { DeploymentPlan, WantedRelease } from "../../shared/docker-api/deployment.js";
-import type { FileStep } from "../../shared/docker-api/stack-plan.js";
+import type { FileStep, ServiceStep } from "../../shared/docker-api/stack-plan.js";
 import { hasSwitch } from "../../shared/model/route-moves.js";
+import { parseStoreReference } from "../../shared/model/stored-image.js";
 import { moveLines } from "../../shared/plan-text/route-moves.js";
 import { changesInFull, changesInShort } from "../../shared/plan-text/service-changes.js";
 import type { CommandContext } from "../context.js";
@@ -63,13 +64,27 @@ export function stackPlanSummary(
     ...step,
     Changes: changesInShort(step, values),
   }));
+  // One edit usually changes several built images, whose digests say nothing to the user.
+  const rebuilt = steps.filter(isOnlyRebuilt);
+  const joined = rebuilt.length > 1 ? rebuilt : [];
+  const names = joined.map(({ Plan }) => Plan.Name).join(", ");
   const lines = [
-    ...linesOf(wanted, { ...plan, Services: steps }),
+    ...linesOf(wanted, { ...plan, Services: steps.filter((step) => !joined.includes(step)) }),
+    ...(joined.length > 0 ? [`update services ${names} to their new images`] : []),
     ...steps.flatMap(interruptionLines),
   ];
   return lines.length === 0
     ? "Plan: nothing has changed\n"
     : `${["Plan:", ...lines].join("\n  ")}\n`;
+}
+
+function isOnlyRebuilt({ Changes, Differences = [] }: ServiceStep): boolean {
+  const { After = "", Before = "" } =
+    Differences.find(({ Path }) => Path === "TaskTemplate.ContainerSpec.Image") ?? {};
+  return (
+    Changes.length === 1 &&
+    [Before, After].every((image) => parseStoreReference(image) !== undefined)
+  );
 }
 
 function linesOf({ Networks = [] }: WantedRelease, plan: DeploymentPlan): string[] {

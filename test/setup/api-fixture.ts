@@ -336,6 +336,7 @@ export class ApiFixture {
           }
           await this.#init();
           this.role = "manager";
+          await this.leader.restart();
           return this.managerId;
         },
         join: () => {

@@ -27,9 +27,14 @@ export function describeFailure(
     if (index === -1) lines.push(cause);
     else if (error !== "" && line.endsWith(`: ${error}`))
       lines[index] = line.slice(0, -error.length) + cause;
-    else if (error === "" || !line.includes(error)) lines[index] = `${line}: ${cause}`;
+    else if (!isQuoted(error, line)) lines[index] = `${line}: ${cause}`;
     if (lines.length > 1 && output.length > 0) lastLines.push(`The last lines of ${service}:`);
     lastLines.push(...output);
   }
   return { message: lines.join("\n"), lastLines };
+}
+
+/** Replicas with the same fault may differ in how long they have not been ready. */
+function isQuoted(error: string, line: string): boolean {
+  return error !== "" && line.includes(error.replace(/^not ready[^:]*: /, ""));
 }

@@ -156,7 +156,7 @@ function overdueMessage(
   const rollsBack =
     UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";
   if (task === undefined || rollsBack) return undefined;
-  return `a task is ${task.Status.Err ?? "not ready"}. If it only needs more time, set --ready-deadline, or deadline in x-ready`;
+  return `a task is ${task.Status.Err ?? "not ready"}. If it only needs more time, set x-ready.deadline in its Compose file, or --ready-deadline of the service`;
 }
 
 /** A hold never completes, so nothing else ends the wait for a task that has no successor. */

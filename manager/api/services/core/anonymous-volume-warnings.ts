@@ -143,7 +143,7 @@ function lineThatKeeps(
 function describeHiddenFiles({ frame }: Service, copies: readonly AnonymousCopy[]): string {
   return (
     `${serviceName(frame)} keeps its ${describeVolumes(copies)}, so it does not get the files that the new image has there.` +
-    ` If it needs them, add \`labels: [${ANONYMOUS_VOLUMES_LABEL}=renew]\`. The value keep ends this warning.`
+    ` If it needs them, and not its present data, add \`labels: [${ANONYMOUS_VOLUMES_LABEL}=renew]\`. The value keep ends this warning.`
   );
 }
 
