@@ -14,8 +14,11 @@ export function authorOf({ By }: Pick<Release, "By">): string {
 /** `+cache` was added, and `-cache` removed. */
 export function changesOf(release: Release, previous: Release | undefined): string {
   const { IsTooLarge, Number, Outcome, RollbackOf, Stack } = release;
-  if (RollbackOf !== undefined)
-    return `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
+  if (RollbackOf !== undefined) {
+    const rollback = `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
+    const kept = release.Keeps?.map((name) => shortName(Stack, name));
+    return kept === undefined ? rollback : `${rollback}, except for ${kept.join(", ")}`;
+  }
   if (Outcome === "running" || IsTooLarge || (previous === undefined && Number > 1)) return "";
   const [before, after] = [versionsOf(previous), versionsOf(release)];
   const names = [...new Set([...after.keys(), ...before.keys()])]

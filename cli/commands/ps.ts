@@ -80,7 +80,12 @@ function currentTasks(tasks: readonly Task[]): Task[] {
     const key = [task.ServiceID, task.Slot ?? task.NodeID].join();
     slots.set(key, [...(slots.get(key) ?? []), task]);
   }
-  return [...slots.values()].flatMap((slot) => {
+  return [...slots.values()].flatMap((all) => {
+    // An undone update leaves a task that is newer than the one that the slot keeps.
+    const wantedAt = all.findIndex(({ DesiredState }) => DesiredState === "running");
+    const slot = all.filter(
+      ({ DesiredState }, at) => at >= wantedAt || DesiredState !== "shutdown",
+    );
     const isWell = ["running", "complete"].includes(slot[0]?.Status.State ?? "");
     return slot.filter(
       ({ Status: { Err = "", State } }, at) =>

@@ -138,8 +138,18 @@ describe("a service with a volume", () => {
   test("stays if its new image has become ready, also after `|| skep rollback`", async () => {
     const { stderr } = await shop.deploy(file("db:2", "crash"));
     expect(stderr).toContain("db stays as it is, because its new image has become ready");
+    expect(stderr).toMatch(
+      /was rolled back to release 1, except for db\.\n.*rollback -p myshop 1\n$/,
+    );
+    expect(await shop.output("history -p myshop")).toContain("rollback to 1, except for db");
     await shop.output("rollback -p myshop");
     expect(await imagesOf("db", "web")).toEqual(["db:2", "web:1"]);
+  });
+
+  test("`skep ps` shows its running task alone after a mistyped image", async () => {
+    await shop.deploy(file("missing", "web:1"));
+    expect(await shop.output("ps -p myshop --all --format {{.Image}} db")).toContain("missing");
+    expect(await shop.output("ps -p myshop --format {{.Image}} db")).toBe("db:1\n");
   });
 
   test("stays if an interrupted deployment has brought its image", async () => {

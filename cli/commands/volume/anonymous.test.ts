@@ -132,7 +132,10 @@ describe("the volume stays with its slot", () => {
       "anonymous volume",
     );
     expect(volumes()).toEqual(first);
-    expect(await deploy(file(1, "labels: [skep.anonymous-volumes=renew]"))).not.toContain(
+    expect(await deploy(file(1, "labels: [skep.anonymous-volumes=renew]"))).toContain(
+      "starts without the data in its anonymous volume at /data, because it now has the label",
+    );
+    expect(await deploy(file(2, "labels: [skep.anonymous-volumes=renew]"))).not.toContain(
       "anonymous volume",
     );
     expect(runningTasks()[0]!.inheritedVolumes).toBeUndefined();
@@ -149,6 +152,18 @@ describe("the volume stays with its slot", () => {
 });
 
 describe("the volume holds no task", () => {
+  test("so the drill says that a lost host takes its content along", async () => {
+    await deploy(file(1));
+    for (const { id } of project.state.nodes()) {
+      const names = { memberId: id, nodeId: id, hostname: id, address: id };
+      project.swarm.api.members.push({ ...names, role: "follower", reachability: "reachable" });
+    }
+    const { stdout } = await project.swarm.skep("drill");
+    expect(stdout.replaceAll(/\s+/g, " ")).toContain(
+      "without the content of the anonymous volume at /data",
+    );
+  });
+
   test("on a lost host, and its outdated copy is not used again", async () => {
     await deploy(file(1));
     const [first] = volumes();

@@ -2,6 +2,7 @@
 import type { Operation } from "../../../shared/docker-api/operation.js";
 import type { DeploymentResult } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { shortName } from "../../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { followOperation, reportResult, resultOf } from "../../operations/follow-operation.js";
@@ -104,7 +105,8 @@ async function followFailure(
     onInterrupt: "detach",
   });
   const releases = await unless("failed", findReleases(context.client, stack));
-  const target = releases?.findLast(({ UndoOf }) => UndoOf === number)?.RollbackOf;
+  const { Keeps: kept = [], RollbackOf: target } =
+    releases?.findLast(({ UndoOf }) => UndoOf === number) ?? {};
   if (undo.State !== "succeeded") {
     if (target !== undefined)
       return new PartialFailureError(await describeFailedRollback(context, undo, target));
@@ -113,8 +115,12 @@ async function followFailure(
       `${summary}, and so has its undo: ${history}.`,
     ]);
   }
+  if (target === undefined) return new PartialFailureError([`${summary}, and was rolled back.`]);
+  const outcome = `${summary}, and was rolled back to release ${target}`;
+  if (kept.length === 0) return new PartialFailureError([`${outcome}.`]);
   return new PartialFailureError([
-    `${summary}, and was rolled back${target === undefined ? "" : ` to release ${target}`}.`,
+    `${outcome}, except for ${kept.map((name) => shortName(stack, name)).join(", ")}.`,
+    `If the former images can read the present data, undo the rest with: ${rollbackCommandLine(context, stack, target)}`,
   ]);
 }
 

@@ -95,7 +95,7 @@ describeIf("with buildx", condaObstacle(BUILDX), () => {
         /^Building web for linux\S+\nPushing \S+\nPlan:\n.*create service site_web/s,
       );
       expect(output).toMatch(
-        /site_web is published on [\d.]+:8080, [\d.]+:8080 \(tcp\)\nStack site can/,
+        /Stack site can.*\nsite_web is published on [\d.]+:8080, [\d.]+:8080 \(tcp\)\n$/s,
       );
       await expectOnAll("cat /word /site/*.txt", "honey\none");
       expect(await inspect(".Spec.TaskTemplate.ContainerSpec.Image")).toMatch(

@@ -109,7 +109,7 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
 
     test("the site answers when the first deployment ends", LONG, async () => {
       expect(await deploy({ ...SLOW, version: "1" })).toMatch(
-        /routed at https:\/\/shop.test\nStack shop can/,
+        /Stack shop can.*\nshop is now at release 1\nshop_web is routed at https:\/\/shop.test\n$/,
       );
       await client.trust();
       for (const host of HOSTS) expect(await order(ADDRESS_OF[host], 0)).toBe("200 1");
@@ -162,7 +162,7 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
 
     test("the route returns from a renamed service that answers 503", LONG, async () => {
       const release = { version: "8", service: "front", startSeconds: 0, status: "503 Broken" };
-      await deployFails(release, /answers 503.*The route shop.test stays with shop_web/s);
+      await deployFails(release, /answers 503.*was rolled back/s);
       await eventuallyPasses(async () => expect(await order(ADDRESS_OF.host2, 0)).toBe("200 5"));
       expect(await answersDuring(() => skep("rollback", "-p", "shop"))).toEqual(["200 5"]);
     });

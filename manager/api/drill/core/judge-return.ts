@@ -16,6 +16,7 @@ import { heartbeatPeriodMs } from "../../../dispatcher/liveness/core/heartbeat-p
 import { silenceLimitMs } from "../../../dispatcher/liveness/core/node-liveness.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { keepsAnonymousVolumes, mountedCopies } from "../../../volumes/core/anonymous-volumes.js";
 import { backupLogOf, policyOf } from "../../../volumes/core/read-volumes.js";
 import { KEEP_DATA } from "./remedies.js";
 import type { Scene } from "./scene.js";
@@ -27,9 +28,10 @@ type Phase = readonly [durationMs: number | undefined, purpose: string];
 /** @param tasks those that start on other nodes */
 export function judgeReturn(
   scene: Scene,
-  { minimum, name, startMs, template }: ServiceFacts,
+  facts: ServiceFacts,
   tasks: readonly LostTask[],
 ): Observation {
+  const { minimum, name, startMs, template } = facts;
   const restore = slowestRestore(scene, tasks);
   const phases: readonly Phase[] = [
     [detectionMs(scene.before), "to notice"],
@@ -52,7 +54,7 @@ export function judgeReturn(
       Reason: `${start} from a backup (${times.join(", ")}); ${restore.outlook}`,
       Remedy: `${KEEP_DATA}; or back it up more often (${docsCommand("guides/backups")})`,
     };
-  const volumes = writableVolumes(template);
+  const volumes = [...writableVolumes(template), ...keptAnonymousVolumes(scene.before, facts)];
   if (volumes.length > 0) {
     const Reason = `${start} without the content of ${someOf(volumes)} (${times.join(", ")})`;
     return { ...outage, LosesVolume: true, Cause: "volume", Reason, Remedy: KEEP_DATA };
@@ -64,6 +66,13 @@ export function judgeReturn(
     Reason: `${start} (${times.join(", ")})`,
     Remedy: `if its program allows it, give it at least ${Math.max(1, minimum) + 1} replicas on different hosts${spread}`,
   };
+}
+
+/** Their data lasts through deployments and restarts, so the user may count on it. */
+function keptAnonymousVolumes(view: StoreView, { ready, service }: ServiceFacts): string[] {
+  const paths = ready.flatMap((task) => mountedCopies(view, task)).map(({ Target }) => Target);
+  if (paths.length === 0 || !keepsAnonymousVolumes(view, service)) return [];
+  return [...new Set(paths)].map((path) => `the anonymous volume at ${path}`);
 }
 
 function detectionMs(view: StoreView): number {

@@ -31,6 +31,7 @@ type Loss =
   | "mode"
   | "other-mount"
   | "other-node"
+  | "renew"
   | "start-first"
   | "swarm";
 
@@ -40,6 +41,7 @@ const REASONS: Readonly<Record<Loss, string>> = {
   mode: "its mode changes",
   "other-mount": "something else is mounted there now",
   "other-node": "the new task runs on another host",
+  renew: `it now has the label ${ANONYMOUS_VOLUMES_LABEL}=renew`,
   "start-first": "the new task starts while the old one runs",
   swarm: "a stack that is not from `skep deploy` gets new ones, as in Docker Swarm",
 };
@@ -57,7 +59,7 @@ export function anonymousVolumeWarnings(
   const former = before.serviceByName(serviceName(service.frame));
   const container = containerOf(after, service);
   const policy = anonymousVolumePolicy(container.Labels);
-  if (former === undefined || isJob(former.frame) || policy === "renew") return [];
+  if (former === undefined || isJob(former.frame)) return [];
   if (former.id === service.id && former.revision === service.revision) return [];
   const lost = new Map<Loss, AnonymousCopy[]>();
   const kept: AnonymousCopy[] = [];
@@ -96,7 +98,9 @@ function outcomeOf(
   task: Task,
   copy: AnonymousCopy,
 ): Loss | "kept" | undefined {
-  const mount = mountAt(containerOf(after, service).Mounts ?? [], copy.Target);
+  const { Labels, Mounts = [] } = containerOf(after, service);
+  if (anonymousVolumePolicy(Labels) === "renew") return "renew";
+  const mount = mountAt(Mounts, copy.Target);
   if (mount !== undefined && !isAnonymousMount(mount)) return "other-mount";
   if (task.serviceId !== service.id) return "mode";
   if (canaryRevision(service) !== undefined) return "canary";
@@ -125,7 +129,7 @@ function lineThatKeeps(
   loss: Loss,
   copies: readonly AnonymousCopy[],
 ): string | undefined {
-  if (loss === "other-mount") return undefined;
+  if (loss === "other-mount" || loss === "renew") return undefined;
   if (loss === "swarm") return `labels: [${ANONYMOUS_VOLUMES_LABEL}=keep]`;
   // With a named volume, both tasks would write to the data.
   if (loss === "start-first") {
