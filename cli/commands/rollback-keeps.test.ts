@@ -161,7 +161,7 @@ test("no change of mode loses the registry login of a service", async () => {
   expect(await withLogin("replicated", {})).toMatchObject(refused);
   expect(shop.state.services()).toEqual(before);
   await runAdvice(rollback.stderr, "registry login", logIn);
-  await shop.output("rollback -p myshop");
+  await shop.output("rollback -p myshop 1");
 });
 
 test("a service that returns without its registry login gets one as advised", async () => {
