@@ -162,7 +162,9 @@ describeWithLab("the guide to PostgreSQL", () => {
     test("two empty members wait, until they are told to go on with the third", async () => {
       // db-1 is among the empty ones, because only it can create a database.
       await removeVolumes((await database.members()).slice(0, 2).map(({ host }) => host));
-      await expect(shell("skep deploy --timeout=30s")).rejects.toThrow("no progress");
+      await expect(shell("skep deploy --timeout=30s --rollback=false")).rejects.toThrow(
+        "no progress",
+      );
       expect((await allMembers()).filter(isReady)).toEqual([]);
       addToProject("When two hosts");
       await follow("When two hosts");
