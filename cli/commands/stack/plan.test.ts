@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { releaseRecords } from "../../../manager/releases/core/read-releases.js";
 import { patienceMs } from "../../../test/setup/patience.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 import { byTier } from "../../../test/setup/tier.js";
@@ -57,7 +58,9 @@ test.each([
     stderr: expect.stringContaining(message) as string,
   });
   expect(await swarm.deploy(compose, "--prune")).toEqual(plan);
-  expect(swarm.api.changeCount).toBe(before);
+  // The only write keeps a script's rollback from taking back the release that runs.
+  expect(swarm.api.changeCount).toBe(before + 1);
+  expect(releaseRecords(swarm.api.store.committed, "shop").at(-1)?.facts.guard).toBeDefined();
 });
 
 const SERVICES = ["a", "b"] as const;

@@ -61,7 +61,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: "the watch compares a release with itself",
     file: "manager/releases/watch/core/baseline.ts",
-    find: "if (isBeingCompared(view, stack))",
+    find: "if (isBeingCompared(view, stack, traffic.atMs))",
     replace: "if (false)",
     caughtBy: "manager/releases/watch/watch.test.ts",
   },
