@@ -2,7 +2,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { releaseRecords } from "../../../manager/releases/core/read-releases.js";
 import { patienceMs } from "../../../test/setup/patience.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 import { byTier } from "../../../test/setup/tier.js";
@@ -60,7 +59,7 @@ test.each([
   expect(await swarm.deploy(compose, "--prune")).toEqual(plan);
   // The only write keeps a script's rollback from taking back the release that runs.
   expect(swarm.api.changeCount).toBe(before + 1);
-  expect(releaseRecords(swarm.api.store.committed, "shop").at(-1)?.facts.guard).toBeDefined();
+  expect((await swarm.service("shop_a")).Spec.TaskTemplate?.ContainerSpec?.Image).toBe("a:1");
 });
 
 const SERVICES = ["a", "b"] as const;
