@@ -145,7 +145,7 @@ export function backupWarnings(view: StoreView, service: Service): string[] {
     ...(repositoryFacts(view).settings === undefined
       ? [`no backups are taken: ${NO_REPOSITORY}.`]
       : []),
-    ...earlyLoadWarnings(view, service, volumes),
+    ...earlyLoadWarnings(view, service),
     ...disputes.slice(0, WARNINGS_MAX),
     ...left
       .slice(0, WARNINGS_MAX)
@@ -156,12 +156,8 @@ export function backupWarnings(view: StoreView, service: Service): string[] {
   ];
 }
 
-function earlyLoadWarnings(
-  view: StoreView,
-  { frame, id, revision }: Service,
-  volumes: readonly string[],
-): string[] {
-  const loaded = volumes.find((name) => backupPolicyOf(frame.Labels, name)?.load !== undefined);
+function earlyLoadWarnings(view: StoreView, { frame, id, revision }: Service): string[] {
+  const [loaded] = volumesWith(frame, "load");
   if (loaded === undefined || hasStartCheck(view.revision(id, revision)?.template)) return [];
   return [
     `a restore of volume "${loaded}" fails if its load command runs before the server has started: ${ADD_START_CHECK}.`,
@@ -169,7 +165,12 @@ function earlyLoadWarnings(
 }
 
 function recoveredVolumes({ frame }: Service): string[] {
-  const setting = BACKUP.rows.recover_after;
+  return volumesWith(frame, "recover_after");
+}
+
+/** It parses no policy, because their number has not been checked yet. */
+function volumesWith(frame: Service["frame"], name: "load" | "recover_after"): string[] {
+  const setting = BACKUP.rows[name];
   return [...backupSettingsOf(frame.Labels)]
     .filter(([, settings]) => givenText(setting, settings[setting.name]) !== undefined)
     .map(([volume]) => volume);
