@@ -35,6 +35,8 @@ services:
     hostname: "db-etcd-{{.Task.Slot}}"
     environment:
       DB_FAST_FAILOVER: ${DB_FAST_FAILOVER:-true}
+      # The members of a removed service may still be stopping, and must not join a new cluster.
+      ETCD_INITIAL_CLUSTER_TOKEN: "{{.Service.ID}}"
     networks: [db-private]
     volumes: ["db-etcd-member:/data"]
     x-ready: { path: /health, port: 2379, interval: 2s, retries: 2, deadline: 1h }

@@ -173,9 +173,14 @@ describeWithLab("the guide to PostgreSQL", () => {
     });
 
     test("the steps of a major upgrade", async () => {
+      const etcdCluster = () =>
+        shell("skep exec -T db-etcd etcdctl member list -w fields | grep ClusterID");
+      const formerCluster = await etcdCluster();
       await follow("Major upgrades");
       addToProject("Major upgrades");
       await follow("Major upgrades", 1);
+      // With the same id, a removed member that is still stopping would join the new members.
+      expect(await etcdCluster()).not.toBe(formerCluster);
       expect(await ask("table orders")).toBe("honey");
     });
 
