@@ -83,6 +83,7 @@ export const OVERDUE_AFTER_MS: Partial<Record<string, number>> = {
   "other-port": 60_000,
   "server-error": 30_000,
   unavailable: 60_000,
+  "wrong-answer": 30_000,
 };
 
 /** A change may repair a task that was not ready before it. The task gets its deadline again, and one more check. */

@@ -6,11 +6,20 @@ export const ROUTE_ANSWERS_FORMAT = 10;
 /** Each route costs a request when a task starts, and space in the task's status. */
 export const ASKED_ROUTES_MAX = 10;
 
+/** No application means to give visitors these statuses. Django answers 400 to a name that `ALLOWED_HOSTS` lacks. */
+export const REJECTED_REQUEST: readonly number[] = [400, 421];
+
 export interface RouteAnswer {
   /** As `routeAddress` gives it. */
   readonly address: string;
   /** An HTTP status below 500. */
   readonly status: number;
+}
+
+/** A server for WebSockets may reject every plain request, so a rejection counts only if it is new. */
+export function isNewRejection(status: number, formerStatus: number | undefined): boolean {
+  if (formerStatus === undefined || REJECTED_REQUEST.includes(formerStatus)) return false;
+  return REJECTED_REQUEST.includes(status);
 }
 
 export function isSameAnswers(

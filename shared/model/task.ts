@@ -128,7 +128,8 @@ export interface NotReady {
     | "other-address"
     | "other-port"
     | "server-error"
-    | "unavailable";
+    | "unavailable"
+    | "wrong-answer";
   /** It has lasted so long that an update to this task fails. */
   readonly isOverdue: boolean;
 }

@@ -41,6 +41,7 @@ test.each([
   ["does not answer", [FAILED], 1, FAILURE],
   ["fails, and then cannot be tried", [FAILED, UNTRIED], 1, FAILURE],
   ["answers 500", [{ ...OK, Status: 500 }], 0, `${WARNING} answers with the status 500\n`],
+  ["answers 400", [{ ...OK, Status: 400 }], 0, `${WARNING} answers with the status 400: check`],
   ["cannot be tried", [UNTRIED], 0, `${WARNING} was not tried on n1: it is away\n`],
 ])("with a route that %s", async (_name, probes, status, stderr) => {
   const shop = await start(probes);
@@ -50,23 +51,37 @@ test.each([
   expect(run.stdout.endsWith("myshop_web is routed at http://shop.test\n")).toBe(status === 0);
 });
 
+test("the deployment that makes a page disappear warns, and the next one does not", async () => {
+  const shop = await start([OK]);
+  await shop.deployed(web("answers-200", ROUTE));
+  expect((await shop.deployed(web("answers-404", ROUTE))).stderr).toContain(
+    `${WARNING} answers with the status 404, and the version before answered 200\n`,
+  );
+  expect((await shop.deployed(web("answers-404", ROUTE))).stderr).not.toContain(WARNING);
+});
+
 test("a service that was scaled to zero is not tried", async () => {
   const shop = await start([FAILED]);
   expect(await shop.deploy(web("web", `${ROUTE}, scale: 0`))).toMatchObject({ status: 0 });
 });
 
-test("a route returns from a running service that answers 500 there", async () => {
-  const probes = [OK];
-  const shop = await start(probes);
-  await shop.deployed(
-    `${web("answers-200", ROUTE)}  api: { image: api, x-route: 'api.test:80,tls=off' }`,
-  );
-  probes[0] = { ...OK, Status: 500 };
-  const history = routeHistory(shop, "shop.test");
-  const { stderr } = await shop.deploy(
-    `${web("answers-200")}  api: { image: api, ${ROUTE} }`,
-    "--rollback=false",
-  );
-  expect(stderr).toContain("answers 500 with myshop_api, and it answered 200 with myshop_web");
-  expect(history).toEqual(["web", "api", "web"]);
-});
+test.each([400, 500])(
+  "a route returns from a running service that answers %i there",
+  async (status) => {
+    const probes = [OK];
+    const shop = await start(probes);
+    await shop.deployed(
+      `${web("answers-200", ROUTE)}  api: { image: api, x-route: 'api.test:80,tls=off' }`,
+    );
+    probes[0] = { ...OK, Status: status };
+    const history = routeHistory(shop, "shop.test");
+    const { stderr } = await shop.deploy(
+      `${web("answers-200")}  api: { image: api, ${ROUTE} }`,
+      "--rollback=false",
+    );
+    expect(stderr).toContain(
+      `answers ${status} with myshop_api, and it answered 200 with myshop_web`,
+    );
+    expect(history).toEqual(["web", "api", "web"]);
+  },
+);

@@ -5,7 +5,12 @@
  */
 import { backOffMs } from "../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
-import { ASKED_ROUTES_MAX, type RouteAnswer } from "../../shared/model/route-answers.js";
+import {
+  ASKED_ROUTES_MAX,
+  isNewRejection,
+  REJECTED_REQUEST,
+  type RouteAnswer,
+} from "../../shared/model/route-answers.js";
 import type { Task, TaskStatus } from "../../shared/model/task.js";
 import type { ProbeFailure } from "../engine/core/probe-failure.js";
 import type { Prober } from "../engine/engine.js";
@@ -24,7 +29,12 @@ export class RouteCheck {
   #rounds = 0;
 
   /** @param reported stays valid after a restart of the agent */
-  constructor(prober: Prober, requests: readonly RouteRequest[], task: Task, reported: TaskStatus) {
+  constructor(
+    prober: Prober,
+    requests: readonly RouteRequest[],
+    task: Pick<Task, "expectedAnswers">,
+    reported: Pick<TaskStatus, "answers">,
+  ) {
     this.#prober = prober;
     this.#requests = requests;
     this.#expected = task.expectedAnswers ?? [];
@@ -40,10 +50,14 @@ export class RouteCheck {
     signal: AbortSignal,
   ): Promise<ProbeFailure | undefined> {
     if (own === undefined) return await this.#firstRegression(signal);
-    if (own.status === undefined || classifyStatus(own.status) !== "server-error") return own;
+    if (own.status === undefined) return own;
+    if (classifyStatus(own.status) !== "server-error" && !REJECTED_REQUEST.includes(own.status))
+      return own;
     // An update waits for a readiness path without a limit, but not if the routes show the same error.
     const regression = await this.#firstRegression(signal);
-    return regression?.reason === "server-error" ? regression : own;
+    return regression?.reason === "server-error" || regression?.reason === "wrong-answer"
+      ? regression
+      : own;
   }
 
   /** @returns the time until the next call, or undefined if all routes have answered */
@@ -57,7 +71,7 @@ export class RouteCheck {
     for (const request of this.#unanswered()) {
       const before = formerStatus(request, this.#requests, this.#expected);
       if (before === undefined) continue;
-      const failure = await this.#ask(request, signal);
+      const failure = await this.#ask(request, signal, before);
       if (failure !== undefined)
         return {
           ...failure,
@@ -67,15 +81,21 @@ export class RouteCheck {
     return undefined;
   }
 
+  /** @param before the status that the version before answered */
   async #ask(
     { address, probe, url }: RouteRequest,
     signal: AbortSignal,
+    before?: number,
   ): Promise<ProbeFailure | undefined> {
     const result = await this.#prober(probe, ANSWER_LIMIT_MS, signal);
     if (result?.status === undefined) return result;
-    const { status } = result;
+    const { location, status } = result;
+    const detail = `GET ${url} answers ${status}`;
     const outcome = classifyStatus(status);
-    if (outcome !== "answered") return { reason: outcome, detail: `GET ${url} answers ${status}` };
+    if (outcome !== "answered") return { reason: outcome, detail };
+    if (isNewRejection(status, before)) return { reason: "wrong-answer", detail };
+    if (location !== undefined && isSamePage(url, location))
+      return { reason: "wrong-answer", detail: `GET ${url} redirects to itself` };
     this.answers = [...(this.answers ?? []), { address, status }].slice(-ASKED_ROUTES_MAX);
     return undefined;
   }
@@ -84,4 +104,8 @@ export class RouteCheck {
     const answered = new Set(this.answers?.map(({ address }) => address));
     return this.#requests.filter(({ address }) => !answered.has(address));
   }
+}
+
+function isSamePage(url: string, location: string): boolean {
+  return URL.canParse(location, url) && new URL(location, url).href === new URL(url).href;
 }

@@ -61,7 +61,7 @@ async function attempt(
     await once(socket, "connect");
     if (probe.kind === "tcp") return undefined;
     const headers = headersOf(probe, socket.localAddress);
-    const { statusCode = 0 } = await new Promise<IncomingMessage>((resolve, reject) => {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
       get(
         { createConnection: () => socket, path: probe.path, headers, maxHeaderSize: MIB },
         resolve,
@@ -69,11 +69,13 @@ async function attempt(
         .on("upgrade", resolve)
         .on("error", reject);
     });
+    const { statusCode = 0 } = response;
     if (statusCode < (probe.failsFrom ?? 400)) return undefined;
     return {
       reason: "http-status",
       detail: `${what} answers with status ${statusCode}`,
       status: statusCode,
+      ...redirectOf(response),
     };
   } catch (error) {
     signal.throwIfAborted();
@@ -86,6 +88,12 @@ async function attempt(
     unlisten();
     socket.destroy();
   }
+}
+
+function redirectOf({ headers, statusCode = 0 }: IncomingMessage): Pick<ProbeFailure, "location"> {
+  const { location, "set-cookie": cookies } = headers;
+  const isRedirect = statusCode >= 300 && statusCode < 400;
+  return isRedirect && location !== undefined && cookies === undefined ? { location } : {};
 }
 
 /** With `forwarding`, these are the headers that Caddy would send for a visitor on this host. */

@@ -4,6 +4,11 @@ import type { LogLine } from "../../../shared/docker-api/operation.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { requestsLimitMs } from "../../../shared/model/request-drain.js";
 import { type Route, routeAddress, routesOf, routeUrl } from "../../../shared/model/route.js";
+import {
+  isNewRejection,
+  REJECTED_REQUEST,
+  type RouteAnswer,
+} from "../../../shared/model/route-answers.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import { shortName } from "../../../shared/model/stack.js";
@@ -33,6 +38,7 @@ import { type Action, type RouteStage, stagedServices } from "./stage.js";
 
 /** This is enough to notice hosts that cannot reach each other. */
 const ROUTERS_TRIED = 3;
+const CLIENT_ERROR = 400;
 const SERVER_ERROR = 500;
 
 export function planRouteStage(input: StageInput, stage: RouteStage): DeploymentStep {
@@ -181,7 +187,7 @@ function tryRoutes(input: StageInput, services: readonly string[]): DeploymentSt
     );
     failWith(causes(failed).map((cause) => `${url} does not work ${cause}`));
     checkMovedRoute(input, route, probes);
-    const warning = warningOf(probes);
+    const warning = warningOf(probes) ?? lostPageWarning(input, services, route);
     if (warning !== undefined) log.push({ Text: `WARNING: ${url} ${warning}`, IsWarning: true });
   }
   return nextStage(input, { log });
@@ -205,10 +211,13 @@ function checkMovedRoute(
   probes: readonly RouterProbe[],
 ): void {
   const move = plan.moves.find(({ Address }) => Address === routeAddress(route));
-  const error = probes.find(({ Status = 0 }) => Status >= SERVER_ERROR)?.Status;
-  if (move === undefined || error === undefined || operation.Kind === "rollback") return;
+  if (move === undefined || operation.Kind === "rollback") return;
   const former = answerOfService(view, move.From, move.Address);
-  if (former !== undefined)
+  if (former === undefined) return;
+  const error = probes.find(
+    ({ Status = 0 }) => Status >= SERVER_ERROR || isNewRejection(Status, former.status),
+  )?.Status;
+  if (error !== undefined)
     fail(
       `${routeUrl(route)} answers ${error} with ${move.To}, and it answered ${former.status} with ${move.From}`,
     );
@@ -219,7 +228,34 @@ function warningOf(probes: readonly RouterProbe[]): string | undefined {
   if (probes.every(({ Outcome }) => Outcome === "untried" || Outcome === "failed"))
     return `was not tried ${causes(probes).join("; ")}`;
   const status = Math.max(...probes.map(({ Status = 0 }) => Status));
+  if (REJECTED_REQUEST.includes(status))
+    return `answers with the status ${status}: check that the application accepts this host name`;
   return status >= SERVER_ERROR ? `answers with the status ${status}` : undefined;
+}
+
+/** A release may mean to remove a page or to ask for a login, so this fails nothing. */
+function lostPageWarning(
+  { operation, view }: StageInput,
+  services: readonly string[],
+  route: Route,
+): string | undefined {
+  const statusIn = (answers: readonly RouteAnswer[] = []): number | undefined =>
+    answers.find(({ address }) => address === routeAddress(route))?.status;
+  const newTasks = presentServices(view, services)
+    .flatMap(({ id }) => view.tasksOfService(id))
+    .filter(({ createdAtMs }) => createdAtMs >= Date.parse(operation.StartedAt));
+  for (const task of newTasks) {
+    const before = statusIn(task.expectedAnswers);
+    const status = statusIn(task.status.answers);
+    if (
+      before !== undefined &&
+      before < CLIENT_ERROR &&
+      status !== undefined &&
+      status >= CLIENT_ERROR
+    )
+      return `answers with the status ${status}, and the version before answered ${before}`;
+  }
+  return undefined;
 }
 
 function causes(probes: readonly RouterProbe[]): string[] {

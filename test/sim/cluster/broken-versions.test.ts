@@ -120,6 +120,17 @@ test.each<[string, ServiceSpec]>([
   expect(site.service.update?.message).toContain(`not ready after 30s: ${CAUSE}`);
 });
 
+test("a version that rejects the route's host name never serves, unless the version before did so too", async () => {
+  const site = await Site.start(specOf("400"));
+  for (const image of ["400:2", "404", "400:3"]) await site.deploy(specOf(image));
+  await site.deploy(specOf("400:4", {}, { "skep.ready.path": "/up" }));
+  await site.wait(30);
+  expect([...site.served]).toEqual(["400", "400:2", "404"]);
+  expect(site.service.update?.message).toContain(
+    "answers 400, and the version before answered 404",
+  );
+});
+
 test("a health check, an election, restarted agents and a crash do not let it through", async () => {
   const site = await Site.start();
   for (const { engine } of site.cluster.workers)

@@ -3,6 +3,13 @@ import type { Mutant } from "./mutant.js";
 
 export const VERSION_MUTANTS: readonly Mutant[] = [
   {
+    name: "a version that rejects its host name gets visitors",
+    file: "shared/model/route-answers.ts",
+    find: "return REJECTED_REQUEST.includes(status);",
+    replace: "return false;",
+    caughtBy: "test/sim/cluster/broken-versions.test.ts",
+  },
+  {
     name: "a version that answers 500 gets visitors",
     file: "worker/agent/core/route-requests.ts",
     find: "status < 500",

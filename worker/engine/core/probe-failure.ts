@@ -8,6 +8,8 @@ export interface ProbeFailure {
   readonly detail: string;
   /** The HTTP status, if the task has answered. */
   readonly status?: number;
+  /** Where a redirect leads. It is absent if the redirect sets a cookie, which may change the next answer. */
+  readonly location?: string;
   /** A command has not given an exit status. */
   readonly isUnfinished?: true;
 }
