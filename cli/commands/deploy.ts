@@ -1,9 +1,12 @@
 /** `skep deploy`: deploys the Compose project of a folder, with what `skep stack deploy` ignores. */
+import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { UsageError } from "../errors.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
+import { unless } from "../optional-answer.js";
+import type { BuiltStack } from "../stack/deploy.js";
 import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
 
@@ -27,13 +30,23 @@ export const deployCommand = defineCommand({
     const stackName = argument ?? flags["project-name"];
     // Help and completion start faster without what reads Compose files.
     const { checkRenamedStack, checkStackName } = await import("../stack/check-stack-name.js");
-    const { deploy } = await import("../stack/deploy.js");
+    const { buildStack, deploy } = await import("../stack/deploy.js");
     const { readProject } = await import("../stack/read-project.js");
+    const { reportEarlyFailure } = await import("../stack/releases/lease.js");
     const { fullReport } = await import("../stack/releases/reports.js");
     const reading = { stackName, dialect: "compose", interpolation: "replace-variables" } as const;
-    const project = readProject(context, flags, reading);
-    if (argument !== undefined) await checkStackName(context, project, flags);
-    if (stackName === undefined) await checkRenamedStack(context, project, flags);
-    await deploy(context, { project, flags, report: fullReport(context, flags) });
+    let built: BuiltStack;
+    try {
+      const project = readProject(context, flags, reading);
+      if (argument !== undefined) await checkStackName(context, project, flags);
+      if (stackName === undefined) await checkRenamedStack(context, project, flags);
+      built = await buildStack(context, project, flags);
+    } catch (error) {
+      const named = argument === undefined ? flags : { ...flags, "project-name": argument };
+      if (flags.plan !== true && !(error instanceof UnavailableError))
+        await unless("failed", reportEarlyFailure(context, named));
+      throw error;
+    }
+    await deploy(context, built, fullReport(context, flags));
   },
 });

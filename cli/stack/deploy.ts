@@ -14,21 +14,23 @@ import { followDeployment } from "./releases/follow-deployment.js";
 import { explainEarlierManager, Lease } from "./releases/lease.js";
 import type { DeployReport } from "./releases/reports.js";
 import { stackSpec } from "./specs/stack-spec.js";
-import { releaseSource } from "./wanted-release.js";
+import { type ReadStack, releaseSource } from "./wanted-release.js";
 
-interface Deployment {
-  readonly project: Project;
-  readonly flags: DeployFlags & {
-    readonly "build-on"?: string | undefined;
-    readonly "build-log"?: boolean;
-  };
-  readonly report: DeployReport;
+type BuildFlags = DeployFlags & {
+  readonly "build-on"?: string | undefined;
+  readonly "build-log"?: boolean;
+};
+
+export interface BuiltStack extends ReadStack {
+  readonly commit: string | undefined;
 }
 
-export async function deploy(
+/** Checks the project, and builds and pushes its images. The deployed stack stays as it is. */
+export async function buildStack(
   context: CommandContext,
-  { project: loaded, flags, report }: Deployment,
-): Promise<void> {
+  loaded: Project,
+  flags: BuildFlags,
+): Promise<BuiltStack> {
   for (const flag of ["rollback", "watch"] as const)
     if (flags[flag] === true && flags.detach === true)
       throw new UsageError(
@@ -46,9 +48,17 @@ export async function deploy(
     provideImages(context, builds, flags),
     commitOf(context, project.workTree),
   ]);
-  const read = { stack, project, flags, images };
+  return { stack, project, flags, images, commit };
+}
+
+export async function deploy(
+  context: CommandContext,
+  built: BuiltStack,
+  report: DeployReport,
+): Promise<void> {
+  const { commit, flags, project, stack } = built;
   const plan = async (): Promise<PlannedDeployment> => {
-    const planned = await planStack(context, read);
+    const planned = await planStack(context, built);
     for (const warning of [...report.warnings(planned.plan), ...moveWarnings(planned.plan)])
       printLine(context.stderr, warning);
     return planned;
@@ -59,8 +69,8 @@ export async function deploy(
     );
     return;
   }
-  const lease = new Lease(context, name, timeoutMsOf(flags));
-  await lease.start({ Source: releaseSource(read, commit) }, async () => {
+  const lease = new Lease(context, stack.name, timeoutMsOf(flags));
+  await lease.start({ Source: releaseSource(built, commit) }, async () => {
     const planned = await plan();
     report.planned(planned);
     for (const file of changedFiles(planned.plan)) {
@@ -85,7 +95,7 @@ function undoPolicy({ readAs }: Project, { rollback }: DeployFlags): UndoPolicy 
 async function provideImages(
   context: CommandContext,
   builds: readonly PlannedBuild[],
-  flags: Deployment["flags"],
+  flags: BuildFlags,
 ): Promise<BuiltImages> {
   if (builds.length === 0) return new Map();
   const { lastBuilds, shipBuilds } = await import("./builds/ship-builds.js");

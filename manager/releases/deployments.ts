@@ -2,7 +2,6 @@
  * Begins, renews and ends the deployments of stacks. A stack has at most one lease, and the command that
  * removes it stores the release. Each function can be repeated after its answer was lost.
  */
-import { MINUTE_MS } from "../../shared/core/time.js";
 import type { OperationUser } from "../../shared/docker-api/operation.js";
 import type {
   DeploymentBegin,
@@ -43,7 +42,7 @@ import {
 } from "./core/stack-content.js";
 import { removeParts } from "./deployment-parts.js";
 import { releasedSpecs, SOURCE_BYTES_MAX, storeRelease } from "./release-records.js";
-import { checkRollbackGuard, guardRollback } from "./rollback-guard.js";
+import { checkRollbackGuard, guardAfterRefusal } from "./rollback-guard.js";
 
 /** The message of a failure can have many lines. */
 const MESSAGE_LENGTH_MAX = 1000;
@@ -187,6 +186,7 @@ export function endDeployment(
   deployer: Deployer,
   end: DeploymentEnd,
 ): DeploymentResult {
+  if (end.NeverBegan === true) guardAfterRefusal(tx, deployer.stack);
   const lease = findRecord(tx.view, "deployment", deployer.stack);
   if (lease === undefined || !isHeldBy(lease, deployer)) return resultOf(tx, deployer);
   // The client was interrupted while its request to start was under way.
@@ -223,9 +223,8 @@ export function endLease(
   removeParts(tx, stack);
   forgetFinishedMoves(tx, stack);
   if (Outcome === "refused") {
-    // A script rolls back at once. A person who does so later has read the refusal.
     if (facts.onlyPrepares === true && facts.release.RollbackOf === undefined)
-      guardRollback(tx, stack, "the last deployment has changed nothing", tx.atMs + MINUTE_MS);
+      guardAfterRefusal(tx, stack);
   } else {
     const holds = servicesOf(tx.view, stack).some((one) => canaryRevision(one) !== undefined);
     const release: Release = {

@@ -1,9 +1,13 @@
 /** Keeps `skep deploy || skep rollback` from taking back what the failed command has rightly left alone. */
+import { MINUTE_MS } from "../../shared/core/time.js";
+import { OPERATIONS_FORMAT } from "../../shared/docker-api/operation.js";
 import type { Release } from "../../shared/docker-api/release.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { updateRecord } from "../records/write-records.js";
+import { isReadableByManagers } from "../store/core/manager-formats.js";
 import type { Transaction } from "../store/store-access.js";
 import { releaseRecords } from "./core/read-releases.js";
+import { stackContent } from "./core/stack-content.js";
 
 export function guardRollback(
   tx: Transaction,
@@ -20,14 +24,27 @@ export function guardRollback(
   });
 }
 
-/** @param target the release that a rollback without a number has chosen @throws FailedPreconditionError */
+/** A script rolls back at once. A person who does so later has read why the deployment changed nothing. */
+export function guardAfterRefusal(tx: Transaction, stack: string): void {
+  if (isReadableByManagers(tx.view, OPERATIONS_FORMAT))
+    guardRollback(tx, stack, "the last deployment has changed nothing", tx.atMs + MINUTE_MS);
+}
+
+/**
+ * @param target the release that a rollback without a number has chosen
+ * @throws FailedPreconditionError
+ */
 export function checkRollbackGuard(
   { atMs, view }: Pick<Transaction, "atMs" | "view">,
   target: Release,
 ): void {
-  const { guard } = releaseRecords(view, target.Stack).at(-1)?.facts ?? {};
-  if (guard === undefined || atMs >= (guard.untilMs ?? Infinity)) return;
+  const newest = releaseRecords(view, target.Stack).at(-1)?.facts;
+  if (newest?.guard === undefined || atMs >= (newest.guard.untilMs ?? Infinity)) return;
+  const changesNothing =
+    newest.release.Number === target.Number &&
+    newest.digest === stackContent(view, target.Stack).digest;
+  if (changesNothing) return;
   throw new FailedPreconditionError(
-    `nothing was rolled back, because ${guard.reason}. To return to release ${target.Number} nevertheless, run \`skep rollback -p ${target.Stack} ${target.Number}\``,
+    `nothing was rolled back, because ${newest.guard.reason}. To return to release ${target.Number} nevertheless, run \`skep rollback -p ${target.Stack} ${target.Number}\``,
   );
 }

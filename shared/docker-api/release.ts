@@ -116,8 +116,13 @@ export interface DeploymentLease {
 export const DeploymentEnd = reply(
   /** `refused`: it ended before its first change, and is not stored. */
   { Outcome: choice("succeeded", "failed", "interrupted", "detached", "refused") },
-  /** After a failure, the lease passes to a rollback with the id `RollbackID`, if it has a target without outdated volumes. */
-  { Message: Text, RollbackID: Text },
+  {
+    Message: Text,
+    /** After a failure, the lease passes to a rollback with this id, if it has a target without outdated volumes. */
+    RollbackID: Text,
+    /** The client has failed before it asked for the lease, such as in a build. */
+    NeverBegan: Flag,
+  },
 );
 export type DeploymentEnd = Static<typeof DeploymentEnd>;
 

@@ -65,12 +65,23 @@ test("a rollback needs a number if the undo has spared upgraded data", async () 
   expect(await shop.image()).toBe("db:1");
 });
 
-test("a rollback needs a number for a minute after a refused plan", async () => {
+test.each([
+  ["a refused plan", "deploy: { placement: { constraints: [node.hostname==none] } }"],
+  ["an error in the Compose file", "cpus: lots"],
+  ["a failed build", "build: ./missing"],
+])("a rollback needs a number for a minute after %s", async (_, keys) => {
   for (const tag of [1, 2]) await shop.deployed(web(`web:${tag}`));
-  await shop.deploy(web("web:3", "deploy: { placement: { constraints: [node.hostname==none] } }"));
+  await shop.deploy(web("web:3", keys));
   expect([(await skep("rollback -p myshop")).status, await shop.image()]).toEqual([1, "web:2"]);
   await shop.swarm.clock.advance(60_000);
   expect([(await skep("rollback -p myshop")).status, await shop.image()]).toEqual([0, "web:1"]);
+});
+
+test("a rollback after an undo and a refusal does not advise the present release", async () => {
+  await shop.deployed(web("web:1"));
+  await shop.deploy(web("crash"));
+  await shop.deploy(web("web:3", "deploy: { placement: { constraints: [node.hostname==none] } }"));
+  expect(await shop.output("rollback -p myshop")).toContain("Release 2 has already been undone.");
 });
 
 test("an undo returns to an interrupted release that has run for long, and has its plan's warnings", async () => {

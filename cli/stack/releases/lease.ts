@@ -6,6 +6,7 @@ import { authorOf } from "../../../shared/describe-release.js";
 import type { DeploymentStart, FileUpload } from "../../../shared/docker-api/deployment.js";
 import type {
   DeploymentBegin,
+  DeploymentEnd,
   DeploymentResult,
   Release,
 } from "../../../shared/docker-api/release.js";
@@ -16,10 +17,13 @@ import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { isUnknownRoute, unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
+import { currentStack } from "../current-stack.js";
+import type { ProjectFlags } from "../project-flags.js";
 
 const RENEWAL_PERIOD_MS = LEASE_MS / 6;
-/** After Ctrl-C, the user should not wait for a manager that is silent: the lease also ends by itself. */
-const END_AFTER_INTERRUPTION_MS = 3 * SECOND_MS;
+/** After Ctrl-C or an error in a file, the user should not wait for a manager that is silent. */
+const BRIEF_END_MS = 3 * SECOND_MS;
+const END = "POST /skep/v1/stacks/:id/deployments/:deployment/end";
 
 export class Lease {
   /** The operation gets the same id. */
@@ -72,19 +76,12 @@ export class Lease {
 
   /** Gives up a deployment that has not ended. @returns what the deployment has stored */
   async end(): Promise<DeploymentResult> {
-    const { client, clock, interrupted } = this.#context;
-    const route = "POST /skep/v1/stacks/:id/deployments/:deployment/end";
+    const { client, interrupted } = this.#context;
     const call = { ...this.#path, body: { Outcome: "refused" } } as const;
-    if (!interrupted.aborted) return await client.request(route, call);
-    const limit = new AbortController();
-    const timer = clock.after(END_AFTER_INTERRUPTION_MS, () =>
-      limit.abort(new UnavailableError("the manager does not answer")),
-    );
-    try {
-      return await client.with({ signal: limit.signal }).request(route, call);
-    } finally {
-      timer.cancel();
-    }
+    // The lease also ends by itself.
+    return await (interrupted.aborted
+      ? endBriefly(this.#context, call)
+      : client.request(END, call));
   }
 
   async #acquire(body: DeploymentBegin): Promise<Release> {
@@ -119,6 +116,30 @@ export class Lease {
         .request("POST /skep/v1/stacks/:id/deployments/:deployment/renew", this.#path)
         .catch(() => undefined);
     });
+  }
+}
+
+/** Tells the cluster of a failure before the lease, so that `skep deploy || skep rollback` takes nothing back. */
+export async function reportEarlyFailure(
+  context: CommandContext,
+  flags: ProjectFlags,
+): Promise<void> {
+  const body = { Outcome: "refused", NeverBegan: true } as const;
+  await endBriefly(context, { id: currentStack(context, flags), deployment: randomUUID(), body });
+}
+
+async function endBriefly(
+  { client, clock }: CommandContext,
+  call: { readonly id: string; readonly deployment: string; readonly body: DeploymentEnd },
+): Promise<DeploymentResult> {
+  const limit = new AbortController();
+  const timer = clock.after(BRIEF_END_MS, () =>
+    limit.abort(new UnavailableError("the manager does not answer")),
+  );
+  try {
+    return await client.with({ signal: limit.signal }).request(END, call);
+  } finally {
+    timer.cancel();
   }
 }
 
