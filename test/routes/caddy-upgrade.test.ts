@@ -115,6 +115,14 @@ describe("a cluster that has routed with an earlier release", () => {
     await expectImage(FORMER);
   });
 
+  test("returns to its Caddy under a leader that has not seen the update begin", async () => {
+    await swarm.skep("router update --detach --image crash");
+    expect((await swarm.skep("operation ls")).stdout).toContain("running");
+    swarm.keepRouters();
+    await swarm.clock.advance(SETTLE_MS);
+    await expectImage(FORMER);
+  });
+
   test("returns to its Caddy when the update is cancelled", async () => {
     await swarm.skep("router update --detach --image own");
     await swarm.clock.advance(1_000);

@@ -33,6 +33,7 @@ export class SimulatedSwarm {
   readonly clock: SleepingClock;
   readonly hosts: SimulatedHosts;
   readonly #term: Term;
+  #routerTerm = new AbortController();
   #routerKeeper: Promise<unknown> | undefined;
 
   private constructor(api: ApiFixture, clock: SleepingClock) {
@@ -58,16 +59,23 @@ export class SimulatedSwarm {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#term.stop.abort();
+    this.#routerTerm.abort();
     await Promise.all([this.#term.ended, this.#routerKeeper]);
     await this.api[Symbol.asyncDispose]();
   }
 
-  /** The routers are tasks like any other: they report nothing, and try no route. */
+  /** The routers are tasks like any other: they report nothing, and try no route. A second call begins a new term. */
   keepRouters(): void {
+    this.#routerTerm.abort();
+    this.#routerTerm = new AbortController();
     const options = { store: this.api.store, clock: this.clock, logger: testLogger };
     const keeper = new RouterKeeper({ ...options, random: seededRandom("routers") });
     const updates = imageChangeKeeper({ ...options, checkWrites: checkWritesOf });
-    this.#routerKeeper = Promise.all([keeper.run(this.#term.stop), updates.run(this.#term.stop)]);
+    this.#routerKeeper = Promise.all([
+      this.#routerKeeper,
+      keeper.run(this.#routerTerm),
+      updates.run(this.#routerTerm),
+    ]);
   }
 
   skep(line: string, options: RunOptions = {}): Promise<SkepRun> {
