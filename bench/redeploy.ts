@@ -13,6 +13,7 @@ import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
 import { assert } from "../shared/errors/assert.js";
 import { HostContainers } from "./host-containers.js";
 import { Project, REPLICAS } from "./redeploy/project.js";
+import { Visitors } from "./redeploy/visitors.js";
 import { type Way, Workstation } from "./redeploy/workstation.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 
@@ -24,6 +25,8 @@ const LINES_TARGET = 15;
 const MONITOR_S = 5;
 
 interface Round {
+  /** Until every router answers only with the new version. The old tasks then still serve their assets. */
+  readonly servedS: number;
   /** Until the new version runs in all replicas, and the old one in none. */
   readonly liveS: number;
   readonly commandS: number;
@@ -36,6 +39,8 @@ interface Deployer {
   readonly project: Project;
   readonly hosts: readonly LabHost[];
   readonly deploy: () => Promise<string>;
+  /** Compose has no routers. */
+  readonly visit?: () => Visitors;
 }
 
 /** @param largeMib the further data of the large image; with 0, only the small one is measured */
@@ -58,6 +63,7 @@ export async function benchRedeploy(progress: Progress, largeMib: number): Promi
           project: own,
           hosts: station.clusterHosts,
           deploy: () => station.deploy(own, way),
+          visit: () => new Visitors(lab, station.ownHost.name, `${own.name}.test`),
         };
         const suffix = `${way === "archive" ? "" : `_${way}`}${dataMib === 0 ? "" : "_large"}`;
         figures.push(...(await inTurns(skep, compose, { suffix, target: TARGETS[way] }, progress)));
@@ -103,6 +109,7 @@ async function inTurns(
     ],
   });
   return [
+    figure("edit_to_served", "servedS", composeS),
     figure("edit_to_live", "liveS", composeS),
     figure("edit_to_return", "commandS", composeS, MONITOR_S),
     figure("unchanged", "unchangedS", of(peers, "unchangedS")),
@@ -116,9 +123,10 @@ async function inTurns(
   ];
 }
 
-async function runRound({ deploy, hosts, project }: Deployer): Promise<Round> {
+async function runRound({ deploy, hosts, project, visit }: Deployer): Promise<Round> {
   const containers = await HostContainers.watch(hosts, project.name);
   try {
+    using visitors = visit?.();
     project.edit();
     const editedMs = Date.now();
     const lines = (await deploy()).trimEnd().split("\n").length;
@@ -127,11 +135,14 @@ async function runRound({ deploy, hosts, project }: Deployer): Promise<Round> {
     await containers.waitUntil(isReplaced, AbortSignal.timeout(MINUTE_MS));
     const starts = containers.running.map(({ startedAtMs }) => startedAtMs);
     const liveS = Math.round(Math.max(...starts, containers.lastEndAtMs) - editedMs) / SECOND_MS;
+    const servedAtMs = visitors?.lastChangeAtMs ?? Math.max(...starts);
+    assert(servedAtMs > editedMs, "the visitors have got the new version");
+    const servedS = Math.round(servedAtMs - editedMs) / SECOND_MS;
     const againMs = Date.now();
     await deploy();
     const isKept = containers.running.every(({ startedAtMs }) => startedAtMs < againMs);
     assert(isKept, "a deployment without a change replaces no container");
-    return { liveS, commandS, lines, unchangedS: (Date.now() - againMs) / SECOND_MS };
+    return { servedS, liveS, commandS, lines, unchangedS: (Date.now() - againMs) / SECOND_MS };
   } finally {
     containers.close();
   }

@@ -34,7 +34,7 @@ export class Project {
 
   /** Changes one file of the application, to a text that no build has seen. */
   edit(): void {
-    const answer = `response.end("${this.name} ${++this.#version}")`;
+    const answer = `response.end("${this.name} ${++this.#version}\\n")`;
     const server = `require("http").createServer((_, response) => ${answer}).listen(3000);`;
     this.#write("web/main.cjs", `${STOP} ${server}`);
   }
