@@ -85,3 +85,18 @@ describe("an invalid line fails with a message that refers to --help", () => {
     expect(() => parse(line)).toThrow(new FlagError(message, "skep service create"));
   });
 });
+
+test.each([
+  ["--detach false", "--detach=false"],
+  ["web --no-trunc True", "--no-trunc=True"],
+  ["-dq false web", "--quiet=false"],
+])("%s is refused, because the value would become an argument", (line, meant) => {
+  expect(() => parse(line)).toThrow(`write ${meant}`);
+});
+
+test.each(["-d -- false", "--detach=true false", "-d web false", "-de false false"])(
+  "%s has the argument false",
+  (line) => {
+    expect(parse(line).args.at(-1)).toBe("false");
+  },
+);

@@ -76,6 +76,7 @@ class LineReader {
         ([own, { aliases = [] }]) => own === given || aliases.includes(given),
       ) ?? [];
     if (flag === undefined) throw this.#unknown(given);
+    if (input === undefined) this.#checkNoSeparateValue(name, flag);
     this.#set(name, flag, input ?? this.#valueAfter(flag, `--${given}`));
   }
 
@@ -95,6 +96,7 @@ class LineReader {
         this.#set(name, flag, attached ? rest.slice(1) : rest);
         return;
       }
+      if (rest === "") this.#checkNoSeparateValue(name, flag);
       this.#set(name, flag, this.#valueAfter(flag, `'${letter}' in ${word}`));
       letters = rest;
     }
@@ -113,6 +115,15 @@ class LineReader {
     const next = this.#words.shift();
     if (next === undefined) throw this.#error(`flag needs an argument: ${shown}`);
     return next;
+  }
+
+  /** Docker would turn the switch on, and take `false` for the name of a stack or an image. */
+  #checkNoSeparateValue(name: string, flag: Flag<unknown>): void {
+    const [next = ""] = this.#words;
+    if (flag.valueType !== undefined || !/^(?:true|false)$/i.test(next)) return;
+    throw this.#error(
+      `--${name} takes no separate value: write --${name}=${next}, or put -- before "${next}" if it is a name`,
+    );
   }
 
   #set(name: string, flag: Flag<unknown>, input: string): void {
