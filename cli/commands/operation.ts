@@ -3,15 +3,9 @@ import type { OperationSummary } from "../../shared/docker-api/operation.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { type Command, defineCommand, NO_ARGUMENTS, ONE_ARGUMENT } from "../command.js";
 import { printLine } from "../context.js";
-import { CommandStatusError, EXIT_FAILED } from "../errors.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { toggle } from "../flags/numbers.js";
-import {
-  followOperation,
-  readOperation,
-  reportResult,
-  resultOf,
-} from "../operations/follow-operation.js";
+import { followOperation, readOperation, resultOf } from "../operations/follow-operation.js";
 import { isUnknownRoute } from "../optional-answer.js";
 import { humanDuration } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
@@ -72,16 +66,9 @@ const attachCommand = defineCommand({
   arguments: ONE_ARGUMENT,
   completion: namesOf("operation"),
   flags: {},
-  async run(context, { args }) {
-    const { ID } = await readOperation(context.client, args[0] ?? "").catch(explainOldManager);
-    const ended = await followOperation(context, ID, { onInterrupt: "detach" });
-    if (ended.State !== "failed" || ended.NextID === undefined) {
-      reportResult(context, ended);
-      return;
-    }
-    printLine(context.stderr, resultOf(ended));
-    reportResult(context, await followOperation(context, ended.NextID, { onInterrupt: "detach" }));
-    throw new CommandStatusError(EXIT_FAILED);
+  async run(context, { args: [reference = ""] }) {
+    const { attachOperation } = await import("../stack/releases/attach-operation.js");
+    await attachOperation(context, reference).catch(explainOldManager);
   },
 });
 

@@ -106,7 +106,7 @@ async function followFailure(
   });
   const releases = await unless("failed", findReleases(context.client, stack));
   const { Keeps: kept = [], RollbackOf: target } =
-    releases?.findLast(({ UndoOf }) => UndoOf === number) ?? {};
+    releases?.findLast(({ UndoOf }) => UndoOf !== undefined && UndoOf === number) ?? {};
   if (undo.State !== "succeeded") {
     if (target !== undefined)
       return new PartialFailureError(await describeFailedRollback(context, undo, target));

@@ -26,7 +26,7 @@ export function listOperations(view: StoreView): Operation[] {
 }
 
 /**
- * @param reference an id, the subject of a running operation, or the beginning of an id
+ * @param reference an id, a subject, or the beginning of an id
  * @throws NotFoundError, AmbiguousError
  */
 export function resolveOperation(view: StoreView, reference: string): Operation {
@@ -38,7 +38,8 @@ export function resolveOperation(view: StoreView, reference: string): Operation 
 
   const all = listOperations(view);
   // The watch of the former release may still run beside a deployment, which is newer.
-  const newest = all.find(({ State, Subject }) => State === "running" && Subject === reference);
+  const ofSubject = all.filter(({ Subject }) => Subject === reference);
+  const newest = ofSubject.find(({ State }) => State === "running") ?? ofSubject[0];
   if (newest !== undefined) return newest;
   const matches = all.filter(({ ID }) => ID.startsWith(reference));
   if (matches.length > 1) throw new AmbiguousError("operation", reference, matches.length);
