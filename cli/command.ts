@@ -26,6 +26,8 @@ export interface CommandDefinition<F extends FlagSet> {
   readonly arguments: ArgumentCount;
   /** It also says which arguments may be the short names of a project. */
   readonly completion?: CompletionSource;
+  /** It removes the named objects or replaces their data, so a short name needs a confirmation. */
+  readonly destroys?: true;
   readonly flags: F;
   readonly flagPosition?: FlagPosition;
   run(

@@ -43,12 +43,14 @@ test.each([
   [["--masterauth", 's3"cret'], 'bad "s3\\"cret"', 'bad "(hidden)"'],
   [["sh", "-c", "serve --token 'two words'; true"], "bad two words", "bad (hidden)"],
   [["sh", "-c", "PGPASSWORD=s3cret psql"], "psql: bad s3cret", "psql: bad (hidden)"],
+  [["sh", "-c", "/bin/redis-cli -h db -a s3cret ping"], "bad s3cret", "bad (hidden)"],
   [["pg://shop:s3cret@db"], "bad s3cret", "bad (hidden)"],
 ])("with the arguments %j, the log line %j is shown as %j", async (Args, line, shown) => {
   expect(await reportOf({ Args }, line)).toEqual(["it failed", `  | ${shown}`]);
 });
 
 test.each([
+  "rsync -a uploads copy",
   "nginxx --keyspace orders",
   "serve --password-file passwords.txt --tls-key /run/secrets/tls.key",
   "mongod --auth --verbose --use-token=true",

@@ -5,6 +5,8 @@ const SECRET_NAME =
   /^(?!--no-)[\w.-]*(?:pass|passwd|password|passphrase|pwd|secret|token|key|auth)$/i;
 /** The next flag, a switch, the path of a key, or a variable that the task's shell expands. */
 const NO_PASSWORD = /^(?:--[a-z-]+(?:=.*)?|true|false|\.?\/[a-z\d_./-]+|\$\{?[A-Z_]+\}?)$/;
+/** These programs take their password as `-a X`. */
+const REDIS_CLIENT = /(?:^|\/)(?:redis|valkey|keydb)-(?:cli|benchmark)$/;
 /** Unlike a shell's parser, this accepts any text, because most arguments are no scripts. */
 const WORD = /(?:"[^"]*"|'[^']*'|\S)+/g;
 
@@ -22,11 +24,13 @@ function wordsOf(script: string): string[] {
 
 function secretValues(words: readonly string[]): string[] {
   const values: string[] = [];
+  const isRedisClient = words.some((word) => REDIS_CLIENT.test(word));
   let previous = "";
   for (const word of words) {
     const [, name = "", value = ""] = /^([^=]*)=(.*)$/s.exec(word) ?? [];
     if (SECRET_NAME.test(name)) values.push(value);
     if (previous.startsWith("-") && SECRET_NAME.test(previous)) values.push(word);
+    if (previous === "-a" && isRedisClient) values.push(word);
     previous = word;
   }
   return values;

@@ -61,6 +61,11 @@ test.each(["run", "restore", "verify"])("%s suggests the full name of a volume",
   expect((await world.skep(`backup ${verb} -d data`)).stderr).not.toContain("did you mean");
 });
 
+test.each(["restore", "verify"])("%s warns of a name that no volume has", async (verb) => {
+  expect((await world.skep(`backup ${verb} -d dtaa`)).stderr).toContain("no backups of dtaa");
+  expect((await world.skep(`backup ${verb} -d data`)).stderr).not.toContain("no backups");
+});
+
 test("restore names the group and its failed check before it asks", async () => {
   const question =
     "This restores data, log. What was written since the backup stays only in kept copies. Continue? [y/N] (shown)";

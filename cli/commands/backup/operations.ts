@@ -18,7 +18,7 @@ import { isoTime } from "../../flags/unix-time.js";
 import { isUnknownRoute } from "../../optional-answer.js";
 import { DETACH_FLAG, listBackups, printWarnings, report } from "./follow.js";
 import { forEachGroup, type Group, inGroups } from "./groups.js";
-import { warnOfLeftOut, warnOfShortNames } from "./warnings.js";
+import { warnOfLeftOut, warnOfShortNames, warnOfUnknownNames } from "./warnings.js";
 
 const CHOICE = {
   at: text("Use the newest backup up to this time, or up to this duration ago"),
@@ -71,6 +71,7 @@ export const restoreCommand = defineCommand({
   synopsis: "[OPTIONS] VOLUME [VOLUME...]",
   arguments: AT_LEAST_ONE_ARGUMENT,
   completion: namesOf("backup"),
+  destroys: true,
   flags: {
     ...CHOICE,
     "discard-current": toggle("Overwrite replicated or shared data without backing it up first"),
@@ -79,7 +80,7 @@ export const restoreCommand = defineCommand({
   async run(context, { args, flags }) {
     const choice = { ...queryOf(context, flags), "discard-current": flags["discard-current"] };
     const { Volumes } = await listBackups(context.client);
-    warnOfShortNames(context, args, Volumes);
+    warnOfUnknownNames(context, args, Volumes);
     const groups = inGroups(args, Volumes);
     if (flags.id !== undefined && groups.length > 1)
       throw new UsageError("--id names one backup, and these volumes are not used together");
@@ -106,7 +107,7 @@ export const verifyCommand = defineCommand({
   completion: namesOf("backup"),
   flags: CHOICE,
   async run(context, { args: [volume = ""], flags }) {
-    warnOfShortNames(context, [volume], (await listBackups(context.client)).Volumes);
+    warnOfUnknownNames(context, [volume], (await listBackups(context.client)).Volumes);
     const begun = await context.client.request("POST /skep/v1/backups/:id/verify", {
       id: volume,
       query: queryOf(context, flags),

@@ -1,6 +1,6 @@
 /** Warnings about volumes that a command for backups leaves out, or does not know. */
 import type { BackupStatus } from "../../../shared/docker-api/backups.js";
-import { REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
 import type { CommandContext } from "../../context.js";
 import { unless } from "../../optional-answer.js";
 import { printWarnings } from "./follow.js";
@@ -11,14 +11,44 @@ export function warnOfShortNames(
   given: readonly string[],
   known: readonly BackupStatus[],
 ): void {
-  const withBackups = known.filter(({ HasPolicy, Snapshots }) => HasPolicy || Snapshots.length > 0);
-  const names = [...new Set(withBackups.map(({ Name }) => Name.replace(/(?<=.)@.*/, "")))];
-  const warnings = given.flatMap((name) => {
-    const meant = names.filter((full) => full.endsWith(`_${name}`));
-    if (names.includes(name) || meant.length === 0) return [];
-    return `no backups of ${name} are known: did you mean ${meant.join(" or ")}?`;
-  });
+  for (const name of given) {
+    const meant = fullNamesOf(name, known);
+    if (meant.length > 0)
+      printWarnings(context, [
+        `no backups of ${name} are known: did you mean ${meant.join(" or ")}?`,
+      ]);
+  }
+}
+
+/** Managers accept such a name, because the repository may have backups that they have not listed. */
+export function warnOfUnknownNames(
+  context: CommandContext,
+  given: readonly string[],
+  known: readonly BackupStatus[],
+): void {
+  warnOfShortNames(context, given, known);
+  const names = [CLUSTER_BACKUP, ...namesWithBackups(known)];
+  const warnings = given
+    .filter((key) => !names.includes(volumeName(key)) && fullNamesOf(key, known).length === 0)
+    .map(
+      (key) =>
+        `no backups of ${key} are known, so this fails unless the repository has some: see \`skep backup ls\``,
+    );
   printWarnings(context, warnings);
+}
+
+function fullNamesOf(name: string, known: readonly BackupStatus[]): string[] {
+  const names = namesWithBackups(known);
+  return names.includes(name) ? [] : names.filter((full) => full.endsWith(`_${name}`));
+}
+
+function namesWithBackups(known: readonly BackupStatus[]): string[] {
+  const withBackups = known.filter(({ HasPolicy, Snapshots }) => HasPolicy || Snapshots.length > 0);
+  return [...new Set(withBackups.map(({ Name }) => volumeName(Name)))];
+}
+
+function volumeName(key: string): string {
+  return key.replace(/(?<=.)@.*/, "");
 }
 
 /** @param keys of the volumes that have a policy */
