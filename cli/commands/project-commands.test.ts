@@ -79,6 +79,8 @@ test("restart does not hold at canaries, and promotes none of another version", 
 
 test.each([
   ["logs wbe", "stack shop has no service wbe (it has cron, migrate, seed, web)"],
+  ["logs web.3", "web has no task web.3 (it has web.1, web.2)"],
+  ["logs --index 1 web.2", "--index needs one service"],
   ["logs --index 1", "--index needs one service"],
   ["ps -p other", "stack other is not deployed"],
   ["restart cron", "skep service run shop_cron"],

@@ -10,7 +10,8 @@ import { printLine } from "../context.js";
 import { PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { filterQuery } from "../flags/filter.js";
 import { toggle } from "../flags/numbers.js";
-import { createNameResolver, IDS_AS_NAMES, type NameResolver } from "../output/name-resolver.js";
+import { createNameResolver, IDS_AS_NAMES } from "../output/name-resolver.js";
+import { shortTaskName } from "../output/short-task-name.js";
 import { printTasks, TASK_LIST_FLAGS } from "../output/task-list.js";
 import { deployedStack, selectNamed } from "../stack/deployed-services.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
@@ -52,7 +53,11 @@ export const psCommand = defineCommand({
     const service = (id: string): Promise<string> => Promise.resolve(nameOf(byId.get(id)));
     const names =
       flags["no-resolve"] === true ? IDS_AS_NAMES : { ...createNameResolver(client), service };
-    await printTasks({ stdout, names, nameTask, wallMs: clock.wallMs() }, shown, flags);
+    await printTasks(
+      { stdout, names, nameTask: shortTaskName, wallMs: clock.wallMs() },
+      shown,
+      flags,
+    );
     if (flags.quiet === true || flags.format !== undefined || flags.filter !== undefined) return;
     for (const one of named)
       if (one.ScheduleStatus !== undefined)
@@ -62,16 +67,6 @@ export const psCommand = defineCommand({
         );
   },
 });
-
-/** The API counts the slots of a job from 0, but `skep exec` and `--index` count from 1. */
-async function nameTask(
-  { JobIteration, NodeID = "", ServiceID = "", Slot }: Task,
-  names: NameResolver,
-): Promise<string> {
-  const service = await names.service(ServiceID);
-  if (Slot === undefined) return `${service}.${await names.node(NodeID)}`;
-  return `${service}.${JobIteration === undefined ? Slot : Slot + 1}`;
-}
 
 /** The newest task of each slot and all that run. While a slot restarts, the failure before it says why. */
 function currentTasks(tasks: readonly Task[]): Task[] {

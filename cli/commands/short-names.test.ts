@@ -13,6 +13,7 @@ services:
   web: { image: web, secrets: [key], configs: [page], volumes: [data:/data] }
   worker: { image: web }
   mail: { image: web }
+  migrate: { image: once, deploy: { mode: replicated-job, replicas: 2 } }
 secrets: { key: { x-generate: true } }
 configs: { page: { content: hello } }
 volumes: { data: { x-backup: { schedule: "@yearly" } } }
@@ -24,6 +25,12 @@ const IN_PROJECT = {
 
 let swarm: SimulatedSwarm;
 const skep = (line: string): Promise<SkepRun> => swarm.skep(line, IN_PROJECT);
+const removeService = (name: string, answer = "y"): Promise<SkepRun> =>
+  swarm.skep(`service rm ${name}`, {
+    ...IN_PROJECT,
+    answers: { [`Do you mean shop_${name} of this project? [y/N] (shown)`]: answer },
+  });
+
 beforeAll(async () => {
   swarm = await SimulatedSwarm.start();
   expect(await skep("deploy --resolve-image=never")).toMatchObject({ status: 0 });
@@ -95,7 +102,7 @@ test("a name keeps the meaning that it has outside the project", async () => {
     stderr: "Using mail, which is not of this project: for shop_mail, write the full name\n",
   });
   expect(await swarm.skep("service rm mail")).toMatchObject({ status: 1 });
-  expect(await skep("service rm mail")).toMatchObject({ status: 0, stdout: "shop_mail\n" });
+  expect(await removeService("mail")).toMatchObject({ status: 0, stdout: "shop_mail\n" });
   expect((await skep("service rm mail")).stderr).toContain("service mail not found");
   expect((await skep("volume restore data /none")).stderr).toContain("Using data, which is not");
 });
@@ -103,5 +110,38 @@ test("a name keeps the meaning that it has outside the project", async () => {
 test("a short name takes precedence over the beginning of another object's id", async () => {
   const name = (await swarm.api.create("other")).slice(0, 4);
   await swarm.api.create(`shop_${name}`);
-  expect((await skep(`service rm ${name}`)).stdout).toBe(`shop_${name}\n`);
+  expect((await removeService(name)).stdout).toBe(`shop_${name}\n`);
+});
+
+test("task explain finds each task by the name that ps shows", async () => {
+  const { stdout } = await skep("ps --no-trunc --format {{.Name}},{{.ID}} migrate web");
+  const rows = stdout.trim().split("\n");
+  expect(rows).toHaveLength(3);
+  for (const [name, id] of rows.map((row) => row.split(",")))
+    expect((await skep(`task explain --format {{.ID}} ${name}`)).stdout).toBe(`${id}\n`);
+});
+
+test.each([
+  ["volume rm data", "shop_data"],
+  ["volume revert data", "shop_data"],
+  ["backup restore data", "shop_data"],
+  ["service rm worker", "shop_worker"],
+  ["secret rm key", "shop_key"],
+  ["secret rotate key -", "shop_key"],
+  ["config rm page", "shop_page"],
+  ["network rm default", "shop_default"],
+])("in a script, %s needs the full name", async (line, full) => {
+  expect(await skep(line)).toEqual({
+    status: 1,
+    stdout: "",
+    stderr: expect.stringContaining(`write the full name ${full}`),
+  });
+});
+
+test("in a terminal, a command that destroys asks once, with the full name", async () => {
+  const answers = { "This deletes shop_data with all its content. Continue? [y/N] (shown)": "n" };
+  const terminal = { ...IN_PROJECT, answers };
+  expect((await swarm.skep("volume rm data", terminal)).stderr).toContain("nothing was removed");
+  expect((await swarm.skep("volume rm -y data", terminal)).stderr).toContain("write the full name");
+  expect(await removeService("web", "n")).toMatchObject({ status: 1, stdout: "" });
 });

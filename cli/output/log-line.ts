@@ -4,6 +4,7 @@ import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 import { shortId } from "./human.js";
 import type { NameResolver } from "./name-resolver.js";
+import { replicaNumber } from "./short-task-name.js";
 
 export interface LogLineOptions {
   readonly client: Client;
@@ -14,6 +15,8 @@ export interface LogLineOptions {
   readonly taskIds: "none" | "short" | "full";
   /** Digits of the highest slot, for alignment. */
   readonly slotWidth: number;
+  /** The tasks of a job have the numbers that `skep ps` shows. */
+  readonly isInProject: boolean;
 }
 
 const CONTEXT_KEYS = ["node", "service", "task"].map((kind) => `com.docker.swarm.${kind}.id`);
@@ -45,28 +48,28 @@ export class LogLineFormatter {
       attributes.get(key),
     );
     for (const key of CONTEXT_KEYS) attributes.delete(key);
-    const { client, names } = this.#options;
+    const { names } = this.#options;
     const [service, node] = await Promise.all([names.service(serviceId), names.node(nodeId)]);
-    const suffix = await this.#taskSuffix(client, taskId, node);
+    const suffix = await this.#taskSuffix(taskId, node);
     const source = `${printable(`${service}${suffix}`)}    | `;
     if (!this.#options.details) return source;
     const pairs = [...attributes].map(([key, value]) => `${key}=${value}`);
     return `${source}${printable(pairs.sort().join(","))} `;
   }
 
-  async #taskSuffix(client: Client, taskId: string, node: string): Promise<string> {
+  async #taskSuffix(taskId: string, node: string): Promise<string> {
     const { slotWidth, taskIds } = this.#options;
     const id = taskIds === "none" ? "" : `.${taskIds === "full" ? taskId : shortId(taskId)}`;
-    const slot = String(await slotOf(client, taskId));
+    const slot = String(await slotOf(this.#options, taskId));
     return `.${slot}${id}@${node}${" ".repeat(Math.max(0, slotWidth - slot.length))}`;
   }
 }
 
 /** 0, as of a global service, if the task was removed meanwhile. */
-async function slotOf(client: Client, taskId: string): Promise<number> {
+async function slotOf({ client, isInProject }: LogLineOptions, taskId: string): Promise<number> {
   try {
-    const { Slot = 0 } = await client.request("GET /tasks/:id", { id: taskId });
-    return Slot;
+    const task = await client.request("GET /tasks/:id", { id: taskId });
+    return (isInProject ? replicaNumber(task) : task.Slot) ?? 0;
   } catch (error) {
     if (error instanceof DaemonResponseError && error.code === "not-found") return 0;
     throw error;

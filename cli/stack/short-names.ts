@@ -4,9 +4,10 @@
  */
 import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { confirm, shouldConfirm } from "../confirm.js";
 import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";
-import { DaemonResponseError } from "../errors.js";
+import { DaemonResponseError, UsageError } from "../errors.js";
 import type { FileReference } from "../flags/attachments.js";
 import type { CompletionSource, NamedObject } from "../flags/completion-sources.js";
 import type { FlagSet, FlagValues } from "../flags/flag.js";
@@ -35,10 +36,16 @@ interface Line<F extends FlagSet> {
   readonly args: readonly string[];
 }
 
+interface NamingCommand<F extends FlagSet> {
+  readonly completion?: CompletionSource;
+  readonly flags: F;
+  readonly destroys?: true;
+}
+
 /** Prints each full name that it puts in, so that no command changes an object without naming it. */
 export async function withFullNames<F extends FlagSet>(
   context: CommandContext,
-  command: { readonly completion?: CompletionSource; readonly flags: F },
+  command: NamingCommand<F>,
   line: Line<F>,
 ): Promise<Line<F>> {
   const { completion } = command;
@@ -47,7 +54,14 @@ export async function withFullNames<F extends FlagSet>(
     if (source?.kind !== "names" || LOOKUPS[source.of] === undefined) return word;
     stack ??= impliedStack(context);
     const name = await stack;
-    return name === undefined ? word : await fullName(context, name, source, word);
+    if (name === undefined) return word;
+    const [given = ""] = source.suffix === undefined ? [word] : word.split(source.suffix);
+    const full = await fullName(context, name, source, given);
+    if (full === undefined) return word;
+    if (command.destroys) await confirmFullName(context, command, line, full);
+    const note = full.endsWith(given) ? "" : " (full names count the tasks of a job from 0)";
+    printLine(context.stderr, `Using ${full} of this project${note}`);
+    return full + word.slice(given.length);
   };
   const args: string[] = [];
   for (const [index, word] of line.args.entries())
@@ -80,28 +94,52 @@ export async function impliedStack(context: CommandContext): Promise<string | un
   }
 }
 
+/** Nothing is destroyed under a name that the user has neither written nor seen. @throws UsageError */
+async function confirmFullName<F extends FlagSet>(
+  context: CommandContext,
+  command: NamingCommand<F>,
+  { flags }: Line<F>,
+  full: string,
+): Promise<void> {
+  if (!shouldConfirm(context, { yes: flags["yes"] === true }))
+    throw new UsageError(
+      `this command removes or replaces data, and takes a short name only if it can ask you: write the full name ${full}`,
+    );
+  const asksByItself = "yes" in command.flags;
+  if (!asksByItself) await confirm(context, `Do you mean ${full} of this project?`);
+}
+
+/** @returns undefined if the name is not short for an object of the stack */
 async function fullName(
   { client, stderr }: CommandContext,
   stack: string,
   source: Extract<CompletionSource, { kind: "names" }>,
-  word: string,
-): Promise<string> {
+  given: string,
+): Promise<string | undefined> {
   const exists = async (reference: string): Promise<boolean> =>
     (await LOOKUPS[source.of]?.(client, reference)) === true ||
     (source.orTask === true && (await isTask(client, reference)));
-  const [given = ""] = source.suffix === undefined ? [word] : word.split(source.suffix);
-  const full = scopedName(stack, given);
+  const scoped = scopedName(stack, given);
+  const mayBeTask = source.of === "task" || source.orTask === true;
+  const full = mayBeTask ? await withDockerSlot(client, scoped) : scoped;
   // After a refusal, the command's own request reports the cause.
-  if ((await unless("refused", exists(full))) !== true) return word;
+  if ((await unless("refused", exists(full))) !== true) return undefined;
   if (source.mayBeNew === true || (await exists(given))) {
     printLine(
       stderr,
       `Using ${given}, which is not of this project: for ${full}, write the full name`,
     );
-    return word;
+    return undefined;
   }
-  printLine(stderr, `Using ${full} of this project`);
-  return scopedName(stack, word);
+  return full;
+}
+
+/** A project counts the tasks of a job from 1, and Docker's API from 0. */
+async function withDockerSlot(client: Client, reference: string): Promise<string> {
+  const [, name, number] = /^([^.]+)\.(\d+)$/.exec(reference) ?? [];
+  if (name === undefined) return reference;
+  const service = await unless("refused", client.request("GET /services/:id", { id: name }));
+  return service?.Spec.Mode?.ReplicatedJob ? `${name}.${Number(number) - 1}` : reference;
 }
 
 async function mapNames(

@@ -13,6 +13,7 @@ export function removeCommand(kind: "secret" | "config"): Command {
     synopsis: `${noun} [${noun}...]`,
     arguments: AT_LEAST_ONE_ARGUMENT,
     completion: namesOf(kind),
+    destroys: true,
     flags: {},
     async run({ client, stdout }, { args }) {
       await forEachReference(args, async (reference) => {

@@ -19,6 +19,7 @@ export function rotateCommand(kind: "secret" | "config"): Command {
     synopsis: `[OPTIONS] ${kind.toUpperCase()} file|-`,
     arguments: { min: 2, max: 2 },
     completion: { kind: "positions", sources: [namesOf(kind), { kind: "files" }] },
+    destroys: true,
     flags: WAIT_FLAGS,
     async run(context, { flags, args: [reference = "", file = ""] }) {
       const body = { Data: await readData(context, file) };

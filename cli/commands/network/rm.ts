@@ -20,6 +20,7 @@ export const removeCommand = defineCommand({
   synopsis: "NETWORK [NETWORK...]",
   arguments: AT_LEAST_ONE_ARGUMENT,
   completion: namesOf("network"),
+  destroys: true,
   flags: FLAGS,
   async run({ client, stdout }, { flags, args }) {
     await forEachReference(args, async (reference) => {

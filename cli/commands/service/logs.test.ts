@@ -61,6 +61,10 @@ test.each<[string[], string]>([
   expect(await skep(...flags, "web")).toMatchObject({ status: 0, stdout });
 });
 
+test("a task can be named by its slot", async () => {
+  expect(await skep("--raw", "web.3")).toMatchObject({ status: 0, stdout: "two words\n\n" });
+});
+
 test("the terminal of a task is only shown raw", async () => {
   expect(await skep("--raw", "shell")).toEqual({ status: 0, stdout: "$ exit\n", stderr: "" });
   expect(await skep("shell")).toEqual({

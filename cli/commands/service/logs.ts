@@ -83,6 +83,7 @@ export async function printLogs(
     details,
     taskIds: flags["no-task-ids"] === true ? "none" : flags["no-trunc"] === true ? "full" : "short",
     slotWidth: String(lastSlot).length,
+    isInProject: stack !== undefined,
   });
   for await (const { stream, text: line } of logFrames(content)) {
     if (stream === "error")
@@ -108,11 +109,16 @@ export function logTargetOf({ ID: id, Spec: spec }: Service): LogTarget {
 async function findTarget(client: Client, reference: string): Promise<LogTarget> {
   const service = await ifFound(client.request("GET /services/:id", { id: reference }));
   if (service !== undefined) return { ...logTargetOf(service), id: reference };
-  const task = await ifFound(client.request("GET /tasks/:id", { id: reference }));
+  // Only this route knows the names of slots, such as `web.2`.
+  const inSlot = reference.includes(".")
+    ? await ifFound(client.request("GET /skep/v1/tasks/:id/explain", { id: reference }))
+    : undefined;
+  const id = inSlot?.ID ?? reference;
+  const task = await ifFound(client.request("GET /tasks/:id", { id }));
   if (task === undefined) throw new UsageError(`no such task or service: ${reference}`);
   return {
     kind: "task",
-    id: reference,
+    id,
     hasTerminal: task.Spec.ContainerSpec?.TTY === true,
     lastSlot: task.Slot ?? 0,
   };

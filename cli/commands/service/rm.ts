@@ -11,6 +11,7 @@ export const removeCommand = defineCommand({
   synopsis: "SERVICE [SERVICE...]",
   arguments: AT_LEAST_ONE_ARGUMENT,
   completion: namesOf("service"),
+  destroys: true,
   flags: {},
   async run({ client, stdout }, { args }) {
     await forEachReference(args, async (reference) => {

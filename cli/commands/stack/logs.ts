@@ -26,14 +26,14 @@ export const logsCommand = defineCommand({
 });
 
 /** @throws PartialFailureError after the other logs have ended */
-export async function printEachLog(
+export async function printEachLog<S extends Service>(
   context: CommandContext,
-  services: readonly Service[],
+  services: readonly S[],
   flags: { readonly follow?: boolean },
-  printLog: (service: Service) => Promise<void>,
+  printLog: (service: S) => Promise<void>,
 ): Promise<void> {
   const failed: string[] = [];
-  const print = async (service: Service): Promise<void> => {
+  const print = async (service: S): Promise<void> => {
     try {
       await printLog(service);
     } catch (error) {

@@ -19,6 +19,7 @@ export const revertCommand = defineCommand({
   synopsis: "[OPTIONS] VOLUME",
   arguments: ONE_ARGUMENT,
   completion: namesOf("volume"),
+  destroys: true,
   flags: { ...CHOICE, ...DETACH_FLAG, ...YES_FLAG },
   async run(context, { flags, args: [name = ""] }) {
     const plan = shouldConfirm(context, flags)

@@ -15,6 +15,7 @@ export const removeCommand = defineCommand({
   synopsis: "[OPTIONS] VOLUME [VOLUME...]",
   arguments: AT_LEAST_ONE_ARGUMENT,
   completion: namesOf("volume"),
+  destroys: true,
   flags: { ...COPY_FLAG, ...NODE_FLAG, ...YES_FLAG },
   async run(context, { flags, args }) {
     const { client, stdout } = context;
