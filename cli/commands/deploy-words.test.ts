@@ -56,3 +56,48 @@ test.each([
   expect(stderr).not.toMatch(/Spec|label/);
   expect(status).toBe(1);
 });
+
+test.each([
+  ["cpus: lots", 'cpus must be a number of CPUs such as 0.5, not "lots"'],
+  ["mem_limit: lots", 'mem_limit must be a size such as 64m or 1.5g, not "lots"'],
+  ["x-watch: false", "x-watch must be a duration from 1m to 1h, or off, not false"],
+  ["x-ready: { port: true }", "x-ready.port must be a port from 1 to 65535, not true"],
+  [
+    "x-route: a.test:99999",
+    'x-route must be a route (its port is not a number from 1 to 65535), not "a.test:99999"',
+  ],
+])("the error for %s says once what is expected", async (keys, message) => {
+  expect((await shop.deploy(web("web:1", keys))).stderr).toContain(`services.web.${message}\n`);
+});
+
+test("the history of a service has the words of the plan", async () => {
+  await using project = await ReleasedProject.start();
+  await project.deployed(web("web:1"), "--detach");
+  const keys = "mem_limit: 1g, ports: [{ target: 81, mode: host }], secrets: [key]";
+  await project.deployed(`${web("web:2", keys)}secrets: { key: { content: a } }`, "--detach");
+  await project.output("service update -d --force myshop_web");
+  expect((await project.output("service history myshop_web")).match(/(?<=^ {4}).*/gm)).toEqual([
+    "its tasks are started again",
+    "+ deploy.resources.limits.memory: 1G",
+    "~ image: web:1 → web:2",
+    "+ ports: 81 { mode: host }",
+    expect.stringMatching(/^\+ secrets: [^A-Z]* source: myshop_key }$/),
+  ]);
+});
+
+test.each(["none", "on-failure"])(
+  "a failed job with the restart condition %s has the name that ps shows, and unchanged services are left out",
+  async (condition) => {
+    await using project = await ReleasedProject.start();
+    const needs = "depends_on: { migrate: { condition: service_completed_successfully } }";
+    const job = `deploy: { mode: replicated-job, restart_policy: { condition: ${condition} } }`;
+    const file = (migration: string, image: string): string =>
+      `${web(image, needs)}  mail: { image: mail, ${needs} }\n  migrate: { image: ${migration}, ${job} }`;
+    await project.deployed(file("once", "web:1"));
+    const { stderr, stdout } = await project.deploy(file("crash", "web:2"), "--timeout 20s");
+    expect(stderr).toContain(" migrate.1 ");
+    expect(stderr).not.toContain("migrate.0");
+    expect(stderr).toMatch(/^web: .* migrate/m);
+    expect(stdout + stderr).not.toContain("mail: ");
+  },
+);

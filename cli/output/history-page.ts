@@ -1,6 +1,8 @@
 /** Renders `service history`: each revision with its author, age and changes. */
-import { differences, type SecretValues } from "../../shared/differences.js";
+import type { SecretValues } from "../../shared/differences.js";
 import type { ServiceRevision } from "../../shared/docker-api/service-history.js";
+import { COMMIT_LABEL } from "../../shared/model/commit-label.js";
+import { changesOfRevision } from "../../shared/plan-text/service-changes.js";
 import { humanDuration } from "./human.js";
 
 /** @param revisions newest first */
@@ -12,10 +14,7 @@ export function historyPage(
   return revisions
     .map((revision, i) => {
       const before = revisions[i + 1];
-      const changes =
-        before === undefined
-          ? []
-          : differences(taskDefinition(before), taskDefinition(revision), values);
+      const changes = before === undefined ? [] : changesOfRevision(before, revision, values);
       return [headOf(revision, wallMs), ...changes.map((line) => `    ${line}`)];
     })
     .flat()
@@ -23,22 +22,15 @@ export function historyPage(
     .join("");
 }
 
-/** The parts of a revision that define its tasks. */
-function taskDefinition({
-  TaskTemplate: template,
-  HostPorts,
-  RoutePorts,
-}: ServiceRevision): object {
-  return { ...template, ...(HostPorts && { HostPorts }), ...(RoutePorts && { RoutePorts }) };
-}
-
 function headOf(revision: ServiceRevision, wallMs: number): string {
   const { Revision: number, CreatedAt: at, By: by, RollbackOf: target } = revision;
   const ago = humanDuration(wallMs - Date.parse(at));
+  const commit = revision.TaskTemplate.ContainerSpec?.Labels?.[COMMIT_LABEL];
   const words = [
     `${revision.Current ? "*" : " "} ${number}`,
     `${ago} ago (${at})`,
     by === undefined ? "by the cluster" : `by ${by}`,
+    ...(commit === undefined ? [] : [`commit ${commit}`]),
     ...(target === undefined ? [] : [`rollback to ${target}`]),
     ...(revision.Tasks === 0 ? [] : [revision.Tasks === 1 ? "1 task" : `${revision.Tasks} tasks`]),
   ];

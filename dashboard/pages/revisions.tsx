@@ -2,10 +2,11 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { differences, type SecretValues } from "../../shared/differences.js";
+import type { SecretValues } from "../../shared/differences.js";
 import type { ServiceSummary } from "../../shared/docker-api/overview.js";
 import type { ServiceRevision } from "../../shared/docker-api/service-history.js";
 import { COMMIT_LABEL } from "../../shared/model/commit-label.js";
+import { changesOfRevision, settingsOfRevision } from "../../shared/plan-text/service-changes.js";
 import { RollBack } from "../actions/service-actions.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
@@ -45,9 +46,7 @@ export function Revisions({
             {formatTime(Date.parse(revision.CreatedAt))}, by {revision.By ?? "the cluster"}
             {revision.RollbackOf !== undefined && `; restores revision ${revision.RollbackOf}`}
           </small>
-          <pre>
-            {differences(contentOf(revisions[index + 1]), contentOf(revision), values).join("\n")}
-          </pre>
+          <pre>{linesOf(revisions[index + 1], revision, values).join("\n")}</pre>
         </section>
       ))}
     </>
@@ -59,6 +58,11 @@ function commitOf({ TaskTemplate }: ServiceRevision): VNode | undefined {
   return commit === undefined ? undefined : <code title={commit}>{shortCommit(commit)}</code>;
 }
 
-function contentOf(revision: ServiceRevision | undefined): object {
-  return { ...revision?.TaskTemplate, HostPorts: revision?.HostPorts ?? [] };
+function linesOf(
+  before: ServiceRevision | undefined,
+  revision: ServiceRevision,
+  values: SecretValues,
+): string[] {
+  if (before === undefined) return settingsOfRevision(revision, values);
+  return changesOfRevision(before, revision, values);
 }

@@ -106,8 +106,12 @@ async function reportOf(
 
   const error = task.status.error?.replaceAll(/\s*\n\s*/g, " ") ?? "";
   const container = view.revision(service.id, task.revision)?.template.ContainerSpec;
-  const shownName = taskName(view, task);
-  let cause = failure && showFailure(view, failure).Words;
+  const key = shortName(stackOf(service), name);
+  // The full name of a job's task counts from 0, and so differs from its name in `skep ps`.
+  const shownName = service.frame.Mode?.ReplicatedJob
+    ? `${key}.${task.slot}`
+    : taskName(view, task);
+  let cause = failure && showFailure(view, failure, shownName).Words;
   if (cause === undefined) {
     const check = await attempt(asker, signal, (limited) => readFailedCheck(asker, task, limited));
     cause =
@@ -122,7 +126,7 @@ async function reportOf(
     cause,
     log: log ?? "",
   });
-  return { service: shortName(stackOf(service), name), error, cause: masked, output };
+  return { service: key, error, cause: masked, output };
 }
 
 async function readFailedCheck(

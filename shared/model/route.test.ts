@@ -32,7 +32,7 @@ test.each([
 
 test.each([
   ["shop.test", "needs the port"],
-  ["shop.test:65536", "needs the port"],
+  ["shop.test:65536", "from 1 to 65535"],
   ["shop.test:1/a:2", "two ports"],
   ["https://shop.test:80", "leave out the scheme"],
   ["10.0.0.1:80", "not an address"],
@@ -49,7 +49,7 @@ test.each([
   ["{env.HOME}.test:80", "host name"],
   ['a".test:80', "host name"],
   ["a.test\n:80", "host name"],
-  ["a.test:80\n", "needs the port"],
+  ["a.test:80\n", "from 1 to 65535"],
   ["a.test/{http.request.host}:80", "a path is"],
   ["a.test/a*:80", "a path is"],
   ["a.test/../a:80", "a path is"],

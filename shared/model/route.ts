@@ -167,8 +167,9 @@ function parseTarget(port: string | undefined, options: Options, refuse: Refuse)
       refuse("redirect needs a URL without a query, such as https://example.com/shop");
     return { kind: "redirect", url };
   }
-  if (!/^[1-9]\d*$/.test(port ?? "") || Number(port) > PORT_MAX)
-    refuse("it needs the port on which the tasks listen, as in shop.example.com:3000");
+  if (!port) refuse("it needs the port on which the tasks listen, as in shop.example.com:3000");
+  if (!/^[1-9]\d*$/.test(port) || Number(port) > PORT_MAX)
+    refuse(`its port is not a number from 1 to ${PORT_MAX}`);
   return {
     kind: "tasks",
     port: Number(port),

@@ -20,6 +20,8 @@ const ROUTES = `Labels.${ROUTE_LABEL}`;
 const SET_BY_SKEP: ReadonlySet<string> = new Set([
   FORCE_UPDATE,
   "TaskTemplate.Placement.Platforms",
+  `${CONTAINER}.Configs.ConfigID`,
+  `${CONTAINER}.Secrets.SecretID`,
   `${MOUNTS}.VolumeOptions.Labels.${STACK_LABEL}`,
   ...[...MARKS.service, IMAGE_LABEL, STACK_LABEL].map((label) => `Labels.${label}`),
   ...[...MARKS.container, STACK_LABEL].map((label) => `${CONTAINER}.Labels.${label}`),

@@ -180,6 +180,8 @@ export function parsed(expected: string, parse: (text: string) => string): Shape
         return scalar(parse(String(given)), node);
       } catch (error) {
         if (!(error instanceof InvalidArgumentError)) throw error;
+        // The parser of a flag may only repeat what is expected.
+        if (error.message.includes(expected)) return refuse(node, reading, expected);
         return refuse(node, reading, `${expected} (${error.message})`);
       }
     },

@@ -1,12 +1,19 @@
 /** `x-route` of a service: a route, or a list of routes. */
-import { parseRoute } from "../../../shared/model/route.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { InvalidRouteError, parseRoute } from "../../../shared/model/route.js";
 import { addressOf } from "../../flags/routes.js";
 import { listOf } from "../core/collections.js";
 import { parsed, refuse, type Shape } from "../core/shape.js";
 import { list, scalar, textOf, type YamlNode } from "../core/yaml-tree.js";
 
 const route = parsed("a route", (text) => {
-  parseRoute(text.trim());
+  try {
+    parseRoute(text.trim());
+  } catch (cause) {
+    if (!(cause instanceof InvalidRouteError)) throw cause;
+    // The error of a Compose file quotes the value itself.
+    throw new InvalidArgumentError(cause.problem, { cause });
+  }
   return text.trim();
 });
 

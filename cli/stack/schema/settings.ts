@@ -1,7 +1,11 @@
 /** Skep's own keys of a Compose file, from the table of settings. */
 import type { ComposeSection, Group, Setting } from "../../../shared/model/settings/setting.js";
 import { GROUPS } from "../../../shared/model/settings/settings.js";
-import type { Notation } from "../../../shared/model/settings/syntax.js";
+import {
+  type Notation,
+  type Syntax,
+  syntaxProblem,
+} from "../../../shared/model/settings/syntax.js";
 import { nearest } from "../../../shared/model/similar-word.js";
 import { type Fields, replacedList, struct } from "../core/collections.js";
 import {
@@ -11,6 +15,7 @@ import {
   flag,
   plain,
   type Reading,
+  refuse,
   scalarOr,
   type Shape,
   textOrNumber,
@@ -83,11 +88,23 @@ function refuseKey(
 }
 
 /** The values are checked once the files are merged, because a later file may replace them. */
-function shapeOf({
-  syntax: { expected, notation, words },
-}: Setting): Shape<boolean | number | string> {
+function shapeOf({ syntax }: Setting): Shape<boolean | number | string> {
+  const { expected, notation, words } = syntax;
   if (words !== undefined) return choice(...words);
-  return { ...((notation && SHAPES[notation]) ?? textOrNumber), expected };
+  return { ...((notation && SHAPES[notation]) ?? textShape(syntax)), expected };
+}
+
+/** Its error advises quotes only if the setting would accept the quoted value. */
+function textShape(syntax: Syntax<unknown>): Shape<string> {
+  const accepts = (text: string): boolean => syntaxProblem(syntax, text) === undefined;
+  return {
+    ...textOrNumber,
+    read(node, reading) {
+      const isText = node.kind === "scalar" && ["number", "string"].includes(typeof node.value);
+      if (isText) return textOrNumber.read(node, reading);
+      return refuse(node, reading, syntax.expected, accepts);
+    },
+  };
 }
 
 function withAliases<T>(shape: Shape<T>, settings: readonly Setting[]): Shape<T> {

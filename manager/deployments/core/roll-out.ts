@@ -78,6 +78,8 @@ function rowsOf(
     const name = shortName(operation.Subject, id);
     const kind = seen.states.get(id)?.kind;
     if (kind === "failed") shown.set(name, { Name: name, Text: "failed", IsRoutine: true });
+    else if (kind === undefined && kept.has(id))
+      shown.set(name, { Name: name, Text: "unchanged", IsRoutine: true });
     else if (kind === "converged")
       shown.set(name, { Name: name, Text: text, IsRoutine: kept.has(id) });
     else shown.set(name, { Name: name, Text: text, IsRoutine: waitedMs(input) < ROUTINE_WAIT_MS });
@@ -91,13 +93,14 @@ function failureOf(
   { rows, verdict }: RolloutStep<StagedService>,
 ): DeploymentFailure {
   const isOpen = (name: string): boolean => seen.states.get(name)?.kind !== "converged";
+  const changed = new Set(services.filter(({ write }) => write !== "keep").map(({ name }) => name));
+  // An unchanged service whose turn has not come runs as before.
   const lines = rows
-    .filter(({ id }) => isOpen(id))
+    .filter(({ id }) => isOpen(id) && (changed.has(id) || seen.states.has(id)))
     .map(({ id, text }) => `${shortName(operation.Subject, id)}: ${text}`);
   if (verdict === "waiting")
     lines.unshift(`no progress for ${goDuration(state.timeoutMs * NS_PER_MS)}`);
   const open = services.filter(({ name }) => isOpen(name));
-  const changed = new Set(services.filter(({ write }) => write !== "keep").map(({ name }) => name));
   // A change may break the services that depend on it.
   const isAffected = ({ dependencies, name }: StagedService): boolean =>
     changed.has(name) || dependencies.some((dependency) => changed.has(dependency.name));

@@ -9,6 +9,7 @@ import { describeTimedCanaries } from "../../model/canary.js";
 import { repairTimeMs } from "../../model/readiness.js";
 import { nextRunText, utcTime } from "../../model/schedule-text.js";
 import { canonicalText } from "../../model/stable-hash.js";
+import { shortName, STACK_LABEL } from "../../model/stack.js";
 import { awaitedPrimary } from "./awaited-primary.js";
 import { countTasks, type Observation, unreadyTasks } from "./count-tasks.js";
 import { type ProgressRow, reasonText } from "./rows.js";
@@ -213,11 +214,16 @@ function withoutPrimary(
 }
 
 /** Docker's progress display waits for such a job forever. */
-function lossMessage({ Spec: { Name: name = "" } }: Service, task: Task): string {
+function lossMessage({ Spec: { Labels, Name: name = "" } }: Service, task: Task): string {
   const { ID: id, NodeID: node = "", Slot: slot, Status: status } = task;
-  const place = slot === undefined ? node : String(slot);
+  const stack = Labels?.[STACK_LABEL];
+  // As in `skep ps`, short names count from 1.
+  const taskName =
+    stack === undefined || slot === undefined
+      ? `${name}.${slot ?? node}`
+      : `${shortName(stack, name)}.${slot + 1}`;
   const why = status.Err === undefined || status.Err === "" ? "" : `: ${reasonText(status.Err)}`;
-  return `job task ${name}.${place} (${id}) ${status.State}${why}; it will not be retried`;
+  return `job task ${taskName} (${id}) ${status.State}${why}; it will not be retried`;
 }
 
 /** A completed job cannot fail again, so no monitor period is needed. */

@@ -149,9 +149,9 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       expect(await page.getByRole("img", { name: /created/ }).count()).toBe(6);
       await reviewPage(page, "waterfall");
       await open("services/web/revisions");
-      await see(/Revision 2 current.*\+ ContainerSpec.Env\[GREETING\]/);
+      await see(/Revision 2 current.*\+ environment.GREETING(?!:)/);
       await click("Show values");
-      await see(/Revision 2 current.*\+ ContainerSpec.Env\[GREETING=<img/);
+      await see(/Revision 2 current.*\+ environment.GREETING: <img/);
       await reviewPage(page, "revisions");
       await click("Restore");
       await apply(/3 created/);

@@ -56,20 +56,19 @@ export function showServiceExplanation(
   };
 }
 
-export function showFailure(view: StoreView, task: Task): TaskFailure {
+export function showFailure(view: StoreView, task: Task, name = taskName(view, task)): TaskFailure {
   const { container, error = "", state } = task.status;
   const ExitCode = container?.exitCode;
   const Signal = signalOf(ExitCode);
-  const Name = taskName(view, task);
   const cause = ExitCode === undefined ? error : inPlainWords(error, ExitCode);
   const isRemoved = task.nodeId !== undefined && view.node(task.nodeId) === undefined;
   const host = isRemoved ? "a removed node" : (nodeOf(view, task).Node ?? "");
   const where = `${state === "failed" ? "failed" : "was rejected"} on ${host}`;
   return {
     ID: task.id,
-    Name,
+    Name: name,
     Revision: task.revision,
-    Words: `${Name} ${where}: ${cause}`,
+    Words: `${name} ${where}: ${cause}`,
     ...(ExitCode !== undefined && { ExitCode }),
     ...(Signal !== undefined && { Signal }),
   };
