@@ -83,6 +83,16 @@ function lastingFacts({ facts, kind }: StoredRecord): object {
       return without(facts, "check");
     case "address-job":
       return without(facts, "removals");
+    case "operation": {
+      const { operation, watch } = facts;
+      if (watch === undefined || operation.State !== "running") return facts;
+      // The watch goes on: it notices the hosts that the sample lacks, and its time runs out.
+      return {
+        ...facts,
+        operation: without(operation, "Rows", "State"),
+        watch: without(watch, "hosts"),
+      };
+    }
     case "repository":
       return { ...facts, backups: lastingBackups(facts.backups) };
     case "volume": {
