@@ -9,7 +9,7 @@ import type { Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import { fail } from "../../operations/core/step.js";
 import { presentLifetime } from "../../releases/core/migrations.js";
-import { releasesOf } from "../../releases/core/read-releases.js";
+import { withReleasedDependents } from "../../releases/core/read-releases.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type DeploymentStep, type StageInput, waitAtMost } from "./deployment-step.js";
 
@@ -60,7 +60,7 @@ export function untilStopped(
  */
 export function untilMigrated(input: StageInput, name: string): DeploymentStep | undefined {
   const { operation, state, view } = input;
-  const migration = withDependents(view, operation.Subject, name).find((job) =>
+  const migration = withReleasedDependents(view, operation.Subject, name).find((job) =>
     isRunningJob(view, job),
   );
   if (migration === undefined) return undefined;
@@ -71,15 +71,6 @@ export function untilMigrated(input: StageInput, name: string): DeploymentStep |
       `the job ${migration} is still running, and a deployment does not cut it off: wait for it, or end it with \`skep service rm ${migration}\``,
     )
   );
-}
-
-/** An earlier deployment has started the jobs, so the dependencies are those of the stored releases. */
-function withDependents(view: StoreView, stack: string, name: string): string[] {
-  const names = new Set([name]);
-  for (const { Source } of releasesOf(view, stack))
-    for (const { DependsOn, Name } of Source?.Services ?? [])
-      if (DependsOn.some((dependency) => names.has(dependency.Name))) names.add(Name);
-  return [...names];
 }
 
 function isRunningJob(view: StoreView, name: string): boolean {

@@ -74,6 +74,13 @@ export const DEPLOYMENT_MUTANTS: readonly Mutant[] = [
     caughtBy: "test/sim/releases/scenarios.sim.test.ts",
   },
   {
+    name: "a migration is retried while its database is about to stop",
+    file: "manager/orchestration/orchestrator/core/repair-slot.ts",
+    find: "awaitsDependency(context.view, context.service)",
+    replace: "false",
+    caughtBy: "test/sim/releases/scenarios.sim.test.ts",
+  },
+  {
     name: "a deployment waits for the lost task of a completed migration",
     file: "shared/rollout/core/count-tasks.ts",
     find: "slots.set(task.Slot ?? 0, task);",

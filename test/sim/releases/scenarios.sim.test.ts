@@ -67,6 +67,28 @@ test("a migration whose host stays lost completes on another one", async () => {
   expect(await resultOf(id)).toBe("succeeded");
 });
 
+test("the next attempt of a failed migration waits for the update of its database", async () => {
+  const { cluster, context } = world;
+  const failing = world.clients.deploy({ ...SECOND_VERSION, defect: "migrate-fails" });
+  await hostOfTask(MIGRATION, 2);
+  void cluster.consensus.update((tx) => requestCancellation(tx, failing));
+  await world.until(() => runningTasks(context, MIGRATION).length === 0);
+  // The pull of the database's image outlasts the restart delay, and an attempt outlasts the pull.
+  for (const { engine } of context.workers) {
+    const { behaviourOf } = engine;
+    engine.behaviourOf = (run) => {
+      const image = run.template.template.ContainerSpec?.Image;
+      return {
+        ...behaviourOf(run),
+        ...(image === "db:3" && { prepareMs: 15_000 }),
+        ...(image === "migrate-fails:2" && { endsAfterMs: 20_000 }),
+      };
+    };
+  }
+  const id = world.clients.deploy({ ...FIRST_VERSION, tag: 3, databaseTag: 3 });
+  expect(await resultOf(id)).toBe("succeeded");
+});
+
 test("a deployment waits for routers that restart", async () => {
   const id = world.clients.deploy(SECOND_VERSION);
   const { context } = world;

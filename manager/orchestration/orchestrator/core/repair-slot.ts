@@ -12,6 +12,7 @@ import { isTerminal } from "../../../../shared/model/task-state.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { admitStops } from "./admit-stops.js";
 import { passVolumesOn, placeOfTask } from "./inherited-volumes.js";
+import { awaitsDependency } from "./job-dependencies.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { stopTimeoutMs } from "./orchestration-settings.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
@@ -33,6 +34,8 @@ export const NO_REPAIR: Repair = { actions: [] };
 
 /** The placement of another service's task causes no event for this one. */
 const PEER_WAIT_MS = 100;
+/** The update of another service causes no event for a job either. */
+const DEPENDENCY_WAIT_MS = 1_000;
 
 export function repairSlot(slot: Slot, context: ServiceContext): Repair {
   const newest = slot.active.at(-1);
@@ -261,6 +264,8 @@ function startOrWait(task: Task, slot: Slot, context: ServiceContext): Repair {
     remainingStopMs(task, slot, context),
   );
   if (remainingMs > 0) return { actions: [], wakeInMs: remainingMs };
+  if (awaitsDependency(context.view, context.service))
+    return { actions: [], wakeInMs: DEPENDENCY_WAIT_MS };
   return { actions: [{ kind: "start-task", taskId: task.id, goal: context.goal }] };
 }
 
