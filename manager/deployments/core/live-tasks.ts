@@ -8,8 +8,8 @@ import { shortName } from "../../../shared/model/stack.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import { fail } from "../../operations/core/step.js";
+import { withReleasedDependents } from "../../orchestration/orchestrator/core/job-dependencies.js";
 import { presentLifetime } from "../../releases/core/migrations.js";
-import { withReleasedDependents } from "../../releases/core/read-releases.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type DeploymentStep, type StageInput, waitAtMost } from "./deployment-step.js";
 

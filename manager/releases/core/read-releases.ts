@@ -23,12 +23,3 @@ export function releasesOf(view: StoreView, stack: string): Release[] {
 export function allReleases(view: StoreView): Release[] {
   return listRecords(view, "release").map(({ facts }) => facts.release);
 }
-
-/** The service, and the services whose `depends_on` leads to it. Any stored release may have started a job that still runs. */
-export function withReleasedDependents(view: StoreView, stack: string, name: string): string[] {
-  const names = new Set([name]);
-  for (const { Source } of releasesOf(view, stack))
-    for (const { DependsOn, Name } of Source?.Services ?? [])
-      if (DependsOn.some((dependency) => names.has(dependency.Name))) names.add(Name);
-  return [...names];
-}

@@ -6,25 +6,38 @@ import { canaryRevision } from "../../../../shared/model/canary.js";
 import { compareRevisions } from "../../../../shared/model/revision.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
-import { withReleasedDependents } from "../../../releases/core/read-releases.js";
-import { servicesOf } from "../../../releases/core/stack-content.js";
+import { listRecords } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { isUpdatePaused } from "./updater/update-settings.js";
 
 export function awaitsDependency(view: StoreView, job: Service): boolean {
   const stack = job.frame.Labels?.[STACK_LABEL];
   if (stack === undefined || !isJob(job.frame) || job.schedule !== undefined) return false;
   // An update that began before the job may need the job's result to become ready.
-  const changedLater = servicesOf(view, stack).filter(({ version }) => version > job.version);
+  const changedLater = view
+    .services()
+    .filter(({ frame, version }) => version > job.version && frame.Labels?.[STACK_LABEL] === stack);
   return changedLater
     .filter((service) => hasTasksToReplace(view, service))
     .flatMap(({ frame }) => withReleasedDependents(view, stack, serviceName(frame)))
     .includes(serviceName(job.frame));
 }
 
+/** The service, and the services whose `depends_on` leads to it. Any stored release may have started a job that still runs. */
+export function withReleasedDependents(view: StoreView, stack: string, name: string): string[] {
+  const services = listRecords(view, "release")
+    .filter(({ facts }) => facts.release.Stack === stack)
+    .flatMap(({ facts }) => facts.release.Source?.Services ?? []);
+  const names = new Set([name]);
+  // The services of a release are in start order, so one pass finds the indirect dependents too.
+  for (const { DependsOn, Name } of services)
+    if (DependsOn.some((dependency) => names.has(dependency.Name))) names.add(Name);
+  return [...names];
+}
+
 function hasTasksToReplace(view: StoreView, service: Service): boolean {
   const { id, revision, update } = service;
-  if (isUpdatePaused(update) || canaryRevision(service) !== undefined) return false;
+  if (update?.state === "paused" || update?.state === "rollback_paused") return false;
+  if (canaryRevision(service) !== undefined) return false;
   const wanted = view.revision(id, revision);
   return view
     .tasksOfService(id)
