@@ -13,7 +13,7 @@ import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
 import { assert } from "../shared/errors/assert.js";
 import { HostContainers } from "./host-containers.js";
 import { Project, REPLICAS } from "./redeploy/project.js";
-import { Visitors } from "./redeploy/visitors.js";
+import { visitRouters } from "./redeploy/visitors.js";
 import { type Way, Workstation } from "./redeploy/workstation.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 
@@ -39,8 +39,8 @@ interface Deployer {
   readonly project: Project;
   readonly hosts: readonly LabHost[];
   readonly deploy: () => Promise<string>;
-  /** Compose has no routers. */
-  readonly visit?: () => Visitors;
+  /** Resolves to the time from which visitors get the edit. Compose has no routers. */
+  readonly visit?: () => Promise<number>;
 }
 
 /** @param largeMib the further data of the large image; with 0, only the small one is measured */
@@ -63,7 +63,7 @@ export async function benchRedeploy(progress: Progress, largeMib: number): Promi
           project: own,
           hosts: station.clusterHosts,
           deploy: () => station.deploy(own, way),
-          visit: () => new Visitors(lab, station.ownHost.name, `${own.name}.test`),
+          visit: () => visitRouters(lab, station.ownHost.name, own),
         };
         const suffix = `${way === "archive" ? "" : `_${way}`}${dataMib === 0 ? "" : "_large"}`;
         figures.push(...(await inTurns(skep, compose, { suffix, target: TARGETS[way] }, progress)));
@@ -126,18 +126,21 @@ async function inTurns(
 async function runRound({ deploy, hosts, project, visit }: Deployer): Promise<Round> {
   const containers = await HostContainers.watch(hosts, project.name);
   try {
-    using visitors = visit?.();
     project.edit();
     const editedMs = Date.now();
-    const lines = (await deploy()).trimEnd().split("\n").length;
+    // Visitors would slow the build down, so they begin with the first new container.
+    const started = containers.waitUntil(
+      () => containers.running.length > 0,
+      AbortSignal.timeout(5 * MINUTE_MS),
+    );
+    const [output, visitedAtMs = 0] = await Promise.all([deploy(), started.then(() => visit?.())]);
+    const lines = output.trimEnd().split("\n").length;
     const commandS = (Date.now() - editedMs) / SECOND_MS;
     const isReplaced = (): boolean => containers.running.length === REPLICAS;
     await containers.waitUntil(isReplaced, AbortSignal.timeout(MINUTE_MS));
     const starts = containers.running.map(({ startedAtMs }) => startedAtMs);
     const liveS = Math.round(Math.max(...starts, containers.lastEndAtMs) - editedMs) / SECOND_MS;
-    const servedAtMs = visitors?.lastChangeAtMs ?? Math.max(...starts);
-    assert(servedAtMs > editedMs, "the visitors have got the new version");
-    const servedS = Math.round(servedAtMs - editedMs) / SECOND_MS;
+    const servedS = Math.round(Math.max(...starts, visitedAtMs) - editedMs) / SECOND_MS;
     const againMs = Date.now();
     await deploy();
     const isKept = containers.running.every(({ startedAtMs }) => startedAtMs < againMs);

@@ -32,9 +32,15 @@ export class Project {
     this.edit();
   }
 
+  /** The line with which the last edit answers every request. */
+  get answer(): string {
+    return `${this.name} ${this.#version}`;
+  }
+
   /** Changes one file of the application, to a text that no build has seen. */
   edit(): void {
-    const answer = `response.end("${this.name} ${++this.#version}\\n")`;
+    this.#version++;
+    const answer = `response.end("${this.answer}\\n")`;
     const server = `require("http").createServer((_, response) => ${answer}).listen(3000);`;
     this.#write("web/main.cjs", `${STOP} ${server}`);
   }
