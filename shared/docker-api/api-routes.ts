@@ -64,6 +64,7 @@ import type { OneOffRequest, OneOffStatus } from "./one-off.js";
 import type { FollowedOperation, Operation, OperationSummary } from "./operation.js";
 import type { OverviewUpdate } from "./overview.js";
 import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-and-explain.js";
+import type { Problem, ProblemList, SilenceRequest } from "./problem.js";
 import type { RaftReport } from "./raft-report.js";
 import type { RegistryAuth, RegistryLogin } from "./registry.js";
 import type {
@@ -153,6 +154,9 @@ export interface ServedRoutes {
   "GET /skep/v1/operations": { response: readonly OperationSummary[] };
   "GET /skep/v1/operations/:id": { response: FollowedOperation };
   "POST /skep/v1/operations/:id/cancel": { response: undefined };
+  "GET /skep/v1/problems": { response: ProblemList };
+  "GET /skep/v1/problems/history": { response: readonly Problem[] };
+  "POST /skep/v1/problems/:id/silence": { body: SilenceRequest; response: Problem };
   "GET /skep/v1/webhooks": { response: readonly ShownWebhook[] };
   "POST /skep/v1/webhooks": { body: WebhookRequest; response: undefined };
   "DELETE /skep/v1/webhooks/:id": { response: undefined };

@@ -1,0 +1,53 @@
+/** The problems of a cluster: what needs a person. All of it is an extension of Skep. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { choice, Nanoseconds, reply, struct, Text, TextList, Timestamp } from "./schema.js";
+
+/** `critical`: visitors or data are affected now. `warning`: they will be, or a safeguard is gone. */
+export const Severity = choice("critical", "warning");
+export type Severity = Static<typeof Severity>;
+
+export const Problem = reply(
+  {
+    /** It differs each time that the same condition returns. */
+    ID: Text,
+    /** Such as `node.down`. A later release may add kinds. */
+    Kind: Text,
+    /** `Type` is a word such as `node`, `service`, `stack`, `volume`, `certificate` or `cluster`. */
+    Subject: Type.Object({ Type: Text, Name: Text }),
+    Severity,
+    /** When the condition was first seen. */
+    Since: Timestamp,
+    /** A sentence that names the subject, without a final period. */
+    Cause: Text,
+    /** Whole sentences. Each command is between backticks. */
+    Remedy: Text,
+    /** What follows from this problem, and so is no problem of its own. */
+    Effects: TextList,
+    /** The stacks that the problem or its effects concern. */
+    Stacks: TextList,
+  },
+  {
+    /** The last output of a crashed task. Only clients that may read its logs get it. */
+    LastLines: TextList,
+    /** Present only while the silence lasts. */
+    SilencedUntil: Timestamp,
+    ClosedAt: Timestamp,
+  },
+);
+export type Problem = Static<typeof Problem>;
+
+/** The response to `GET /skep/v1/problems`. */
+export interface ProblemList {
+  /** Critical problems come first, and silenced problems last. */
+  readonly Open: readonly Problem[];
+  /** Conditions that hold now, but have not lasted long enough to open. Their `ID` is empty. */
+  readonly Pending: readonly Problem[];
+}
+
+/** The body of `POST /skep/v1/problems/{id}/silence`. */
+export const SilenceRequest = struct({
+  /** The time from now. 0 ends the silence. */
+  For: Nanoseconds,
+});
+export type SilenceRequest = Static<typeof SilenceRequest>;
