@@ -41,6 +41,20 @@ describeIf("on a host that supports networks", OBSTACLE?.text, () => {
       reason: "this host refuses the configuration of networks: Error: syntax error",
     });
   });
+
+  test("a probe that times out is repeated, and only an answer makes networks unavailable", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "skep-nft-"));
+    const script = `#!/bin/sh\nsleep 0.5; echo "a late refusal" >&2; exit 1\n`;
+    writeFileSync(join(folder, "nft"), script, { mode: 0o755 });
+    const answered = await probeNetwork(folder, [1, 30_000]);
+    const unanswered = await probeNetwork(folder, [1, 1]);
+    rmSync(folder, { recursive: true });
+    expect(answered).toEqual({
+      kind: "unavailable",
+      reason: "this host refuses the configuration of networks: a late refusal",
+    });
+    expect(unanswered).toMatchObject({ kind: "available" });
+  });
 });
 
 /** Why this process cannot configure networks, and how the probe must explain that. */

@@ -8,7 +8,6 @@ import { constants } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 
-import { SECOND_MS } from "../../../shared/core/time.js";
 import {
   assessNetwork,
   NETWORK_PROGRAMS,
@@ -23,21 +22,24 @@ import {
 } from "./core/probe-configuration.js";
 
 /**
- * The probe takes milliseconds, and seconds on a busy host whose kernel loads modules first. The
- * limit keeps a host in trouble from blocking the start.
+ * The limit of each attempt. The probe takes milliseconds, and much longer on a busy host whose
+ * kernel loads modules first. Their sum is below the time that systemd allows for the start.
  */
-const PROBE_TIMEOUT_MS = 30_000;
+const PROBE_TIMEOUTS_MS = [30_000, 60_000, 120_000];
 /** A daemon's PATH often lacks the sbin folders. */
 const SYSTEM_FOLDERS = ["/usr/sbin", "/sbin", "/usr/bin", "/bin"];
 const SCRIPT = 'printf %s "$1" | ip -batch - && printf %s "$2" | nft -f -';
 
 /** @param path searched for programs, in the form of `PATH` */
-export async function probeNetwork(path: string): Promise<NetworkCapability> {
+export async function probeNetwork(
+  path: string,
+  timeoutsMs: readonly number[] = PROBE_TIMEOUTS_MS,
+): Promise<NetworkCapability> {
   const folders = [...path.split(delimiter).filter((folder) => folder !== ""), ...SYSTEM_FOLDERS];
   const paths = await Promise.all(NETWORK_PROGRAMS.map((name) => findProgram(name, folders)));
   const missingPrograms = NETWORK_PROGRAMS.filter((_name, at) => paths[at] === undefined);
   const refusalOf = (tried: ProbeConfiguration): Promise<string | undefined> =>
-    missingPrograms.length > 0 ? Promise.resolve(undefined) : refusalBy(folders, tried);
+    missingPrograms.length > 0 ? Promise.resolve(undefined) : refusalBy(folders, tried, timeoutsMs);
   const [refusal, encryptionRefusal] = await Promise.all([
     refusalOf(probeConfiguration()),
     refusalOf(encryptionProbe()),
@@ -72,18 +74,34 @@ async function findProgram(name: string, folders: readonly string[]): Promise<st
   return undefined;
 }
 
-/** The error of the first program that failed; undefined if the configuration was accepted. */
-function refusalBy(
+/**
+ * The error of the first program that failed. A timeout is no refusal, even in the last attempt: it
+ * would leave a host that was only busy without networks until skepd restarts.
+ */
+async function refusalBy(
+  folders: readonly string[],
+  configuration: ProbeConfiguration,
+  timeoutsMs: readonly number[],
+): Promise<string | undefined> {
+  for (const timeoutMs of timeoutsMs) {
+    const outcome = await tryConfiguration(folders, configuration, timeoutMs);
+    if (outcome !== "timed-out") return outcome.refusal;
+  }
+  return undefined;
+}
+
+function tryConfiguration(
   folders: readonly string[],
   { links, rules }: ProbeConfiguration,
-): Promise<string | undefined> {
+  timeoutMs: number,
+): Promise<"timed-out" | { readonly refusal?: string }> {
   const args = ["--net", "--", "sh", "-c", SCRIPT, "sh", links, rules];
   const env = { PATH: folders.join(delimiter), LC_ALL: "C" };
   return new Promise((resolve) => {
-    execFile("unshare", args, { env, timeout: PROBE_TIMEOUT_MS }, (error, _stdout, stderr) => {
-      if (error === null) resolve(undefined);
-      else if (error.killed === true) resolve(`no answer in ${PROBE_TIMEOUT_MS / SECOND_MS} s`);
-      else resolve(firstLine(stderr) ?? firstLine(error.message) ?? "no answer");
+    execFile("unshare", args, { env, timeout: timeoutMs }, (error, _stdout, stderr) => {
+      if (error === null) resolve({});
+      else if (error.killed === true) resolve("timed-out");
+      else resolve({ refusal: firstLine(stderr) ?? firstLine(error.message) ?? "no answer" });
     });
   });
 }
