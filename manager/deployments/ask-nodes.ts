@@ -9,7 +9,6 @@ import type { NodeId } from "../../shared/model/ids.js";
 import { isJob, serviceName } from "../../shared/model/service.js";
 import { shortName } from "../../shared/model/stack.js";
 import type { Task } from "../../shared/model/task.js";
-import type { LogOptions } from "../../shared/model/task-log.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { DeploymentFailure } from "../../shared/records/deployment.js";
@@ -17,7 +16,6 @@ import type { ApiManager } from "../api/api-host.js";
 import { showFailure } from "../api/explain/core/show-explanation.js";
 import { dryRunInput } from "../api/explain/explain-routes.js";
 import { probeRoute } from "../api/routes/probe-route.js";
-import type { LogOutput } from "../node-access/logs/node-log-reader.js";
 import { callEngine } from "../node-access/tunnels/task-exec.js";
 import {
   explainService,
@@ -38,7 +36,9 @@ const READ_LIMIT_MS = 5 * SECOND_MS;
 const SERVICES_READ_MAX = 3;
 
 export interface NodeAsker {
-  readonly manager: Pick<ApiManager, "knowledge" | "logs" | "routers" | "store" | "tunnels">;
+  readonly manager: Pick<ApiManager, "knowledge" | "routers" | "store" | "tunnels"> & {
+    readonly logs: Pick<ApiManager["logs"], "lastLines">;
+  };
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -119,12 +119,14 @@ async function reportOf(
         ? `${shownName} is ${error || "still starting"}`
         : `${shownName} is not healthy yet: ${check}`;
   }
-  const log = await attempt(asker, signal, (limited) => readLog(asker, task, limited));
+  const lines = await attempt(asker, signal, (limited) =>
+    asker.manager.logs.lastLines(task.id, LAST_LINES_COUNT, limited),
+  );
   const [masked = "", ...output] = formatLastLines({
     service: name,
     container,
     cause,
-    log: log ?? "",
+    log: lines?.join("\n") ?? "",
   });
   return { service: key, error, cause: masked, output };
 }
@@ -137,27 +139,6 @@ async function readFailedCheck(
   if (nodeId === undefined || status.container === undefined) return undefined;
   const path = `/containers/${status.container.containerId}/json`;
   return failedCheck(await callEngine<CheckedContainer>({ clock, signal, tunnels }, nodeId, path));
-}
-
-async function readLog({ manager }: NodeAsker, task: Task, signal: AbortSignal): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  const output: LogOutput = {
-    write(_origin, lines) {
-      chunks.push(...lines.map(({ text }) => text));
-      return Promise.resolve();
-    },
-    reportMissing: () => Promise.resolve(),
-  };
-  const options: LogOptions = {
-    follow: false,
-    streams: ["stdout", "stderr"],
-    tail: LAST_LINES_COUNT,
-  };
-  await manager.logs.read(
-    { selection: { kind: "task", taskId: task.id }, options, output },
-    signal,
-  );
-  return Buffer.concat(chunks).toString();
 }
 
 async function attempt<T>(

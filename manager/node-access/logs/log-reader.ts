@@ -60,6 +60,25 @@ export class LogReader {
     }
   }
 
+  /**
+   * The end of a task's log, without line feeds. It is empty if the task's node is not available.
+   * @throws as `read`
+   */
+  async lastLines(taskId: TaskId, count: number, signal: AbortSignal): Promise<string[]> {
+    const texts: Uint8Array[] = [];
+    const output: LogOutput = {
+      write(_origin, lines) {
+        texts.push(...lines.map(({ text }) => text));
+        return Promise.resolve();
+      },
+      reportMissing: () => Promise.resolve(),
+    };
+    const options: LogOptions = { follow: false, streams: ["stdout", "stderr"], tail: count };
+    await this.read({ selection: { kind: "task", taskId }, options, output }, signal);
+    const lines = Buffer.concat(texts).toString().split(/\r?\n/);
+    return lines.at(-1) === "" ? lines.slice(0, -1) : lines;
+  }
+
   /** Ends all readings. */
   close(): void {
     this.#closing.abort(new UnavailableError("this manager is stopping"));

@@ -138,7 +138,9 @@ export class World {
     const { clock, dispatcher, random, store, taskLoops } = term;
     const manager: DeploymentOptions["manager"] = {
       store: Object.assign(store, { audit: () => [] }),
-      logs: { read: (_request, signal) => clock.sleep(SECOND_MS, signal) },
+      logs: {
+        lastLines: (_taskId, _count, signal) => clock.sleep(SECOND_MS, signal).then(() => []),
+      },
       tunnels: { open: (nodeId) => clock.deliver(openTunnel(this.context, nodeId)) },
       get knowledge() {
         return taskLoops.orchestrator.observations;
