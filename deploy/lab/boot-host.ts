@@ -1,4 +1,5 @@
 /** Boots a single host: namespaces, network, file systems, programs and firewall. */
+import { MIB } from "../../shared/core/bytes.js";
 import type { LabCgroups } from "./cgroups.js";
 import { HostDaemons } from "./daemons.js";
 import { mountDataDisk } from "./data-disk.js";
@@ -27,6 +28,7 @@ export async function bootHost(
   wait: WaitOptions,
 ): Promise<HostDaemons> {
   cgroups.create(host.name);
+  if (settings.memory > 0) cgroups.limit(host.name, settings.memory * MIB);
   const pid = await startInitProcess(dir, host.name, cgroups, wait);
   const target = { host: host.name, pid, cgroups };
   await connectHost(switchPid, host, pid, wait.signal);

@@ -3,8 +3,8 @@
  * for daemons and one for containers. They serve to freeze a whole host, and to find all processes
  * that engines leave behind.
  *
- * With cgroup v1, daemons are only in the freezer hierarchy, whereas engines put containers into
- * all hierarchies. With v2 there is only one.
+ * With cgroup v1, daemons are only in the hierarchies of the freezer and of the host's limits, whereas
+ * engines put containers into all hierarchies. With v2 there is only one.
  */
 import {
   existsSync,
@@ -14,13 +14,15 @@ import {
   rmdirSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 import { LabError } from "./lab-error.js";
 import { pollUntil, type WaitOptions } from "./poll-until.js";
 
 /** The containers of one host get as many CPU shares as its two daemons have. */
 const CONTAINER_SHARES = 2 * 1024;
+/** A fork bomb on each of several hosts leaves the machine most of its 32,768 pids. */
+const LIMITED_HOST_PIDS = 4_096;
 
 export interface CgroupMounts {
   /** The hierarchy used for freezing. */
@@ -83,9 +85,27 @@ export class LabCgroups {
     writeFileSync(join(cpu, this.#name, "cpu.shares"), String(hosts * CONTAINER_SHARES));
   }
 
-  /** `cgroup.procs` of the host's daemons: a process joins by writing its pid. */
-  procsFile(host: string): string {
-    return join(this.#folder(host, "daemons"), "cgroup.procs");
+  /**
+   * Limits the memory and the processes of a host. The first call must precede its boot.
+   * @throws LabError this machine lacks a controller.
+   */
+  limit(host: string, memoryBytes: number): void {
+    const memoryFile = this.#mounts.freezer.version === 1 ? "memory.limit_in_bytes" : "memory.max";
+    try {
+      writeFileSync(join(this.#addController(host, "memory"), memoryFile), String(memoryBytes));
+      writeFileSync(join(this.#addController(host, "pids"), "pids.max"), String(LIMITED_HOST_PIDS));
+    } catch (cause) {
+      throw new LabError(`cannot limit ${host}: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  /** The beginning of a command line whose remainder runs among the host's daemons. */
+  joinCommand(host: string): readonly [string, ...string[]] {
+    const joins = this.#mounts.all
+      .map((path) => join(path, this.#name, host, "daemons", "cgroup.procs"))
+      .filter((file) => existsSync(file))
+      .map((file) => `echo $$ > '${file}'`);
+    return ["sh", "-c", [...joins, 'exec "$@"'].join(" && "), "sh"];
   }
 
   /** Value for the engine's `--cgroup-parent`. */
@@ -131,7 +151,7 @@ export class LabCgroups {
 
   /** Pids of the host's processes outside of containers. */
   daemonPids(host: string): number[] {
-    return pidsIn(this.procsFile(host));
+    return pidsIn(this.#folder(host, "daemons", "cgroup.procs"));
   }
 
   /**
@@ -144,6 +164,20 @@ export class LabCgroups {
       for (const folder of tops.flatMap(foldersBelow).reverse()) tryRemove(folder);
       return tops.some((top) => existsSync(top)) ? undefined : "gone";
     });
+  }
+
+  /** @returns the host's group in the hierarchy of this controller */
+  #addController(host: string, controller: string): string {
+    const { path, version } = this.#mounts.freezer;
+    if (version === 2) {
+      for (const parent of [path, this.#folder()])
+        writeFileSync(join(parent, "cgroup.subtree_control"), `+${controller}`);
+      return this.#folder(host);
+    }
+    const hierarchy = this.#mounts.all.find((mount) => basename(mount) === controller);
+    if (hierarchy === undefined) throw new LabError(`the ${controller} controller is not mounted`);
+    mkdirSync(join(hierarchy, this.#name, host, "daemons"), { recursive: true });
+    return join(hierarchy, this.#name, host);
   }
 
   #folder(...names: readonly string[]): string {

@@ -1,9 +1,6 @@
 /** Builds commands that run on a host, as in a login shell. */
 import type { LabCgroups } from "./cgroups.js";
 
-/** Joins the host's cgroup first, so that the command is frozen with the host. */
-const JOIN_CGROUP_AND_EXEC = 'echo $$ > "$1" && shift && exec "$@"';
-
 /** `nsenter` changes to the root folder; this restores the working directory. */
 const CHDIR_AND_EXEC = 'cd "$1" 2>/dev/null || cd /; shift; exec "$@"';
 
@@ -20,7 +17,7 @@ export type Argv = readonly [string, ...string[]];
 export function commandInHost({ host, pid, cgroups }: HostContext, command: Argv, cwd = "/"): Argv {
   const namespaces = ["--mount", "--uts", "--ipc", "--net", "--pid"];
   return [
-    ...(["sh", "-c", JOIN_CGROUP_AND_EXEC, "sh", cgroups.procsFile(host)] as const),
+    ...cgroups.joinCommand(host),
     ...["nsenter", "--target", String(pid), ...namespaces, "--"],
     ...["sh", "-c", CHDIR_AND_EXEC, "sh", cwd, ...command],
   ];

@@ -45,6 +45,8 @@ export interface HostSettings {
   readonly data: DataFileSystem;
   /** Size of that disk in GiB, unless the data is in the laboratory's folder. */
   readonly dataSize: number;
+  /** The memory of each host in MiB, for its daemons and containers. 0: no limit. */
+  readonly memory: number;
   /** The program of `skepd`, to run another release. */
   readonly skepd: string;
 }
@@ -57,6 +59,7 @@ export const DEFAULT_SETTINGS: HostSettings = {
   firewall: "none",
   data: "folder",
   dataSize: 16,
+  memory: 0,
   skepd: SKEPD,
 };
 

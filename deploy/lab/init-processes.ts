@@ -22,9 +22,6 @@ const MARK = "skep-lab";
  */
 const REAP = "while :; do sleep 1000000000 & wait; done";
 
-/** Joins the cgroup first, so that all descendants are in it. */
-const JOIN_CGROUP_AND_EXEC = 'echo $$ > "$1" && shift && exec "$@"';
-
 const NAMESPACES = ["--net", "--uts", "--ipc", "--mount", "--pid"];
 
 /** Whether any host of the laboratory in `dir` exists. */
@@ -53,16 +50,13 @@ export async function startInitProcess(
 ): Promise<number> {
   const unshare = ["unshare", ...NAMESPACES, "--fork", "--kill-child", "--mount-proc"];
   const holder = ["sh", "-c", REAP, MARK, dir, host];
-  const child = spawn(
-    "sh",
-    ["-c", JOIN_CGROUP_AND_EXEC, "sh", cgroups.procsFile(host), ...unshare, ...holder],
-    {
-      detached: true,
-      stdio: ["ignore", "ignore", "pipe"],
-      env: { PATH: SYSTEM_PATH },
-      cwd: "/",
-    },
-  );
+  const [shell, ...joining] = cgroups.joinCommand(host);
+  const child = spawn(shell, [...joining, ...unshare, ...holder], {
+    detached: true,
+    stdio: ["ignore", "ignore", "pipe"],
+    env: { PATH: SYSTEM_PATH },
+    cwd: "/",
+  });
   let stderr = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
   let ended = false;

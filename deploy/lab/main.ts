@@ -93,6 +93,12 @@ program
     wholeNumber,
     DEFAULT_SETTINGS.dataSize,
   )
+  .option(
+    "--memory <MiB>",
+    "memory of each host; 0: no limit",
+    wholeNumber,
+    DEFAULT_SETTINGS.memory,
+  )
   .option("--skepd <file>", "program of skepd, to run another release", DEFAULT_SETTINGS.skepd)
   .action(up);
 program
