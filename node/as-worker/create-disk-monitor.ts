@@ -1,11 +1,17 @@
-/** Creates the component that keeps the disk of a host's tasks from filling up. */
+/** Creates the components that keep a host's disks from filling up, and that notice a due reboot. */
+import { join } from "node:path";
+
+import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { FIND_NAMED_IMAGES } from "../../shared/rpc/images-rpc.js";
 import { DEFAULT_DISK_LIMITS, type DiskLimits } from "../../worker/disk/core/disk-space.js";
 import { DiskMonitor } from "../../worker/disk/disk-monitor.js";
+import { hostDisks } from "../../worker/disk/disks.js";
 import { ImageCleaner } from "../../worker/disk/image-cleaner.js";
+import { RebootMonitor } from "../../worker/disk/reboot-monitor.js";
+import { StoredMap } from "../../worker/disk/stored-map.js";
 import { taskOf } from "../../worker/engine/docker/container-labels.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import type { ManagerClient } from "../manager-calls/manager-client.js";
@@ -13,6 +19,7 @@ import type { HostEngine } from "./create-engine.js";
 
 export interface DiskMonitorContext {
   readonly host: HostEngine;
+  readonly dataDir: string;
   readonly engineSocket: string;
   readonly diskLimits?: DiskLimits;
   readonly identity: NodeIdentity;
@@ -22,14 +29,30 @@ export interface DiskMonitorContext {
   readonly logger: Logger;
 }
 
-export function createDiskMonitor(context: DiskMonitorContext): DiskMonitor {
-  const { client, clock, diskLimits = DEFAULT_DISK_LIMITS, engineSocket, host, onChange } = context;
+export interface DiskParts {
+  readonly monitor: DiskMonitor;
+  readonly reboot: RebootMonitor;
+  /** Runs all parts until `signal` aborts. */
+  run(signal: AbortSignal): Promise<void>;
+}
+
+export function createDiskMonitor(context: DiskMonitorContext): DiskParts {
+  const {
+    client,
+    clock,
+    dataDir,
+    diskLimits = DEFAULT_DISK_LIMITS,
+    engineSocket,
+    host,
+    onChange,
+  } = context;
   const logger = context.logger.child({ part: "disk" });
   const { dataFolders: folders, pulledImages: pulled } = host;
   const images =
     pulled &&
     new ImageCleaner({
       client: new EngineClient(() => engineSocket, clock),
+      folders,
       pulled,
       isTask: (labels) => taskOf(labels, context.identity.node) !== undefined,
       findNamed: async (names) => {
@@ -38,12 +61,20 @@ export function createDiskMonitor(context: DiskMonitorContext): DiskMonitor {
       },
       logger,
     });
-  return new DiskMonitor({
-    folders,
+  const monitor = new DiskMonitor({
+    engineFolders: folders,
+    dataDir,
+    disks: hostDisks,
     limits: diskLimits,
+    cleaners: [images].filter((cleaner) => cleaner !== undefined),
+    states: new StoredMap(join(dataDir, "worker", "disks.json"), logger),
     onChange,
     clock,
     logger,
-    ...(images && { images }),
   });
+  const earliest = new StoredMap<number>(join(dataDir, "worker", "reboot-due.json"), logger);
+  const reboot = new RebootMonitor({ earliest, onChange, clock });
+  const run = (signal: AbortSignal): Promise<void> =>
+    runConcurrently(signal, [(until) => monitor.run(until), (until) => reboot.run(until)]);
+  return { monitor, reboot, run };
 }

@@ -18,7 +18,6 @@ import type { ApiSocket } from "../../worker/api-socket/api-socket.js";
 import { ContainerApi } from "../../worker/container-api/container-api.js";
 import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
 import { reportUsage } from "../../worker/container-api/usage-report.js";
-import type { DiskMonitor } from "../../worker/disk/disk-monitor.js";
 import type { UsageSource } from "../../worker/engine/engine.js";
 import { Keepalived } from "../../worker/floating/keepalived.js";
 import { withKeepalived } from "../../worker/floating/keepalived-engine.js";
@@ -38,7 +37,7 @@ import type { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import { createAttachments, networkStateHandler } from "./create-attachments.js";
-import { createDiskMonitor } from "./create-disk-monitor.js";
+import { createDiskMonitor, type DiskParts } from "./create-disk-monitor.js";
 import { createEngine, type HostEngine } from "./create-engine.js";
 import { createNetwork } from "./create-network.js";
 import { createVolumeServer } from "./create-volume-server.js";
@@ -62,7 +61,7 @@ export class Worker {
   /** Absent where this host does not support cluster networks. */
   readonly #network: HostNetwork | undefined;
   readonly #apiSocket: ApiSocket | undefined;
-  readonly #disk: DiskMonitor;
+  readonly #disk: DiskParts;
   /** Absent where no published port is redirected. */
   readonly #listening: ListeningPorts | undefined;
   /** Absent where this host does not support cluster networks. */
@@ -281,7 +280,8 @@ export class Worker {
       new ImageRequests(new EngineClient(() => engineSocket, clock), clusterImages);
     return new ContainerApi(
       host.containerRequests,
-      () => reportUsage(host.engine, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
+      () =>
+        reportUsage(host.engine, this.#disk.monitor, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
       this.#isolator,
       { images, router: this.#router },
     );
@@ -315,7 +315,8 @@ export class Worker {
       hostname,
       ...(genericResources && { generics: genericResources }),
       release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT },
-      disk: () => this.#disk.description,
+      disk: () => this.#disk.monitor.description,
+      rebootDueSince: () => this.#disk.reboot.dueSince,
       ports: () => ({
         Own: [...options.ownPorts],
         ...(this.#listening && { Listening: [...this.#listening.current] }),

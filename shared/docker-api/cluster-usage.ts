@@ -12,6 +12,19 @@ export interface HostUsage {
   readonly Cpus: number;
   readonly MemoryBytes: number;
   readonly MemoryTotalBytes: number;
+  /** The disks of the engine, of volumes and of `skepd`, the fullest first. Absent up to release 0.4.0. */
+  readonly Disks?: readonly DiskUsage[];
+}
+
+export interface DiskUsage {
+  /** A directory on this file system. */
+  readonly Path: string;
+  readonly UsedBytes: number;
+  /** The size without the space that is reserved for root, so that the percentage is that of `df`. */
+  readonly TotalBytes: number;
+  readonly UsedInodes: number;
+  /** It is 0 if the file system has no limit. */
+  readonly TotalInodes: number;
 }
 
 export interface TaskUsage {

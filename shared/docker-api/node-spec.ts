@@ -88,10 +88,23 @@ export const ReleaseDescription = struct({
 });
 export type ReleaseDescription = Static<typeof ReleaseDescription>;
 
+/** What a disk still lacks after Skep has cleaned it. */
+const DiskShortage = Type.Object({
+  /** The directory of the engine, of a volume or of `skepd`. */
+  Path: Text,
+  MountPoint: Text,
+  Resource: choice("space", "inodes"),
+  /** `filling`: the disk will be full within a day at the present rate. */
+  Level: choice("filling", "nearly-full", "full"),
+});
+export type DiskShortage = Static<typeof DiskShortage>;
+
 /** Extension to Docker's API. */
 export const DiskDescription = struct({
   /** Why the node takes no new tasks; absent while there is space. */
   Full: Text,
+  /** Releases up to 0.4.0 do not report it. */
+  Shortages: Type.Array(DiskShortage),
 });
 export type DiskDescription = Static<typeof DiskDescription>;
 
@@ -150,6 +163,8 @@ export const NodeDescription = struct({
   Network: NetworkDescription,
   Release: ReleaseDescription,
   Disk: DiskDescription,
+  /** Extension: since when upgraded packages have been waiting for a reboot. */
+  RebootDueSince: Timestamp,
   Ports: PortsDescription,
   ContainerOptions: ContainerOptionsDescription,
   /**

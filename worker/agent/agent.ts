@@ -52,6 +52,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
   readonly release?: ReleaseDescription;
   /** Undefined while there is space; see `hostChanged`. */
   readonly disk?: () => DiskDescription | undefined;
+  /** See `hostChanged`. */
+  readonly rebootDueSince?: () => string | undefined;
   /** The host's local volumes, with their slots; undefined if not known. See `hostChanged`. */
   readonly volumes?: () => ReportedVolumes | undefined;
   /** See `hostChanged`. */
@@ -265,6 +267,7 @@ export class Agent {
     const description = overrideDescription(described, {
       ...this.#options,
       disk: disk?.(),
+      rebootDueSince: this.#options.rebootDueSince?.(),
       ports: ports?.(),
       volumes: volumes?.(),
       tls: tls?.(),

@@ -1,13 +1,15 @@
-/** What this host and its tasks use, for `skep top` and `skep service stats`. */
+/** What this host and its tasks use, for `skep status`, `skep top` and `skep service stats`. */
 import { cpus, freemem, totalmem } from "node:os";
 
 import type { HostUsage, NodeReport } from "../../shared/docker-api/cluster-usage.js";
 import type { Clock } from "../../shared/ports/clock.js";
+import type { DiskMonitor } from "../disk/disk-monitor.js";
 import type { UsageSource } from "../engine/engine.js";
 
 /** @throws EngineUnavailableError */
 export async function reportUsage(
   source: UsageSource,
+  disks: Pick<DiskMonitor, "readUsage">,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<NodeReport> {
@@ -16,7 +18,8 @@ export async function reportUsage(
     ([taskId, { cpuMs, memoryBytes }]) =>
       [taskId, { CpuMs: cpuMs, MemoryBytes: memoryBytes }] as const,
   );
-  return { Host: hostUsage(clock), Tasks: Object.fromEntries(tasks) };
+  const host = { ...hostUsage(clock), Disks: await disks.readUsage() };
+  return { Host: host, Tasks: Object.fromEntries(tasks) };
 }
 
 function hostUsage(clock: Clock): HostUsage {

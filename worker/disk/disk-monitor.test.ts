@@ -14,6 +14,7 @@ import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
 import { DiskMonitor } from "./disk-monitor.js";
 import { ImageCleaner } from "./image-cleaner.js";
 import { PulledImages } from "./pulled-images.js";
+import { StoredMap } from "./stored-map.js";
 
 const IMAGES = ["one:1", "two:1", "three:1", "four:1"];
 const CONTAINERS = [
@@ -28,6 +29,9 @@ let clock: ManualClock;
 let pulled: PulledImages;
 let present: Set<string>;
 let othersUse: number;
+let logsUse: number;
+let daemonUses: number;
+let usedInodes: number;
 let named: (images: readonly string[]) => Promise<readonly string[]>;
 let changes: number;
 let monitor: DiskMonitor;
@@ -38,6 +42,9 @@ beforeEach(async () => {
   clock = new ManualClock();
   present = new Set(IMAGES);
   othersUse = 0;
+  logsUse = 0;
+  daemonUses = 0;
+  usedInodes = 0;
   changes = 0;
   named = (images) => Promise.resolve(images.filter((image) => image === "two:1"));
   engine = await ScriptedEngine.listen((request, response) => {
@@ -60,20 +67,38 @@ beforeEach(async () => {
   const images = new ImageCleaner({
     client: new EngineClient(() => engine.socketPath, systemClock),
     pulled: new PulledImages({ path, clock, logger: silentLogger }), // as after a restart
+    folders: () => ["/data"],
     isTask: (labels) => "task" in labels,
     findNamed: (names) => named(names),
     logger: silentLogger,
   });
-  monitor = new DiskMonitor({
+  const logs = {
     folders: () => ["/data"],
+    clean: () => {
+      const removed = logsUse;
+      logsUse = 0;
+      return Promise.resolve(removed);
+    },
+  };
+  monitor = new DiskMonitor({
+    engineFolders: () => ["/data"],
+    dataDir: "/skep",
+    states: new StoredMap(join(folder, "disks.json"), silentLogger),
     limits: { cleanAbove: 85, fullAbove: 95 },
-    images,
+    cleaners: [logs, images],
     onChange: () => changes++,
     clock,
     logger: silentLogger,
-    blocksOf: () => {
-      const free = BLOCKS - othersUse - present.size * 10;
-      return Promise.resolve({ blocks: BLOCKS, bfree: free, bavail: free });
+    disks: {
+      find: () => Promise.resolve(["/data", "/skep"].map((at) => ({ folder: at, mountPoint: at }))),
+      measure: (at) =>
+        Promise.resolve({
+          Path: at,
+          UsedBytes: at === "/data" ? othersUse + logsUse + present.size * 10 : daemonUses,
+          TotalBytes: BLOCKS,
+          UsedInodes: usedInodes,
+          TotalInodes: 100,
+        }),
     },
   });
   stop = new AbortController();
@@ -115,10 +140,33 @@ test("unused images are removed until there is space; used and named ones stay",
 test("a full disk is described until there is space again", async () => {
   othersUse = 75;
   await round();
-  expect(monitor.description).toEqual({ Full: "the disk of /data is more than 95% full" });
+  expect(monitor.description).toMatchObject({ Full: "the disk of /data is more than 95% full" });
   othersUse = 0;
   await round();
   expect([monitor.description, changes]).toEqual([undefined, 2]);
+});
+
+test("logs go before images, and a disk that cleaning has relieved is not reported", async () => {
+  logsUse = 58;
+  await round();
+  expect([logsUse, present.size, changes]).toEqual([0, IMAGES.length, 0]);
+});
+
+test("a lack of inodes is handled like a lack of space", async () => {
+  usedInodes = 96;
+  await round();
+  expect([...present]).toEqual(["one:1", "two:1"]);
+  expect(monitor.description?.Full).toBe("the disk of /data has used more than 95% of its inodes");
+});
+
+test("a separate disk of the daemon is reported, but costs no images and stops no tasks", async () => {
+  daemonUses = 99;
+  await round();
+  expect(present.size).toBe(IMAGES.length);
+  expect(monitor.description).toEqual({
+    Shortages: [{ Path: "/skep", MountPoint: "/skep", Resource: "space", Level: "full" }],
+  });
+  expect(await monitor.readUsage()).toMatchObject([{ Path: "/skep" }, { UsedBytes: 40 }]);
 });
 
 test("a record that cannot be written fails no pull", async () => {

@@ -1,60 +1,71 @@
 /**
- * Watches the disk on which tasks and images are: unused images are removed when it fills up, and a
- * node with a full disk says so, so that it gets no new tasks.
+ * Watches the disks of the engine, of volumes and of `skepd`. It cleans a disk that fills up, and
+ * reports what is still short afterwards. A node whose engine has a full disk gets no new tasks.
  */
-import { statfs } from "node:fs/promises";
-
-import type { DiskDescription } from "../../shared/docker-api/node-spec.js";
+import { DAY_MS, MINUTE_MS } from "../../shared/core/time.js";
+import type { DiskUsage } from "../../shared/docker-api/cluster-usage.js";
+import type { DiskDescription, DiskShortage } from "../../shared/docker-api/node-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { canonicalText } from "../../shared/model/stable-hash.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import {
-  type DiskBlocks,
-  type DiskLimits,
-  isClean,
-  isFull,
-  needsCleaning,
-  usedPercent,
-} from "./core/disk-space.js";
-import type { ImageCleaner } from "./image-cleaner.js";
+import { type DiskLimits, isClean, needsCleaning, usedPercent } from "./core/disk-space.js";
+import { type DiskState, NEW_DISK, nextDiskState } from "./core/disk-state.js";
+import type { Disk, Disks } from "./disks.js";
+import type { StoredMap } from "./stored-map.js";
+
+/** Removes one kind of Skep's own files from a disk that fills up. */
+export interface DiskCleaner {
+  /** It is called only while the disk of one of these folders fills up. */
+  folders(): readonly string[];
+  /** @returns how many things it has removed @throws ClusterError */
+  clean(isEnough: () => Promise<boolean>, signal: AbortSignal): Promise<number>;
+}
 
 export interface DiskMonitorOptions {
   /** Folders of the engine that runs the tasks; empty until it has answered. */
-  readonly folders: () => readonly string[];
+  readonly engineFolders: () => readonly string[];
+  readonly dataDir: string;
+  readonly disks: Disks;
   readonly limits: DiskLimits;
-  /** Absent where tasks have no images. */
-  readonly images?: ImageCleaner;
+  /** A later cleaner is called only if the earlier cleaners have not freed enough. */
+  readonly cleaners: readonly DiskCleaner[];
+  /** The states are stored, so that a restart does not end a forecast. */
+  readonly states: StoredMap<DiskState>;
   readonly onChange: () => void;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Default: the kernel's figures. */
-  readonly blocksOf?: (folder: string) => Promise<DiskBlocks>;
 }
 
-interface Disk {
-  readonly folder: string;
-  readonly percent: number;
+interface MeasuredDisk extends Disk {
+  readonly usage: DiskUsage;
 }
 
 const PERIOD_MS = 5_000;
 /** The pause after a round that found nothing to remove. */
-const PAUSE_MS = 60_000;
+const PAUSE_MS = MINUTE_MS;
+/** Volumes are mounted and unmounted with their tasks. */
+const SEARCH_PERIOD_MS = MINUTE_MS;
 
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
-  #full: Disk | undefined;
+  #found = { folders: "", disks: [] as readonly Disk[], untilMs: 0 };
+  #description: DiskDescription | undefined;
   #nextCleaningMs = 0;
 
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
   }
 
-  /** The disk's part of the node's description; undefined while there is space. */
+  /** The disks' part of the node's description; undefined while there is space. */
   get description(): DiskDescription | undefined {
-    if (this.#full === undefined) return undefined;
-    const { fullAbove } = this.#options.limits;
-    // The text omits the current figure, which would change the description all the time.
-    return { Full: `the disk of ${this.#full.folder} is more than ${fullAbove}% full` };
+    return this.#description;
+  }
+
+  /** The fullest disk comes first. */
+  async readUsage(): Promise<DiskUsage[]> {
+    const usages = (await this.#measure()).map(({ usage }) => usage);
+    return usages.sort((a, b) => usedPercent(b) - usedPercent(a));
   }
 
   /** Runs until `signal` aborts. */
@@ -71,50 +82,111 @@ export class DiskMonitor {
 
   async #check(signal: AbortSignal): Promise<void> {
     const { clock, limits, logger, onChange } = this.#options;
-    let disk = await this.#fullestDisk();
-    if (disk === undefined) return;
-    if (needsCleaning(disk.percent, limits) && clock.nowMs() >= this.#nextCleaningMs) {
-      await this.#clean(disk, signal);
-      disk = await this.#fullestDisk();
+    let disks = await this.#measure();
+    const filling = disks.find(({ usage }) => needsCleaning(usedPercent(usage), limits));
+    if (filling !== undefined && clock.nowMs() >= this.#nextCleaningMs) {
+      if ((await this.#clean(signal)) === 0) {
+        const { folder } = filling;
+        logger.warn({ folder }, "the disk is filling up, and Skep has nothing to remove");
+        this.#nextCleaningMs = clock.nowMs() + PAUSE_MS;
+      }
+      disks = await this.#measure();
     }
-    const before = this.#full === undefined ? "not full" : "full";
-    const now = disk !== undefined && isFull(disk.percent, limits, before) ? "full" : "not full";
-    if (now === before) return;
-    this.#full = now === "full" ? disk : undefined;
-    if (this.#full === undefined) logger.info({}, "the disk has space again: taking new tasks");
-    else logger.warn({ ...disk }, "the disk is full: this node takes no new tasks");
+    const before = this.#description;
+    const now = this.#describe(await this.#findShortages(disks));
+    if (canonicalText(now) === canonicalText(before)) return;
+    this.#description = now;
+    if (now?.Full !== before?.Full) {
+      if (now?.Full === undefined) logger.info({}, "the disk has space again: taking new tasks");
+      else logger.warn({ reason: now.Full }, "the disk is full: this node takes no new tasks");
+    }
     onChange();
   }
 
-  async #clean(disk: Disk, signal: AbortSignal): Promise<void> {
-    const { clock, images, limits, logger } = this.#options;
-    const isEnough = async (): Promise<boolean> => {
-      const now = await this.#fullestDisk();
-      return now === undefined || isClean(now.percent, limits);
-    };
-    try {
-      const removed = (await images?.clean(isEnough, signal)) ?? 0;
-      if (removed > 0) return;
-      logger.warn({ ...disk }, "the disk is filling up, and there are no unused images to remove");
-    } catch (cause) {
-      signal.throwIfAborted();
-      if (!(cause instanceof ClusterError)) throw cause;
-      const { message: reason } = cause;
-      logger.warn({ ...disk, reason }, "the disk is filling up, and images cannot be removed");
-    }
-    this.#nextCleaningMs = clock.nowMs() + PAUSE_MS;
-  }
-
-  async #fullestDisk(): Promise<Disk | undefined> {
-    const { blocksOf = statfs, folders } = this.#options;
-    const disks: Disk[] = [];
-    for (const folder of folders()) {
+  async #clean(signal: AbortSignal): Promise<number> {
+    const { cleaners, disks, limits, logger } = this.#options;
+    let removed = 0;
+    for (const cleaner of cleaners) {
+      const percent = async (): Promise<number> => {
+        const usages = await Promise.all(cleaner.folders().map((folder) => disks.measure(folder)));
+        return Math.max(0, ...usages.filter((usage) => usage !== undefined).map(usedPercent));
+      };
+      if (!needsCleaning(await percent(), limits)) continue;
       try {
-        disks.push({ folder, percent: usedPercent(await blocksOf(folder)) });
-      } catch {
-        // The engine may run in another mount namespace: nothing is known of its disk.
+        removed += await cleaner.clean(async () => isClean(await percent(), limits), signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        if (!(error instanceof ClusterError)) throw error;
+        logger.warn({ error }, "the disk is filling up, and cleaning it has failed");
       }
     }
-    return disks.toSorted((a, b) => b.percent - a.percent)[0];
+    return removed;
+  }
+
+  async #measure(): Promise<MeasuredDisk[]> {
+    const { clock, dataDir, disks, engineFolders } = this.#options;
+    const volumes = engineFolders().map((folder) => `${folder}/volumes`);
+    const folders = [...engineFolders(), ...volumes, dataDir];
+    if (folders.join() !== this.#found.folders || clock.nowMs() >= this.#found.untilMs) {
+      const untilMs = clock.nowMs() + SEARCH_PERIOD_MS;
+      this.#found = { folders: folders.join(), disks: await disks.find(folders), untilMs };
+    }
+    const measured: MeasuredDisk[] = [];
+    for (const disk of this.#found.disks) {
+      const usage = await disks.measure(disk.folder);
+      if (usage !== undefined) measured.push({ ...disk, usage });
+    }
+    return measured;
+  }
+
+  async #findShortages(disks: readonly MeasuredDisk[]): Promise<DiskShortage[]> {
+    const { clock, limits, states } = this.#options;
+    const atMs = clock.wallMs();
+    const shortages: DiskShortage[] = [];
+    for (const { folder, mountPoint, usage } of disks) {
+      const resources = [
+        { name: "space", used: usage.UsedBytes, total: usage.TotalBytes },
+        { name: "inodes", used: usage.UsedInodes, total: usage.TotalInodes },
+      ] as const;
+      for (const { name, total, used } of resources) {
+        const key = `${name} ${mountPoint}`;
+        const before = (await states.read()).get(key) ?? NEW_DISK;
+        const state = nextDiskState(before, { atMs, used, total }, limits);
+        if (state !== before) await this.#store(key, state);
+        if (state.level !== "fine")
+          shortages.push({
+            Path: folder,
+            MountPoint: mountPoint,
+            Resource: name,
+            Level: state.level,
+          });
+      }
+    }
+    return shortages;
+  }
+
+  /** It also forgets the disks that are no longer measured. */
+  async #store(key: string, state: DiskState): Promise<void> {
+    const oldestMs = this.#options.clock.wallMs() - DAY_MS;
+    await this.#options.states.update((states) => {
+      states.set(key, state);
+      for (const [other, { samples }] of states)
+        if (samples.every(({ atMs }) => atMs < oldestMs)) states.delete(other);
+    });
+  }
+
+  /** The description omits current figures, because each change of it is a write. */
+  #describe(shortages: DiskShortage[]): DiskDescription | undefined {
+    if (shortages.length === 0) return undefined;
+    const { engineFolders, limits } = this.#options;
+    const full = shortages.find(
+      ({ Level, Path }) => Level === "full" && engineFolders().includes(Path),
+    );
+    if (full === undefined) return { Shortages: shortages };
+    const condition =
+      full.Resource === "space"
+        ? `is more than ${limits.fullAbove}% full`
+        : `has used more than ${limits.fullAbove}% of its inodes`;
+    return { Full: `the disk of ${full.Path} ${condition}`, Shortages: shortages };
   }
 }

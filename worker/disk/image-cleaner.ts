@@ -11,6 +11,7 @@ import type { PulledImages } from "./pulled-images.js";
 
 export interface ImageCleanerOptions {
   readonly client: EngineClient;
+  readonly folders: () => readonly string[];
   readonly pulled: PulledImages;
   /** Whether a container with these labels is a task of this node. */
   readonly isTask: (labels: Readonly<Record<string, string>>) => boolean;
@@ -40,6 +41,10 @@ export class ImageCleaner {
 
   constructor(options: ImageCleanerOptions) {
     this.#options = options;
+  }
+
+  folders(): readonly string[] {
+    return this.#options.folders();
   }
 
   /**

@@ -36,7 +36,7 @@ export function nextImage(view: StoreView, serviceId: ServiceId): NextImage | un
       mayPrefetch(view.revision(serviceId, task.revision)?.template ?? {}, template),
     )
     .flatMap(({ nodeId }) => (nodeId && view.node(nodeId)) ?? [])
-    .filter((node) => nodeAvailability(node) === "active" && node.description?.Disk === undefined)
+    .filter((node) => nodeAvailability(node) === "active" && !node.description?.Disk?.Full)
     .map(({ id }) => id);
   const request = imageRequestOf({ serviceId, revision, template });
   const registry = registryOfImage(request.image);

@@ -21,6 +21,7 @@ export interface DescriptionOverrides {
   readonly release?: ReleaseDescription;
   /** Undefined while there is space. */
   readonly disk?: DiskDescription | undefined;
+  readonly rebootDueSince?: string | undefined;
   readonly ports?: PortsDescription | undefined;
   readonly volumes?: ReportedVolumes | undefined;
   /** The description of this host's certificate. */
@@ -29,13 +30,23 @@ export interface DescriptionOverrides {
 
 export function overrideDescription(
   described: NodeDescription,
-  { disk, hostname, generics = [], ports, release, tls, volumes }: DescriptionOverrides,
+  {
+    disk,
+    hostname,
+    generics = [],
+    ports,
+    rebootDueSince,
+    release,
+    tls,
+    volumes,
+  }: DescriptionOverrides,
 ): NodeDescription {
   return {
     ...withGenerics(described, generics),
     ...(hostname !== undefined && { Hostname: hostname }),
     ...(release !== undefined && { Release: release }),
     ...(disk !== undefined && { Disk: disk }),
+    ...(rebootDueSince !== undefined && { RebootDueSince: rebootDueSince }),
     ...(ports !== undefined && { Ports: ports }),
     ...volumes,
     ...(tls !== undefined && { TLSInfo: tls }),

@@ -1,12 +1,16 @@
 import { expect, test } from "vitest";
 
-import { isClean, isFull, needsCleaning, usedPercent } from "./disk-space.js";
+import { isClean, isFull, needsCleaning, usageOf, usedPercent } from "./disk-space.js";
 
 const LIMITS = { cleanAbove: 85, fullAbove: 95 };
 
-test("blocks reserved for root count neither as used nor as available", () => {
-  expect(usedPercent({ blocks: 100, bfree: 24, bavail: 19 })).toBe(80);
-  expect(usedPercent({ blocks: 0, bfree: 0, bavail: 0 })).toBe(0);
+test.each([
+  ["blocks reserved for root count neither as used nor as available", {}, 80],
+  ["inodes count if they are scarcer than space", { files: 10, ffree: 1 }, 90],
+  ["a file system without figures is empty", { blocks: 0, bfree: 0, bavail: 0 }, 0],
+])("%s", (_, given, percent) => {
+  const counts = { bsize: 512, blocks: 100, bfree: 24, bavail: 19, files: 0, ffree: 0, ...given };
+  expect(usedPercent(usageOf("/", counts))).toBe(percent);
 });
 
 test("cleaning goes on for a while below the limit at which it begins", () => {

@@ -1,8 +1,9 @@
 /** How full a disk is, and what follows from it. */
+import type { DiskUsage } from "../../../shared/docker-api/cluster-usage.js";
 
 /** Percentages; 100: never. */
 export interface DiskLimits {
-  /** From here on unused images are removed. */
+  /** From here on kept logs and unused images are removed. */
   readonly cleanAbove: number;
   /** Above this usage, the node takes no new tasks. */
   readonly fullAbove: number;
@@ -13,17 +14,36 @@ export const DEFAULT_DISK_LIMITS: DiskLimits = { cleanAbove: 85, fullAbove: 95 }
 /** Below the limits again by this much, or a node would change its state with every log line. */
 const MARGIN = { clean: 5, full: 2 } as const;
 
-/** The sizes in blocks, as the kernel reports them. */
-export interface DiskBlocks {
-  readonly blocks: number;
-  readonly bfree: number;
-  readonly bavail: number;
-}
+/** A disk is nearly full this many percentage points before it is full. */
+const WARNING_DISTANCE = 5;
+
+/** The result of statfs(2). */
+type DiskCounts = Readonly<
+  Record<"bsize" | "blocks" | "bfree" | "bavail" | "files" | "ffree", number>
+>;
 
 /** As for `df`, blocks that are reserved for root are neither used nor available. */
-export function usedPercent({ blocks, bfree, bavail }: DiskBlocks): number {
-  const used = blocks - bfree;
-  return used + bavail === 0 ? 0 : (used / (used + bavail)) * 100;
+export function usageOf(path: string, counts: DiskCounts): DiskUsage {
+  const usedBlocks = counts.blocks - counts.bfree;
+  return {
+    Path: path,
+    UsedBytes: usedBlocks * counts.bsize,
+    TotalBytes: (usedBlocks + counts.bavail) * counts.bsize,
+    UsedInodes: Math.max(0, counts.files - counts.ffree),
+    TotalInodes: counts.files,
+  };
+}
+
+export function percentOf(used: number, total: number): number {
+  return total === 0 ? 0 : (used / total) * 100;
+}
+
+/** The usage of the space or of the inodes, whichever is higher. */
+export function usedPercent(usage: DiskUsage): number {
+  return Math.max(
+    percentOf(usage.UsedBytes, usage.TotalBytes),
+    percentOf(usage.UsedInodes, usage.TotalInodes),
+  );
 }
 
 export function needsCleaning(percent: number, { cleanAbove }: DiskLimits): boolean {
@@ -32,6 +52,16 @@ export function needsCleaning(percent: number, { cleanAbove }: DiskLimits): bool
 
 export function isClean(percent: number, { cleanAbove }: DiskLimits): boolean {
   return percent < cleanAbove - MARGIN.clean;
+}
+
+/** A disk is never nearly full before its cleaning has begun. */
+export function isNearlyFull(
+  percent: number,
+  { cleanAbove, fullAbove }: DiskLimits,
+  before: "nearly full" | "not nearly full",
+): boolean {
+  const limit = Math.max(fullAbove - WARNING_DISTANCE, cleanAbove < 100 ? cleanAbove : 0);
+  return percent >= (before === "nearly full" ? limit - MARGIN.full : limit);
 }
 
 export function isFull(
