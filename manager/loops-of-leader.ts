@@ -17,6 +17,7 @@ import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
+import { ProblemKeeper, type ProblemKeeperOptions } from "./problems/problem-keeper.js";
 import { RecordMigrator } from "./records/record-migrator.js";
 import { AddressJobKeeper } from "./routes/address-jobs/address-job-keeper.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
@@ -44,6 +45,7 @@ export function loopsOfLeader(
   }: Pick<ConsensusOptions, "clock" | "logger" | "measurements" | "random">,
   { log, managers, store }: Consensus,
   manager: DeploymentOptions["manager"] &
+    ProblemKeeperOptions["manager"] &
     Pick<NodeAccess, "tunnels" | "volumes"> & {
       readonly images: ImageStore;
     },
@@ -99,6 +101,7 @@ export function loopsOfLeader(
       random: random.fork("volume operations"),
       logger,
     }),
+    new ProblemKeeper({ store, manager, clock, logger }),
     ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),
   ];
 }

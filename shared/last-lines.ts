@@ -14,18 +14,25 @@ interface FailedTask {
   readonly log: string;
 }
 
-/** Pipelines keep these lines, so they have the names of the task's variables in place of their values. */
-export function formatLastLines({ cause, container, log, service }: FailedTask): string[] {
-  // A variable may repeat the name of the stack or the service.
-  const variables = variablesToMask(container).filter(
-    (entry) => !service.includes(entry.replace(/^[^=]*=/, "")),
-  );
-  const lines = maskVariables(withoutColours(log), variables)
+export function formatLastLines(task: FailedTask): string[] {
+  return [
+    printable(maskVariables(task.cause, variablesOf(task))),
+    ...maskedLines(task).map((line) => `  | ${line}`),
+  ];
+}
+
+/** Pipelines and chats keep these lines, so they have the names of the task's variables in place of their values. */
+export function maskedLines(task: Omit<FailedTask, "cause">): string[] {
+  return maskVariables(withoutColours(task.log), variablesOf(task))
     .replaceAll("\t", "  ")
     .split(/\r?\n/)
-    .filter((line) => line.trim() !== "");
-  return [
-    printable(maskVariables(cause, variables)),
-    ...lines.map((line) => `  | ${printable(line.slice(0, LINE_CHARACTERS_MAX))}`),
-  ];
+    .filter((line) => line.trim() !== "")
+    .map((line) => printable(line.slice(0, LINE_CHARACTERS_MAX)));
+}
+
+/** A variable may repeat the name of the stack or the service, which is no secret. */
+function variablesOf({ container, service }: Pick<FailedTask, "container" | "service">): string[] {
+  return variablesToMask(container).filter(
+    (entry) => !service.includes(entry.replace(/^[^=]*=/, "")),
+  );
 }

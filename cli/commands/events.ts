@@ -17,6 +17,7 @@ const FILTERS = [
     "certificate",
     "route",
     "release",
+    "problem",
     "config",
     "container",
     "image",

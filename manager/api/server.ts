@@ -56,6 +56,7 @@ import { serveNodes } from "./nodes/node-routes.js";
 import { serveOneOffs } from "./one-offs/one-off-routes.js";
 import { serveOperationProgress } from "./operations/operation-routes.js";
 import { serveOverview } from "./overview/overview-routes.js";
+import { serveProblems } from "./problems/problem-routes.js";
 import { readRawBody } from "./raw-body.js";
 import { distributionHeaders } from "./registries/distribution-auth.js";
 import { serveRegistries } from "./registries/registry-routes.js";
@@ -265,6 +266,7 @@ function serveSubjects(app: FastifyInstance, context: ApiContext): void {
   serveRegistries(app, context);
   serveOperationProgress(app, context);
   serveWebhooks(app, context);
+  serveProblems(app, context);
   serveImages(app, context);
   serveExplain(app, context);
   serveDrill(app, context);

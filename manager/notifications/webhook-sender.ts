@@ -1,16 +1,17 @@
 /** Delivers the notifications of one webhook in their order, one request at a time. */
 import { retry } from "../../shared/async/retry.js";
-import { abortable, pause } from "../../shared/async/signals.js";
+import { abortable, childController, pause } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
+import { subscribedEvents } from "../../shared/model/webhook.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { StoredRecord } from "../../shared/records/record.js";
 import { type ChangedFacts, updateRecord } from "../records/write-records.js";
 import type { StoreAccess } from "../store/store-access.js";
-import { gatherMs, RETRY, stateAfter, STORM_MS } from "./core/delivery.js";
+import { gatherMs, isUrgent, RETRY, stateAfter, STORM_MS } from "./core/delivery.js";
 import { payload } from "./core/payload.js";
 import { type LoggedNotification, NOTIFICATIONS_MAX } from "./notification-log.js";
 import { post } from "./post.js";
@@ -28,6 +29,8 @@ export class WebhookSender {
   readonly #options: SenderOptions;
   readonly #queue: LoggedNotification[] = [];
   readonly #wakeup = new Wakeup();
+  /** Shortens the gathering that is under way. */
+  #hurry: (() => void) | undefined;
 
   constructor(webhook: StoredRecord<"webhook">, options: SenderOptions) {
     this.#webhook = webhook;
@@ -38,11 +41,12 @@ export class WebhookSender {
   }
 
   add(entry: LoggedNotification): void {
-    if (!this.#webhook.facts.events.includes(entry.event)) return;
+    if (!subscribedEvents(this.#webhook.facts).includes(entry.event)) return;
     if (this.#queue.push(entry) > NOTIFICATIONS_MAX) {
       this.#queue.shift();
       this.#count("webhookDrops", 1);
     }
+    if (isUrgent(entry)) this.#hurry?.();
     this.#wakeup.wake();
   }
 
@@ -62,12 +66,23 @@ export class WebhookSender {
         continue;
       }
       sentAtMs = sentAtMs.filter((atMs) => clock.nowMs() - atMs < STORM_MS);
-      await pause(clock, gatherMs(sentAtMs.length), signal);
+      await this.#gather(sentAtMs.length, signal);
       await this.#deliver(this.#queue.splice(0), signal).catch((error: unknown) => {
         if (!signal.aborted) logger.error({ error }, "failed to send notifications");
       });
       sentAtMs.push(clock.nowMs());
     }
+  }
+
+  async #gather(recentMessages: number, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    if (!this.#queue.some(isUrgent)) {
+      using gathering = childController(signal);
+      this.#hurry = () => gathering.abort();
+      await pause(clock, gatherMs(recentMessages), gathering.signal);
+      this.#hurry = undefined;
+    }
+    if (this.#queue.some(isUrgent)) await pause(clock, gatherMs(0), signal);
   }
 
   async #deliver(batch: readonly LoggedNotification[], signal: AbortSignal): Promise<void> {

@@ -9,6 +9,7 @@ import type { MonitoringHandler } from "../../manager/api/api-host.js";
 import { backupMetrics } from "../../manager/monitoring/metrics/backup-metrics.js";
 import { certificateMetrics } from "../../manager/monitoring/metrics/certificate-metrics.js";
 import { clusterMetrics } from "../../manager/monitoring/metrics/core/cluster-metrics.js";
+import { problemMetric } from "../../manager/monitoring/metrics/core/problem-metrics.js";
 import { raftMetrics } from "../../manager/monitoring/metrics/core/raft-metrics.js";
 import { routeHealthMetric } from "../../manager/monitoring/metrics/core/route-health-metrics.js";
 import { gauge, type Metric } from "../../shared/metrics/core/metric.js";
@@ -101,6 +102,7 @@ export class Monitoring implements MonitoringHandler {
       ...certificateMetrics(figures?.view, this.#options.clock.wallMs()),
       routeHealthMetric(figures?.view),
       ...backupMetrics(figures?.view, this.#options.clock.wallMs()),
+      problemMetric(figures?.view, this.#options.clock.wallMs()),
       ...workerMetrics(worker),
     ];
   }

@@ -1,7 +1,7 @@
 /** The problems of a cluster: what needs a person. All of it is an extension of Skep. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { choice, Nanoseconds, reply, struct, Text, TextList, Timestamp } from "./schema.js";
+import { choice, Flag, Nanoseconds, reply, struct, Text, TextList, Timestamp } from "./schema.js";
 
 /** `critical`: visitors or data are affected now. `warning`: they will be, or a safeguard is gone. */
 export const Severity = choice("critical", "warning");
@@ -28,10 +28,12 @@ export const Problem = reply(
     Stacks: TextList,
   },
   {
-    /** The last output of a crashed task. Only clients that may read its logs get it. */
+    /** The last output of a failed task, with the values of its variables masked. */
     LastLines: TextList,
     /** Present only while the silence lasts. */
     SilencedUntil: Timestamp,
+    /** Its condition has ended, and it closes soon unless the condition returns. This is never stored. */
+    Recovering: Flag,
     ClosedAt: Timestamp,
   },
 );

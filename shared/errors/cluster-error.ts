@@ -63,6 +63,7 @@ export type ObjectKind =
   | "volume"
   | "operation"
   | "image"
+  | "open problem"
   | "webhook"
   | "record"
   | "registry credential"

@@ -134,8 +134,10 @@ export function isDown(node: Node | undefined): boolean {
   return node?.status.state === "down";
 }
 
-/** The state stores it, so it never changes. */
+/** The state stores these messages of a status, so they never change. */
 export const UNCONFIRMED = "not connected since the cluster was restored";
+export const HAS_LEFT = "the node left the cluster";
+export const SHUTS_DOWN = "the host shuts down";
 
 /** Whether only a restored state says that the node is ready. Its first session clears the message. */
 export function isUnconfirmed(node: Node | undefined): boolean {

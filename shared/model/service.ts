@@ -63,6 +63,11 @@ export interface UpdateProgress {
   readonly ignoresMinimum?: boolean;
 }
 
+/** Whether the update waits for the user. */
+export function isUpdatePaused(update: UpdateProgress | undefined): boolean {
+  return update?.state === "paused" || update?.state === "rollback_paused";
+}
+
 export interface PreviousService {
   readonly frame: ServiceFrame;
   readonly revision: number;

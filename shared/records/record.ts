@@ -12,6 +12,7 @@ import { CERTIFICATE_KINDS } from "./certificates.js";
 import { DnsOrder } from "./dns-order.js";
 import { OneOffFacts } from "./one-off.js";
 import { OperationFacts } from "./operation.js";
+import { ProblemFacts } from "./problem.js";
 import { RebootFacts } from "./reboot.js";
 import { RELEASE_KINDS } from "./releases.js";
 import { RouteHealthFacts } from "./route-health.js";
@@ -29,6 +30,7 @@ const RECORD_KINDS = {
   "address-job": AddressJobFacts,
   "one-off": OneOffFacts,
   operation: OperationFacts,
+  problem: ProblemFacts,
   reboot: RebootFacts,
   repository: RepositoryFacts,
   "route-health": RouteHealthFacts,

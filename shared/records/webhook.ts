@@ -1,7 +1,7 @@
 /** The record of a webhook. Its key is the webhook's name, and its private part is the URL. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { choice, Text, TextList, Timestamp, Uint64 } from "../docker-api/schema.js";
+import { choice, Flag, Text, TextList, Timestamp, Uint64 } from "../docker-api/schema.js";
 import { WEBHOOK_TYPES } from "../model/webhook.js";
 
 /** The last notification that was delivered or given up. The next leader continues after it. */
@@ -17,6 +17,8 @@ export const WebhookFacts = Type.Object({
   type: choice(...WEBHOOK_TYPES),
   /** It may have events that only a later release knows. */
   events: TextList,
+  /** Whether the user chose no events, and so wants all. Absent up to release 0.4.0. */
+  hasAllEvents: Type.Optional(Flag),
   cursor: Cursor,
   result: Type.Optional(
     Type.Object({ At: Timestamp, State: choice("delivered", "retrying", "failed"), Message: Text }),

@@ -24,6 +24,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   "local-root": "site",
   "one-off": "unfinished",
   operation: "shop",
+  problem: "site",
   reboot: "unfinished",
   release: "shop",
   "release-baseline": "site",
@@ -92,6 +93,11 @@ function lastingFacts({ facts, kind }: StoredRecord): object {
         operation: without(operation, "Rows", "State"),
         watch: without(watch, "hosts"),
       };
+    }
+    case "problem": {
+      // The leader goes on judging, so a problem may change or close.
+      const { ID, Kind, LastLines = [], Since, Subject } = facts.problem;
+      return { ID, Kind, LastLines, Since, Subject };
     }
     case "repository":
       return { ...facts, backups: lastingBackups(facts.backups) };

@@ -3,6 +3,7 @@
  * wait. Time passes only while a command, or the test, sleeps.
  */
 import { checkWritesOf } from "../../manager/api/access/client-writer.js";
+import { ProblemKeeper } from "../../manager/problems/problem-keeper.js";
 import { imageChangeKeeper } from "../../manager/routes/image-change/image-change.js";
 import { RouterKeeper } from "../../manager/routes/router-keeper.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
@@ -35,6 +36,8 @@ export class SimulatedSwarm {
   readonly #term: Term;
   #routerTerm = new AbortController();
   #routerKeeper: Promise<unknown> | undefined;
+  #problemTerm = new AbortController();
+  #problemKeeper: Promise<unknown> | undefined;
 
   private constructor(api: ApiFixture, clock: SleepingClock) {
     this.api = api;
@@ -60,7 +63,8 @@ export class SimulatedSwarm {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#term.stop.abort();
     this.#routerTerm.abort();
-    await Promise.all([this.#term.ended, this.#routerKeeper]);
+    this.#problemTerm.abort();
+    await Promise.all([this.#term.ended, this.#routerKeeper, this.#problemKeeper]);
     await this.api[Symbol.asyncDispose]();
   }
 
@@ -76,6 +80,23 @@ export class SimulatedSwarm {
       keeper.run(this.#routerTerm),
       updates.run(this.#routerTerm),
     ]);
+  }
+
+  /** A second call begins a new term. @param lastLines what every failed task has printed */
+  keepProblems(lastLines: string[] = []): void {
+    this.#problemTerm.abort();
+    this.#problemTerm = new AbortController();
+    const manager = {
+      managerStatus: () => undefined,
+      logs: { lastLines: () => Promise.resolve(lastLines) },
+    };
+    const keeper = new ProblemKeeper({
+      store: this.api.store,
+      manager,
+      clock: this.clock,
+      logger: testLogger,
+    });
+    this.#problemKeeper = Promise.all([this.#problemKeeper, keeper.run(this.#problemTerm)]);
   }
 
   skep(line: string, options: RunOptions = {}): Promise<SkepRun> {

@@ -26,12 +26,11 @@ import {
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { inComposeWords } from "../../../shared/model/compose-keys.js";
 import { type NetworkId, newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
-import { serviceName } from "../../../shared/model/service.js";
+import { isUpdatePaused, serviceName } from "../../../shared/model/service.js";
 import { namedLabelWarnings } from "../../../shared/model/settings/check-labels.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
-import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { Change } from "../../store/core/change.js";
 import { type ApiClient, clientOf } from "../access/api-client.js";
 import { checkService } from "../access/check-tasks.js";

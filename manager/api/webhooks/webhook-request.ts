@@ -12,7 +12,7 @@ import type { RequestWithBody } from "../route-handler.js";
 const NAME = /^[a-z\d]([\w.-]{0,38}[a-z\d])?$/i;
 const URL_LENGTH_MAX = 4_096;
 
-export interface NewWebhook extends Pick<Facts<"webhook">, "events" | "type"> {
+export interface NewWebhook extends Pick<Facts<"webhook">, "events" | "hasAllEvents" | "type"> {
   readonly name: string;
   readonly url: URL;
 }
@@ -30,7 +30,7 @@ export function readWebhook(request: RequestWithBody<WebhookRequest>): NewWebhoo
   const events = WEBHOOK_EVENTS.filter((known) => Events.length === 0 || Events.includes(known));
   if (new Set(Events).size > events.length)
     refuse(`each event must be one of ${WEBHOOK_EVENTS.join(", ")}`);
-  return { name, url, type, events };
+  return { name, url, type, events, hasAllEvents: Events.length === 0 };
 }
 
 function readBody(request: RequestWithBody<WebhookRequest>): WebhookRequest {

@@ -8,7 +8,7 @@ import {
   NotFoundError,
 } from "../../../shared/errors/cluster-error.js";
 import { newId } from "../../../shared/model/ids.js";
-import { WEBHOOK_SECRET_PREFIX } from "../../../shared/model/webhook.js";
+import { subscribedEvents, WEBHOOK_SECRET_PREFIX } from "../../../shared/model/webhook.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { notification } from "../../notifications/core/notification.js";
 import { payload } from "../../notifications/core/payload.js";
@@ -58,8 +58,14 @@ export function serveWebhooks(app: FastifyInstance, context: ApiContext): void {
   serve(app, "POST /skep/v1/webhooks/:id/test", (request) => sendTest(request, context));
 }
 
-function show({ facts: { events, result, type }, key }: Webhook): ShownWebhook {
-  return { Name: key, Type: type, Events: events, ...(result && { LastResult: result }) };
+function show({ facts, key }: Webhook): ShownWebhook {
+  const { result, type } = facts;
+  return {
+    Name: key,
+    Type: type,
+    Events: subscribedEvents(facts),
+    ...(result && { LastResult: result }),
+  };
 }
 
 function create(tx: Transaction, { name, url, ...settings }: NewWebhook): void {

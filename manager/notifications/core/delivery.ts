@@ -2,6 +2,7 @@
 import { type BackOff, backOffMs } from "../../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { WebhookResult } from "../../../shared/docker-api/webhook.js";
+import type { Notification } from "./notification.js";
 
 /** The delays between these attempts add up to between 19 and 39 minutes. */
 const ATTEMPTS_MAX = 15;
@@ -25,6 +26,11 @@ export interface Outcome {
 /** How long the next message gathers notifications. @param recent the messages within `STORM_MS` */
 export function gatherMs(recent: number): number {
   return backOffMs(GATHER, recent + 1);
+}
+
+/** A new problem does not wait for a storm to end. Problems are already damped, and grouped by their cause. */
+export function isUrgent({ event }: Notification): boolean {
+  return event === "problem.opened" || event === "problem.escalated";
 }
 
 /** @param retryAfter the header: seconds, or a date (RFC 9110, 10.2.3) */

@@ -2,12 +2,9 @@
 import type { Release } from "../../../shared/docker-api/release.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
-import { type Service, serviceName } from "../../../shared/model/service.js";
+import { isUpdatePaused, type Service, serviceName } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
-import {
-  isRollback,
-  isUpdatePaused,
-} from "../../orchestration/orchestrator/core/updater/update-settings.js";
+import { isRollback } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { releasesOf } from "../../releases/core/read-releases.js";
 import { servicesOf } from "../../releases/core/stack-content.js";

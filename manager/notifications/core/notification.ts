@@ -1,17 +1,18 @@
 /** Decides which events of the cluster are notifications, and puts them into words. */
+import type { Problem } from "../../../shared/docker-api/problem.js";
 import { isDnsChallenge } from "../../../shared/model/dns-challenge.js";
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
 import { isOneOff } from "../../../shared/model/one-off.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
-import { isJob, serviceName } from "../../../shared/model/service.js";
+import { isJob, isUpdatePaused, serviceName } from "../../../shared/model/service.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import type { Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { WebhookEvent } from "../../../shared/model/webhook.js";
 import type { ClusterEvent } from "../../monitoring/events/core/cluster-event.js";
 import { decideRestart } from "../../orchestration/orchestrator/core/restart.js";
-import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
+import { isSilenced } from "../../problems/core/read-problems.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { releaseKey } from "../../releases/core/read-releases.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -32,10 +33,14 @@ export interface Notification {
   readonly message: string;
   /** Wall clock, ms. */
   readonly atMs: number;
+  /** Only the events of problems have it. */
+  readonly problem?: Problem;
 }
 
 /** A message has up to 500 characters, because the error of a task has no limit. */
 const TOO_LONG = /^(.{499}).{2,}$/u;
+
+const HEADINGS = { critical: "Critical", warning: "Warning" };
 
 /** @param occurrence what distinguishes it from others of its event; equal ones are sent once */
 export function notification(content: Omit<Notification, "id">, occurrence: unknown): Notification {
@@ -51,6 +56,13 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
   const of = (event: WebhookEvent, message: string): Notification =>
     notification({ event, name, message, atMs }, [id, attributes, atMs]);
   switch (`${type} ${action}`) {
+    case "problem opened":
+    case "problem silence-expired":
+      return ofProblem("problem.opened", source, view);
+    case "problem escalated":
+      return ofProblem("problem.escalated", source, view);
+    case "problem closed":
+      return ofProblem("problem.closed", source, view);
     case "node update":
       if (attributes["state.new"] === "down")
         return of("node.down", `Node ${name} is down${because}`);
@@ -107,6 +119,25 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
 
 export function errorOf({ status }: Task): string {
   return status.error ?? status.message;
+}
+
+function ofProblem(
+  event: WebhookEvent,
+  { action, atMs, id }: ClusterEvent,
+  view: StoreView,
+): Notification | undefined {
+  const problem = findRecord(view, "problem", id)?.facts.problem;
+  if (problem === undefined || isSilenced(problem, atMs)) return undefined;
+  const heading = action === "closed" ? "Resolved" : HEADINGS[problem.Severity];
+  const content = {
+    event,
+    name: problem.Subject.Name,
+    message: `${heading}: ${problem.Cause}`,
+    atMs,
+    problem,
+  };
+  // The end of each silence reports the problem again. Everything else happens to a problem once.
+  return notification(content, action === "silence-expired" ? [id, atMs] : id);
 }
 
 function routesOf({ attributes: { more, name = "", service = "" } }: ClusterEvent): string {

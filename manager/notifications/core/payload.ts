@@ -6,6 +6,8 @@ import type { Notification } from "./notification.js";
 /** Discord takes 2,000 characters, and the others more. The rest is for the last line. */
 const TEXT_LENGTH_MAX = 1_700;
 const LINES_MAX = 10;
+/** `skep status` shows all effects and last lines of a problem. */
+const DETAILS_MAX = 3;
 /** Words, names and times that are markup in no chat, up to the cause or the end. */
 const PLAIN_SUBJECT = /^(?:[a-z\d ,.-]|(?<=[a-z\d])_(?=[a-z\d])|(?<=\d):(?=\d))+(?:: |$)/i;
 
@@ -33,20 +35,42 @@ export function defaultType({
   return ["hooks.slack.com", "chat.googleapis.com"].includes(hostname) ? "chat" : "json";
 }
 
-function shown({ atMs, event, id, message, name }: Notification): object {
-  return { id, event, time: new Date(atMs).toISOString(), name, message };
+function shown({ atMs, event, id, message, name, problem }: Notification): object {
+  return {
+    id,
+    event,
+    time: new Date(atMs).toISOString(),
+    name,
+    message,
+    ...(problem && { problem }),
+  };
 }
 
 function chatText(webhook: string, notifications: readonly Notification[]): string {
   const lines = notifications
     .slice(0, LINES_MAX)
-    .map(({ message }) => `[${webhook}] ${asText(message)}`);
+    .map((notification) => chatEntry(webhook, notification));
   while (lines.join("\n").length > TEXT_LENGTH_MAX) lines.pop();
   const counts = new Map<string, number>();
   for (const { event } of notifications.slice(lines.length))
     counts.set(event, (counts.get(event) ?? 0) + 1);
   const rest = [...counts].map(([event, count]) => `${count} more ${event}`).join(", ");
   return [...lines, ...(rest === "" ? [] : [`[${webhook}] … and ${rest}`])].join("\n");
+}
+
+/** A problem also has lines for its remedy, its first effects, and the last output of its task. */
+function chatEntry(webhook: string, { message, problem }: Notification): string {
+  const lines = [`[${webhook}] ${asText(message)}`];
+  if (problem !== undefined && problem.ClosedAt === undefined) {
+    const { Effects, LastLines = [], Remedy } = problem;
+    lines.push(
+      `What to do: ${withoutMentions(Remedy)}`,
+      ...Effects.slice(0, DETAILS_MAX).map((effect) => asText(`Effect: ${effect}`)),
+      ...LastLines.slice(-DETAILS_MAX).map((line) => asText(`Log: ${line}`)),
+    );
+  }
+  while (lines.join("\n").length > TEXT_LENGTH_MAX) lines.pop();
+  return lines.join("\n");
 }
 
 /**
@@ -56,12 +80,14 @@ function chatText(webhook: string, notifications: readonly Notification[]): stri
  */
 function asText(message: string): string {
   const [subject = ""] = PLAIN_SUBJECT.exec(message) ?? [];
-  const code = message
-    .slice(subject.length)
+  const code = withoutMentions(message.slice(subject.length)).replaceAll("`", "'");
+  return code === "" ? subject : `${subject}\`${code}\``;
+}
+
+function withoutMentions(text: string): string {
+  return text
     .replace(/\p{Bidi_Control}/gu, "")
-    .replaceAll("`", "'")
     .replaceAll("<", "‹")
     .replaceAll(">", "›")
-    .replace(/@(?!sha256:)/g, "@\u200b");
-  return code === "" ? subject : `${subject}\`${code}\``;
+    .replace(/@(?!sha256:|cluster\b)/g, "@\u200b");
 }

@@ -6,7 +6,7 @@ import { MINUTE_MS } from "../../../shared/core/time.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import { isDnsChallenge } from "../../../shared/model/dns-challenge.js";
 import { isOneOff } from "../../../shared/model/one-off.js";
-import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
+import { isJob, isUpdatePaused, type Service, serviceName } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import {
@@ -15,7 +15,6 @@ import {
   slotOf,
   tasksOfSlot,
 } from "../../orchestration/orchestrator/core/slot.js";
-import { isUpdatePaused } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreView } from "../../store/core/view.js";
 import { releaseOccurrence, reportingRelease } from "./failed-release.js";
 import { errorOf, type Notification, notification } from "./notification.js";

@@ -64,3 +64,7 @@ export interface RuleInput {
 export function findingKey(kind: ProblemKind, name: string): string {
   return `${kind}/${name}`;
 }
+
+export function keyOf({ kind, subject }: Finding): string {
+  return findingKey(kind, subject.Name);
+}

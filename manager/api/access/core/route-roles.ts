@@ -66,6 +66,10 @@ const ROUTE_ROLES: RouteRoles = {
   "POST /skep/v1/services/:id/rollback": "operator",
   "POST /skep/v1/services/:id/rollback/plan": "operator",
 
+  "GET /skep/v1/problems": "viewer",
+  "GET /skep/v1/problems/history": "viewer",
+  "POST /skep/v1/problems/:id/silence": "operator",
+
   "GET /skep/v1/operations": "viewer",
   "GET /skep/v1/operations/:id": "viewer",
   // Most kinds of operation need an administrator: the route checks that.

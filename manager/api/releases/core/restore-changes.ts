@@ -5,12 +5,11 @@ import { FailedPreconditionError } from "../../../../shared/errors/cluster-error
 import { comparableSpec } from "../../../../shared/model/comparable-spec.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { isKnownAs } from "../../../../shared/model/secret.js";
-import { serviceName } from "../../../../shared/model/service.js";
+import { isUpdatePaused, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isServing } from "../../../networks/state/core/service-endpoints.js";
 import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
-import { isUpdatePaused } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { templateDigest } from "../../../releases/core/stack-content.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";

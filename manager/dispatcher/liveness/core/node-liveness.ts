@@ -6,7 +6,7 @@ import { SECOND_MS } from "../../../../shared/core/time.js";
 import { assertNever } from "../../../../shared/errors/assert.js";
 import type { EngineHealth } from "../../../../shared/model/engine-health.js";
 import { type LivenessLimits, SILENCE_LIMIT_MS } from "../../../../shared/model/liveness-limits.js";
-import type { NodeState } from "../../../../shared/model/node.js";
+import { HAS_LEFT, type NodeState, SHUTS_DOWN } from "../../../../shared/model/node.js";
 import { FailureHistory } from "./failure-history.js";
 import { SILENCE_LIMIT_PERIODS } from "./heartbeat-period.js";
 import type { Down } from "./mass-failure-guard.js";
@@ -44,8 +44,8 @@ const DISCONNECTED: LivenessStatus = {
 const NO_SESSION: LivenessStatus = { state: "down", message: "the agent has no session" };
 const HOST_GONE: LivenessStatus = { state: "down", message: "the host no longer answers" };
 const DEPARTURES = {
-  left: { state: "down", message: "the node left the cluster" },
-  "shuts-down": { state: "down", message: "the host shuts down" },
+  left: { state: "down", message: HAS_LEFT },
+  "shuts-down": { state: "down", message: SHUTS_DOWN },
 } satisfies Record<string, LivenessStatus>;
 
 /** Why a node reports that it will be gone. */

@@ -15,6 +15,7 @@ export type EventType =
   | "certificate"
   | "route"
   | "release"
+  | "problem"
   | "backup"
   | "volume"
   | "audit";

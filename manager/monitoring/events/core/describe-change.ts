@@ -6,6 +6,7 @@ import { certificateEvents } from "./certificate-events.js";
 import type { ClusterEvent, EventContext } from "./cluster-event.js";
 import { jobEvents } from "./job-events.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
+import { problemEvents } from "./problem-events.js";
 import { releaseEvents } from "./release-events.js";
 import { routeEvents } from "./route-events.js";
 import { taskEvents } from "./task-events.js";
@@ -41,6 +42,7 @@ export function describeChange(change: StoreEvent, context: EventContext): reado
     return [
       ...certificateEvents(ofRecord),
       ...routeEvents(ofRecord, context),
+      ...problemEvents(ofRecord),
       ...releaseEvents(ofRecord),
       ...volumeEvents(ofRecord, context),
     ];

@@ -6,6 +6,7 @@
 import { DAY_MS } from "../../../../shared/core/time.js";
 import { hasTimedCanaries } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
+import { isUpdatePaused } from "../../../../shared/model/service.js";
 import { isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -15,7 +16,6 @@ import type { LeaderObservations } from "../../orchestrator/core/leader-observat
 import { reconcileService } from "../../orchestrator/core/reconcile-service.js";
 import { ServiceContext } from "../../orchestrator/core/service-context.js";
 import type { Succession } from "../../orchestrator/core/updater/successor-room.js";
-import { isUpdatePaused } from "../../orchestrator/core/updater/update-settings.js";
 import { PlanRecorder } from "./plan-recorder.js";
 import type { Outlook, PlannedStep } from "./planned-steps.js";
 import { simulateReports, simulateShutdowns } from "./simulate-agents.js";

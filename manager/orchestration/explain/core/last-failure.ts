@@ -1,9 +1,9 @@
 /** The failed task that explains the present state of a service. */
-import type { Service } from "../../../../shared/model/service.js";
+import { isUpdatePaused, type Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import { groupBySlot, type Slot } from "../../orchestrator/core/slot.js";
-import { isRollback, isUpdatePaused } from "../../orchestrator/core/updater/update-settings.js";
+import { isRollback } from "../../orchestrator/core/updater/update-settings.js";
 
 /** A task that has run for this long is not taken for the next one to crash. */
 const RECOVERED_MS = 60_000;

@@ -4,7 +4,12 @@
  */
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import { compareRevisions } from "../../../../shared/model/revision.js";
-import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import {
+  isJob,
+  isUpdatePaused,
+  type Service,
+  serviceName,
+} from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { listRecords } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -36,7 +41,7 @@ export function withReleasedDependents(view: StoreView, stack: string, name: str
 
 function hasTasksToReplace(view: StoreView, service: Service): boolean {
   const { id, revision, update } = service;
-  if (update?.state === "paused" || update?.state === "rollback_paused") return false;
+  if (isUpdatePaused(update)) return false;
   if (canaryRevision(service) !== undefined) return false;
   const wanted = view.revision(id, revision);
   return view

@@ -6,6 +6,7 @@
 import { hasDefaultOrder } from "../../../../shared/model/default-order.js";
 import { readinessCheck } from "../../../../shared/model/readiness.js";
 import { isRouter } from "../../../../shared/model/router.js";
+import { isUpdatePaused } from "../../../../shared/model/service.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
@@ -89,7 +90,7 @@ function stopWhenPrepared(old: Task, next: Task, slot: Slot, context: ServiceCon
 
 function isStillWanted(old: Task, next: Task, context: ServiceContext): boolean {
   const { revision, update } = context.service;
-  if (update?.state === "paused" || update?.state === "rollback_paused") return false;
+  if (isUpdatePaused(update)) return false;
   if (next.revision !== revision || context.isCurrent(old)) return false;
   if (isTerminal(next.status.state)) return true;
   const place = placeIfWaiting(next, context);

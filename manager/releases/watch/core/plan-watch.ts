@@ -4,17 +4,14 @@ import { SECOND_MS } from "../../../../shared/core/time.js";
 import type { OperationRow } from "../../../../shared/docker-api/operation.js";
 import type { Release } from "../../../../shared/docker-api/release.js";
 import { wasRequestedByUser } from "../../../../shared/model/rollback.js";
-import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { isUpdatePaused, type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import type { OperationFacts } from "../../../../shared/records/operation.js";
 import type { Facts } from "../../../../shared/records/record.js";
 import type { WatchedHosts, WatchState } from "../../../../shared/records/watch.js";
 import type { Ending } from "../../../operations/core/progress.js";
 import type { PlanningInput, Step } from "../../../operations/core/step.js";
-import {
-  isRollback,
-  isUpdatePaused,
-} from "../../../orchestration/orchestrator/core/updater/update-settings.js";
+import { isRollback } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import type { CountedPeriod } from "../../../routes/traffic/core/counted-periods.js";
 import { epochOf } from "../../../store/core/epoch.js";

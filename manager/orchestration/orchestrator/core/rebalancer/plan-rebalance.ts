@@ -10,7 +10,7 @@
 import { HOUR_MS } from "../../../../../shared/core/time.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../../../shared/model/node.js";
-import type { RebalanceProgress } from "../../../../../shared/model/service.js";
+import { isUpdatePaused, type RebalanceProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { avoidanceSettings, FailureLog } from "../../../scheduler/core/failure-log.js";
 import { type Action, NO_RESTART_HISTORY } from "../action.js";
@@ -20,7 +20,7 @@ import type { ServiceContext } from "../service-context.js";
 import { hasStopped, type Slot, type SlotKey } from "../slot.js";
 import { isStopped } from "../stop-slot.js";
 import { isOutdated } from "../updater/slot-progress.js";
-import { isUpdateInProgress, isUpdatePaused } from "../updater/update-settings.js";
+import { isUpdateInProgress } from "../updater/update-settings.js";
 import { staysOnNode } from "../volume-node.js";
 import { chooseMoves, type ChosenMoves, type Move, type Source } from "./choose-moves.js";
 import { type MoveState, moveState, nodeOf } from "./move-state.js";

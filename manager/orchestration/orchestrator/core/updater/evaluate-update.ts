@@ -3,16 +3,15 @@
  * Docker's, because users and tools rely on them.
  */
 import { keepsMessage } from "../../../../../shared/model/rollback.js";
-import type { Service, UpdateProgress } from "../../../../../shared/model/service.js";
+import {
+  isUpdatePaused,
+  type Service,
+  type UpdateProgress,
+} from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import type { MissingPrimary } from "./missing-primary.js";
 import type { SlotProgress } from "./slot-progress.js";
-import {
-  isRollback,
-  isUpdateInProgress,
-  isUpdatePaused,
-  type UpdateSettings,
-} from "./update-settings.js";
+import { isRollback, isUpdateInProgress, type UpdateSettings } from "./update-settings.js";
 
 export type UpdateDecision =
   /** Nothing to update, or the update is paused. */

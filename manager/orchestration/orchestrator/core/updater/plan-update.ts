@@ -6,7 +6,7 @@
  */
 import { withoutDefaultOrder } from "../../../../../shared/model/default-order.js";
 import type { TaskId } from "../../../../../shared/model/ids.js";
-import type { Service } from "../../../../../shared/model/service.js";
+import { isUpdatePaused, type Service } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { aliasConflict } from "../../../../store/core/alias-conflict.js";
@@ -23,12 +23,7 @@ import { missingPrimary } from "./missing-primary.js";
 import { nextSlots, type SlotState } from "./next-slots.js";
 import { firstSeenMs, isOutdated, slotProgress } from "./slot-progress.js";
 import type { Succession } from "./successor-room.js";
-import {
-  isUpdateInProgress,
-  isUpdatePaused,
-  type UpdateSettings,
-  updateSettings,
-} from "./update-settings.js";
+import { isUpdateInProgress, type UpdateSettings, updateSettings } from "./update-settings.js";
 import { planWaitingSuccessors, type WaitingSuccessors } from "./waiting-successors.js";
 
 /** When this leader first saw each new task running or ended (monotonic clock). */

@@ -50,8 +50,3 @@ export function isRollback(update: UpdateProgress | undefined): boolean {
 export function isUpdateInProgress(update: UpdateProgress | undefined): update is UpdateProgress {
   return update?.state === "updating" || update?.state === "rollback_started";
 }
-
-/** Whether the update waits for the user. */
-export function isUpdatePaused(update: UpdateProgress | undefined): boolean {
-  return update?.state === "paused" || update?.state === "rollback_paused";
-}

@@ -1,0 +1,111 @@
+/** Finds the hosts that do not do their part, and a quorum that cannot lose another manager. */
+import { MINUTE_MS } from "../../../../shared/core/time.js";
+import { docsCommand } from "../../../../shared/model/docs-command.js";
+import {
+  HAS_LEFT,
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+  SHUTS_DOWN,
+} from "../../../../shared/model/node.js";
+import { majorityOf } from "../../../../shared/model/quorum.js";
+import { REBOOT_KEY } from "../../../../shared/records/reboot.js";
+import { findRecord } from "../../../records/core/read-records.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { DAMPING_MS } from "../damping.js";
+import { type Finding, findingKey, type RuleInput } from "../finding.js";
+import { nodeArguments } from "./node-arguments.js";
+
+/** A host that has announced its shutdown is usually rebooting. */
+const REBOOT_MS = 5 * MINUTE_MS;
+/** A user is working on a host that is drained, or whose turn in `cluster reboot` has begun. */
+const MAINTENANCE_MS = 15 * MINUTE_MS;
+
+export function findDownNodes({ absentManagers, view }: RuleInput): Finding[] {
+  const absent = view
+    .nodes()
+    .filter((node) => node.status.state !== "ready" || absentManagers.has(node.id));
+  if (absent.length === 0) return [];
+  const argumentOf = nodeArguments(view);
+  return absent.map((node) => ({
+    kind: "node.down",
+    subject: { Type: "node", Name: nodeHostname(node) },
+    severity: "warning",
+    ...(absentManagers.get(node.id) === "locked"
+      ? describeLocked(node)
+      : describeAbsent(node, argumentOf(node))),
+    opensAfterMs: expectedAbsenceMs(view, node),
+    causedBy: node.status.state === "ready" ? [findingKey("node.network", nodeHostname(node))] : [],
+  }));
+}
+
+/** A single manager is the user's choice, and no problem. */
+export function findWeakQuorum({ absentManagers, view }: RuleInput): Finding[] {
+  const managers = view.nodes().filter((node) => node.manager !== undefined);
+  const absent = managers.filter(({ id }) => absentManagers.has(id));
+  const reachable = managers.length - absent.length;
+  if (managers.length < 2 || reachable > majorityOf(managers.length)) return [];
+  const count =
+    absent.length === 0
+      ? `The cluster has only ${managers.length} managers`
+      : `Only ${reachable} of ${managers.length} managers are reachable`;
+  const worker = view
+    .nodes()
+    .find((node) => node.manager === undefined && node.status.state === "ready");
+  return [
+    {
+      kind: "cluster.quorum",
+      subject: { Type: "cluster", Name: "managers" },
+      severity: "warning",
+      cause: `${count}, so the loss of one of them would stop all changes and repairs`,
+      remedy:
+        worker === undefined
+          ? "Add a host as a manager: `skep swarm join-token manager` prints the command to run on it."
+          : `Add a manager with \`skep node promote ${nodeArguments(view)(worker)}\`.`,
+      causedBy: absent.map((node) => findingKey("node.down", nodeHostname(node))),
+    },
+  ];
+}
+
+function expectedAbsenceMs(view: StoreView, node: Node): number {
+  const rebooting = findRecord(view, "reboot", REBOOT_KEY)?.facts.progress.Turn?.NodeID;
+  if (rebooting === node.id || nodeAvailability(node) === "drain") return MAINTENANCE_MS;
+  return node.status.message === SHUTS_DOWN ? REBOOT_MS : DAMPING_MS;
+}
+
+function describeLocked(node: Node): Pick<Finding, "cause" | "remedy"> {
+  return {
+    cause: `Manager ${nodeHostname(node)} is locked`,
+    remedy: `Run \`skep swarm unlock\` on ${nodeHostname(node)}.`,
+  };
+}
+
+function describeAbsent(node: Node, argument: string): Pick<Finding, "cause" | "remedy"> {
+  const name = nodeHostname(node);
+  const { message, state } = node.status;
+  if (state === "ready")
+    return {
+      cause: `The other managers do not reach manager ${name}`,
+      remedy: `Let them connect to ${node.manager?.address || name}. On ${name}, \`journalctl -u skepd\` shows its side.`,
+    };
+  const removal = describeRemoval(node, argument);
+  if (message === HAS_LEFT)
+    return {
+      cause: `Host ${name} has left the cluster`,
+      remedy: `If that was intended, ${removal}.`,
+    };
+  return {
+    cause: `Host ${name} is ${state === "down" ? state : "not ready"}: ${message || "it has not connected"}`,
+    remedy: `Start the host, or check its network and \`systemctl status skepd docker\` there. If it is gone for good, ${removal}.`,
+  };
+}
+
+/** After a removal, the services of the host's volumes may start empty. So the user must decide first. */
+function describeRemoval(node: Node, argument: string): string {
+  if (Object.keys(node.description?.Volumes ?? {}).length > 0)
+    return `follow ${docsCommand("lost-host remove-the-host")}, because it has volumes`;
+  const removal = `\`skep node rm --force ${argument}\``;
+  return node.manager === undefined
+    ? `run ${removal}`
+    : `run \`skep node demote ${argument}\` and ${removal}`;
+}

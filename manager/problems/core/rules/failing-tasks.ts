@@ -1,0 +1,151 @@
+/** Describes a service whose tasks crash, are missing, or are not ready. */
+import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import type { Severity } from "../../../../shared/docker-api/problem.js";
+import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
+import { PROGRESS_TIMEOUT_MS } from "../../../../shared/model/release.js";
+import { isRouter } from "../../../../shared/model/router.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { taskName } from "../../../orchestration/explain/core/task-name.js";
+import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
+import { isUpdateInProgress } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
+import { describeAbsence } from "../../../orchestration/orchestrator/core/volume-node.js";
+import { findRecord } from "../../../records/core/read-records.js";
+import { runningWatch } from "../../../releases/watch/core/watched-services.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { DAMPING_MS } from "../damping.js";
+import { type Finding, findingKey } from "../finding.js";
+import { nodeArguments } from "./node-arguments.js";
+import { dependencyCauses, hostCauses, possibleNodes, serviceSubject } from "./service-causes.js";
+import type { SlotFault } from "./slot-faults.js";
+
+const OPENS_AFTER_MS: Readonly<Record<SlotFault["kind"], number>> = {
+  // The restarts that make a loop have already taken some time.
+  crashing: 25 * SECOND_MS,
+  "not-restarted": DAMPING_MS,
+  "not-ready": DAMPING_MS,
+  "on-down-node": DAMPING_MS,
+  "not-placed": DAMPING_MS,
+  // The pull of an image and the start of an application get as long as in a deployment.
+  starting: PROGRESS_TIMEOUT_MS,
+  "stopped-for-volume": HOUR_MS,
+};
+/** A service that no user has just changed may be without a ready task for this long while one starts. */
+const OUTAGE_START_MS = 3 * MINUTE_MS;
+/** A task waits for a host that a user has drained or paused. */
+const MAINTENANCE_MS = { critical: 15 * MINUTE_MS, warning: HOUR_MS };
+/** The watch of a release undoes a crash loop sooner, and the undone release is then the problem. */
+const WATCHED_MS = 40 * SECOND_MS;
+
+/** @param faults of the service, the most urgent first */
+export function describeFailingTasks(
+  view: StoreView,
+  service: Service,
+  faults: readonly SlotFault[],
+): Finding | undefined {
+  const [fault] = faults;
+  if (fault === undefined) return undefined;
+  const name = serviceName(service.frame);
+  const { DesiredTasks: desired, RunningTasks: ready } = countTasks(view, service);
+  const working = ready - faults.filter(({ hasReadyTask }) => hasReadyTask).length;
+  const severity = working > 0 ? "warning" : "critical";
+  const nodes = possibleNodes(view, fault.task);
+  const inactive =
+    fault.kind === "not-placed"
+      ? nodes.find((node) => nodeAvailability(node) !== "active")
+      : undefined;
+  const hasRun = ["crashing", "not-restarted", "not-ready"].includes(fault.kind);
+  const summary =
+    fault.kind === "crashing"
+      ? "keeps crashing"
+      : `has ${ready} of ${Math.max(desired, ready + faults.length)} replicas ready`;
+  return {
+    kind: fault.kind === "crashing" ? "service.crashing" : "service.replicas",
+    ...serviceSubject(service),
+    severity,
+    cause: `Service ${name} ${summary}: ${describeFault(view, fault)}`,
+    remedy: inactive === undefined ? remedyOf(service, fault) : activation(view, inactive),
+    opensAfterMs: Math.max(
+      inactive === undefined ? waitingTimeMs(service, fault, severity) : MAINTENANCE_MS[severity],
+      changeGraceMs(view, service),
+    ),
+    causedBy: [
+      ...nodes.flatMap(hostCauses),
+      ...(hasRun ? [findingKey("node.memory", name), ...dependencyCauses(view, service)] : []),
+    ],
+    ...(hasRun && { failedTaskId: fault.task.id }),
+  };
+}
+
+function waitingTimeMs(service: Service, { kind, task }: SlotFault, severity: Severity): number {
+  const isReplacement = task.createdAtMs - service.updatedAtMs > MINUTE_MS;
+  const isOutage = kind === "starting" && isReplacement && severity === "critical";
+  return isOutage ? OUTAGE_START_MS : OPENS_AFTER_MS[kind];
+}
+
+/** A deployment or an update reports its own failure, and may undo it. Returns 0 if none is running. */
+export function changeGraceMs(view: StoreView, { frame, update, updatedAtMs }: Service): number {
+  if (isUpdateInProgress(update) && update.canaryFrom === undefined) return PROGRESS_TIMEOUT_MS;
+  const stack = frame.Labels?.[STACK_LABEL];
+  if (stack === undefined) return 0;
+  const deployment = findRecord(view, "deployment", stack);
+  const isUndoing = deployment?.facts.release.UndoOf !== undefined;
+  if (isUndoing || updatedAtMs >= (deployment?.createdAtMs ?? Infinity)) return PROGRESS_TIMEOUT_MS;
+  return runningWatch(view, stack) === undefined ? 0 : WATCHED_MS;
+}
+
+export function describeFault(view: StoreView, { kind, task }: SlotFault): string {
+  const name = taskName(view, task);
+  const node = task.nodeId && view.node(task.nodeId);
+  const placed = node === undefined ? name : `${name} on ${nodeHostname(node)}`;
+  const because = task.status.error === undefined ? "" : `: ${task.status.error}`;
+  switch (kind) {
+    case "crashing":
+      return `${placed} ${describeEnd(task)}${because}`;
+    case "not-restarted":
+      return `${placed} ${describeEnd(task)}, and its restart policy allows no further attempt${because}`;
+    case "not-ready":
+      return `${placed} is ${task.status.error ?? "not ready"}`;
+    case "on-down-node":
+      return `${name} waits: ${describeAbsence(view, task) ?? "its host is down"}`;
+    case "not-placed":
+      return `${name} cannot be placed${because}`;
+    case "starting":
+      return `${placed} is still starting${because}`;
+    case "stopped-for-volume":
+      return `${name} is stopped for an operation on its volume`;
+  }
+}
+
+function describeEnd({ status }: Task): string {
+  if (status.state === "complete") return "exited with status 0";
+  return status.state === "rejected" ? "could not start" : "failed";
+}
+
+function remedyOf(service: Service, { kind, task }: SlotFault): string {
+  const name = serviceName(service.frame);
+  const explain = `\`skep service explain ${name}\``;
+  if (kind === "stopped-for-volume") return "`skep operation ls` shows how far that operation is.";
+  if (kind === "not-placed" || kind === "on-down-node" || kind === "starting")
+    return `${explain} says what the task waits for.`;
+  const look =
+    task.status.state === "rejected" ? explain : `\`skep service logs --tail 50 ${name}\``;
+  if (isRouter(service.frame)) return `Find the cause with ${look}.`;
+  if (kind === "not-restarted")
+    return `Find the cause with ${look}, and start the service again with \`skep service update --force ${name}\`.`;
+  return findAndRepair(service, look);
+}
+
+/** @param look the command that shows the cause, between backticks */
+export function findAndRepair(service: Service, look: string): string {
+  const name = serviceName(service.frame);
+  if (service.previous === undefined || service.previous.revision === service.revision)
+    return `Find the cause with ${look}, and deploy a fix.`;
+  return `Find the cause with ${look}. If it is the last update, run \`skep service rollback ${name}\`.`;
+}
+
+function activation(view: StoreView, node: Node): string {
+  const command = `\`skep node update --availability active ${nodeArguments(view)(node)}\``;
+  return `If the maintenance of ${nodeHostname(node)} is over, run ${command}.`;
+}

@@ -1,0 +1,62 @@
+/** Names the findings that may explain why a service does not work. */
+import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { hasPrimaryCheck } from "../../../../shared/model/primary.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { releasesOf } from "../../../releases/core/read-releases.js";
+import { servicesOf } from "../../../releases/core/stack-content.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { type Finding, findingKey } from "../finding.js";
+
+export function serviceSubject({ frame }: Service): Pick<Finding, "stacks" | "subject"> {
+  const stack = frame.Labels?.[STACK_LABEL];
+  return {
+    subject: { Type: "service", Name: serviceName(frame) },
+    stacks: stack === undefined ? [] : [stack],
+  };
+}
+
+/** The findings that mean that a service lacks working tasks. */
+export function taskCauses(name: string): string[] {
+  return [findingKey("service.crashing", name), findingKey("service.replicas", name)];
+}
+
+/** The task's node, or else the nodes that its constraints allow. */
+export function possibleNodes(view: StoreView, task: Task): Node[] {
+  if (task.nodeId !== undefined) {
+    const node = view.node(task.nodeId);
+    return node === undefined ? [] : [node];
+  }
+  const placement = view.revision(task.serviceId, task.revision)?.template.Placement;
+  const constraints = parseConstraints(placement?.Constraints ?? []);
+  return view.nodes().filter((node) => matchesNode(constraints, node));
+}
+
+export function hostCauses(node: Node): string[] {
+  const name = nodeHostname(node);
+  if (node.status.state !== "ready") return [findingKey("node.down", name)];
+  // A disk that is only filling stops no task.
+  if (node.description?.Disk?.Full !== undefined) return [findingKey("node.disk", name)];
+  return [findingKey("node.network", name)];
+}
+
+/** A service needs those of its `depends_on`, and the databases of its stack. Only their outage explains its failure. */
+export function dependencyCauses(view: StoreView, service: Service): string[] {
+  const stack = service.frame.Labels?.[STACK_LABEL];
+  if (stack === undefined) return [];
+  const declared = releasesOf(view, stack)
+    .at(-1)
+    ?.Source?.Services.find(({ Name }) => Name === service.frame.Name);
+  const causes: string[] = [];
+  for (const other of servicesOf(view, stack)) {
+    const name = serviceName(other.frame);
+    const isDatabase = hasPrimaryCheck(view.revision(other.id, other.revision)?.template);
+    const isNeeded = isDatabase || declared?.DependsOn.some(({ Name }) => Name === name) === true;
+    if (other.id === service.id || !isNeeded) continue;
+    causes.push(findingKey("service.primary", name));
+    if (view.countTasksOfService(other.id).running === 0) causes.push(...taskCauses(name));
+  }
+  return causes;
+}

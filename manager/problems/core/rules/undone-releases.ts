@@ -1,0 +1,41 @@
+/** Finds the stacks that do not run what was last deployed, because Skep has undone it. */
+import type { Release } from "../../../../shared/docker-api/release.js";
+import { hasFailed } from "../../../../shared/model/release.js";
+import { findRecord, listRecords } from "../../../records/core/read-records.js";
+import { allReleases, releaseKey } from "../../../releases/core/read-releases.js";
+import type { StoreView } from "../../../store/core/view.js";
+import type { Finding, RuleInput } from "../finding.js";
+
+export function findUndoneReleases({ view }: RuleInput): Finding[] {
+  const runningUndos = listRecords(view, "deployment")
+    .map(({ facts }) => facts.release)
+    .filter(isUndo);
+  const newest = new Map<string, Release>();
+  for (const release of [...allReleases(view), ...runningUndos])
+    if (release.Outcome !== "found" && release.Number > (newest.get(release.Stack)?.Number ?? 0))
+      newest.set(release.Stack, release);
+  return [...newest.values()].filter(isUndo).map((undo) => describeUndo(view, undo));
+}
+
+function isUndo({ UndoOf }: Release): boolean {
+  return UndoOf !== undefined;
+}
+
+function describeUndo(view: StoreView, undo: Release): Finding {
+  const { RollbackOf: target = 0, Stack: stack, UndoOf: number = 0 } = undo;
+  const failed = findRecord(view, "release", releaseKey({ Stack: stack, Number: number }))?.facts
+    .release;
+  const result = hasFailed(undo)
+    ? `so did the return to release ${target}`
+    : `Skep went back to release ${target}`;
+  return {
+    kind: "release.undone",
+    subject: { Type: "stack", Name: stack },
+    stacks: [stack],
+    severity: "warning",
+    cause: `Release ${number} of ${stack} failed, and ${result}: ${failed?.Message ?? "the cause is unknown"}`,
+    remedy: `Deploy a corrected version, or stay with the former one: \`skep rollback -p ${stack} ${target}\`.`,
+    opensAfterMs: 0,
+    closesAfterMs: 0,
+  };
+}
