@@ -23,6 +23,7 @@ import { change } from "../../test/store/writes.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { Store } from "../store/store.js";
 import type { StorageJob, Upload } from "./backup-storage.js";
+import { RepositoryError } from "./core/repository-error.js";
 import { putRepository } from "./repository.js";
 import { ResticStorage } from "./restic-storage.js";
 import type { StorageOptions } from "./work.js";
@@ -186,6 +187,20 @@ test.each([
   expect(argumentsOf("backup")!.filter((one) => one.startsWith("--tag"))).toEqual(tags);
   expect(argumentsOf("forget")).toEqual(
     expect.arrayContaining(["--dry-run", "--group-by=host,tags"]),
+  );
+});
+
+test.each([
+  ["config", 1, true],
+  ["config", 10, true],
+  ["config", 12, true],
+  ["backup", 1, true],
+  ["backup", 137, false],
+])("restic's %s with status %i blames the repository: %s", async (word, status, blames) => {
+  failing = word;
+  exitCode = status;
+  await expect(storage.upload(JOB, FILES)).rejects.toSatisfy(
+    (error) => error instanceof RepositoryError === blames,
   );
 });
 

@@ -1,11 +1,12 @@
 /** restic's commands, in a helper on one node. */
 import { MINUTE_MS } from "../../shared/core/time.js";
-import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { Snapshot } from "../../shared/records/backups.js";
 import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
 import type { Upload, Uploaded } from "./backup-storage.js";
 import { repositoryInHelper } from "./core/helper-templates.js";
 import { IMAGES_HOST, type ImageSnapshots, parseImageSnapshots } from "./core/image-archives.js";
+import { RepositoryError } from "./core/repository-error.js";
 import { forgettingIncomplete } from "./core/shell-command.js";
 import {
   CONTENT_PATHS,
@@ -21,7 +22,13 @@ import type { Repository } from "./repository.js";
 import { within, type Work } from "./work.js";
 
 /** restic's exit statuses since 0.17.1. */
-const STATUS = { incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
+const STATUS = {
+  fatal: 1,
+  incomplete: 3,
+  noRepository: 10,
+  locked: 11,
+  wrongPassword: 12,
+} as const;
 /** Statuses from this one are those of a process that a signal has ended. */
 const KILLED = 128;
 /** `init` has no status for it, and its words depend on the storage. */
@@ -130,6 +137,8 @@ export class Restic {
       } catch (error) {
         if (error instanceof CommandFailedError && error.exitCode === STATUS.incomplete)
           return { id: savedId(error.output), incomplete: error.message };
+        if (error instanceof CommandFailedError && error.exitCode === STATUS.fatal)
+          throw new RepositoryError(error);
         statusOf(error, STATUS.locked);
         this.#work.onStep("waiting for a lock on the repository");
         await this.unlock();
@@ -217,11 +226,12 @@ export class Restic {
   async #read(args: readonly string[]): Promise<string> {
     const output = await this.#open([...args, "--no-lock"]).catch((error: unknown) => {
       const { repository } = this.repository.settings;
-      if (error instanceof CommandFailedError && error.exitCode === STATUS.wrongPassword)
-        throw new FailedPreconditionError(`wrong password or no key found for ${repository}`);
-      statusOf(error, STATUS.noRepository);
+      if (!(error instanceof CommandFailedError)) throw error;
+      if (error.exitCode === STATUS.wrongPassword)
+        throw new RepositoryError(error, `wrong password or no key found for ${repository}`);
+      if (error.exitCode !== STATUS.noRepository) throw new RepositoryError(error);
       const hint = repository.startsWith("/") ? "; every node must mount the same directory" : "";
-      throw new FailedPreconditionError(`this node finds no repository at ${repository}${hint}`);
+      throw new RepositoryError(error, `this node finds no repository at ${repository}${hint}`);
     });
     this.#helper.isOpen = true;
     return output;
@@ -229,7 +239,12 @@ export class Restic {
 
   #open(args: readonly string[], password?: string): Promise<string> {
     return within(this.#work, OPEN_LIMIT_MS, "opening the repository", (limited) =>
-      run(limited, this.#helper.container, this.#command(args, password)),
+      run(limited, this.#helper.container, this.#command(args, password)).catch(
+        (error: unknown) => {
+          const isLate = limited.signal.aborted && !this.#work.signal.aborted;
+          throw isLate && error instanceof ClusterError ? new RepositoryError(error) : error;
+        },
+      ),
     );
   }
 

@@ -206,7 +206,7 @@ export class OperationKeeper<
         );
       const message = signal.aborted ? "it was interrupted" : (error as Error).message;
       const isUnavailable = signal.aborted || (isExpected && error.code === "unavailable");
-      outcome = { error: { message, isUnavailable } };
+      outcome = { error: { message, isUnavailable, cause: error } };
     }
     const result = { ...outcome, startedMs, endedMs: clock.nowMs(), tries: tries + 1 };
     results.set(name, result as Result<Answer>);

@@ -51,7 +51,7 @@ export function storeOperation(tx: Transaction, operation: VolumeOperation): voi
 export function cancelOperation(tx: Transaction, key: string): void {
   const { atMs, view } = tx;
   const operation = operationOf(view, key) ?? fail(`no operation on ${key} is running`);
-  write(tx, end({ atMs, operation, view }, "failed", "it was cancelled"));
+  write(tx, end({ atMs, operation, view }, "failed", "it was cancelled", "cancelled"));
 }
 
 /** The repository itself stays as it is. @throws FailedPreconditionError */

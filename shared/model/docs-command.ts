@@ -20,6 +20,7 @@ export const CITED_TOPICS = [
   "managers",
   "placement",
   "primary",
+  "root-certificate",
   "routes headers-with-underscores",
   "routes when-a-host-is-lost",
   "stacks",

@@ -18,6 +18,10 @@ export const EndedOperation = Type.Object({
   endedAtMs: Type.Number(),
   result: choice("completed", "failed"),
   message: Text,
+  /** Why it has failed, if that is one of these. `check`: a verification has found the backup unusable. */
+  reason: Type.Optional(choice("cancelled", "check", "repository")),
+  /** Present after an earlier failure of this kind. The failure of an attempt from this time on needs a person. */
+  lastingFromMs: Type.Optional(Type.Number()),
 });
 export type EndedOperation = Static<typeof EndedOperation>;
 

@@ -3,6 +3,7 @@ import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric } from "../../../shared/metrics/core/metric.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { StoreView } from "../../store/core/view.js";
+import { lastFailure } from "../../volume-operations/core/failures.js";
 import { isOverdue, policyInEffect } from "../../volume-operations/core/schedule.js";
 import { allVolumes, backupLogOf } from "../../volumes/core/read-volumes.js";
 
@@ -34,9 +35,9 @@ export function backupMetrics(view: StoreView | undefined, wallMs: number): read
     gauge(
       "skep_backup_verify_failed",
       "Whether the last verification of a backup has failed.",
-      volumes.map(({ labels, log: { history } }) => ({
+      volumes.map(({ labels, log }) => ({
         labels,
-        value: Number(history.find(({ operation }) => operation === "verify")?.result === "failed"),
+        value: Number(lastFailure(log, "verify") !== undefined),
       })),
     ),
     gauge(

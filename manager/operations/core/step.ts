@@ -31,6 +31,8 @@ export interface StepError {
   readonly isUnavailable: boolean;
   /** The step was a change, and nothing of it was written. */
   readonly isRefusal?: boolean;
+  /** What the effect has thrown. */
+  readonly cause?: unknown;
 }
 
 /** What an effect has returned, or why a step has failed. */

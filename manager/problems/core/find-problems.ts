@@ -1,18 +1,26 @@
 /** The one judgement of what is wrong in a cluster. */
+import type { CertificateInput } from "./certificate-input.js";
 import type { Finding, RuleInput } from "./finding.js";
+import { findBackupProblems } from "./rules/backups.js";
+import { findExpiringClients, findExpiringRoot } from "./rules/cluster-certificates.js";
 import { findDownNodes, findWeakQuorum } from "./rules/down-nodes.js";
 import { findFailingRoutes } from "./rules/failing-routes.js";
+import { findFailingCertificates } from "./rules/route-certificates.js";
 import { findFailingServices } from "./rules/services.js";
 import { findUndoneReleases } from "./rules/undone-releases.js";
 
-const RULES: readonly ((input: RuleInput) => readonly Finding[])[] = [
+const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding[])[] = [
   findDownNodes,
   findWeakQuorum,
   findFailingServices,
   findFailingRoutes,
   findUndoneReleases,
+  findBackupProblems,
+  findFailingCertificates,
+  findExpiringClients,
+  findExpiringRoot,
 ];
 
-export function findProblems(input: RuleInput): Finding[] {
+export function findProblems(input: RuleInput & CertificateInput): Finding[] {
   return RULES.flatMap((rule) => rule(input));
 }

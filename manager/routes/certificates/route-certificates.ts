@@ -7,7 +7,7 @@ import type { StoredRecord } from "../../../shared/records/record.js";
 import { findRecord, listRecords } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
 import { claimedRoutes } from "../core/claimed-routes.js";
-import { type NameState, nextStep } from "./core/attempts.js";
+import { type NameState, nextStep, presentFailure } from "./core/attempts.js";
 import { localCertificates } from "./core/housekeeping.js";
 import { warningMs } from "./core/lifetime.js";
 import { allowedMs } from "./core/retry.js";
@@ -137,22 +137,18 @@ function isDue(state: NameState, wallMs: number): boolean {
 }
 
 function obstacleOf(state: NameState, wallMs: number): Obstacle {
-  const { directory } = state;
-  const [name, usage] = [state.name?.facts, state.usage?.facts];
+  const name = state.name?.facts;
   if (name?.check && !name.check.isRetried)
     return { state: name.check.isLasting ? "failing" : "pending", problem: name.check.problem };
-  const step = nextStep(state, wallMs);
-  const failure = [usage?.failure, name?.failure].find(
-    (one) => one?.directory === directory && !one.isRetried,
-  );
-  // After a change of the settings, the failure says nothing about the attempt that is under way.
-  if (failure && (step.kind === "wait" || failure.settings === state.settings)) {
+  const failure = presentFailure(state, wallMs);
+  if (failure !== undefined) {
     const offer = allowedMs(failure) > wallMs ? "" : ", or now with `skep route retry`";
     return {
       state: "failing",
       problem: `${failure.problem}; the next attempt is at ${dateOf(failure.retryAtMs)}${offer}`,
     };
   }
+  const step = nextStep(state, wallMs);
   const problem =
     step.kind === "wait" && step.reason === "orders"
       ? `the limit of orders is reached until ${dateOf(step.untilMs)}`

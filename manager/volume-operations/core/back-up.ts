@@ -10,7 +10,7 @@ import { currentCopy } from "../../volumes/core/current-copy.js";
 import { backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
 import { stopLimitOf } from "./choose-node.js";
 import { copyOfPart, requireHome, volumeOf } from "./copies.js";
-import { end } from "./ending.js";
+import { end, reasonOfFailure } from "./ending.js";
 import { listRepository } from "./listing.js";
 import { checkParts, copyParts, planParts } from "./parts.js";
 import { claimPruning, prune, pruningProblem } from "./retention.js";
@@ -137,8 +137,9 @@ function conclude(run: Run): Step {
       ? ""
       : `, but that of ${failed} has failed: ${failureOf(run, failed) ?? ""}`;
   const warning = problem === undefined ? "" : `; old backups stay until the next one: ${problem}`;
-  return end(run, failed === undefined ? "completed" : "failed", (key) => {
+  const messageOf = (key: string): string => {
     const { id = "" } = run.results.get(`upload ${key}`)?.uploaded ?? {};
     return failureOf(run, key) ?? `backup ${id} is stored${others}${warning}`;
-  });
+  };
+  return end(run, failed === undefined ? "completed" : "failed", messageOf, reasonOfFailure(run));
 }

@@ -1,9 +1,11 @@
 /** The end of an operation: its record goes, and its result enters the history of each of its volumes. */
 import type { EndedOperation, VolumeOperation } from "../../../shared/records/volume-operation.js";
+import { RepositoryError } from "../../backups/core/repository-error.js";
 import { backupLogOf, nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { revertCommand } from "../../volumes/core/volume-commands.js";
 import { findCopy, volumeOf } from "./copies.js";
-import { change, type ChangeStep, type Run } from "./step.js";
+import { nextLastingFromMs } from "./failures.js";
+import { change, type ChangeStep, type Run, type Situation } from "./step.js";
 
 type Ending = Pick<Run, "atMs" | "operation" | "view">;
 
@@ -11,6 +13,7 @@ export function end(
   run: Ending,
   result: EndedOperation["result"],
   message: string | ((key: string) => string),
+  reason?: EndedOperation["reason"],
 ): ChangeStep {
   const { by, id, operation, startedAtMs, volumes } = run.operation;
   const logs = volumes.map((key) => {
@@ -19,10 +22,20 @@ export function end(
     const text = result === "failed" ? describeFailure(run, own) : own;
     const ended = { id, operation, by, startedAtMs, endedAtMs: run.atMs, result, message: text };
     const log = backupLogOf(run.view, key);
-    const history = [ended, ...log.history];
+    const lastingFromMs = nextLastingFromMs(log, operation);
+    const failure = result === "failed" && {
+      ...(reason !== undefined && { reason }),
+      ...(lastingFromMs !== undefined && { lastingFromMs }),
+    };
+    const history = [{ ...ended, ...failure }, ...log.history];
     return [key, { ...log, history }] as const;
   });
   return change({ ended: run.operation, logs });
+}
+
+export function reasonOfFailure({ results }: Situation): EndedOperation["reason"] {
+  const causes = [...results.values()].map(({ error }) => error?.cause);
+  return causes.some((cause) => cause instanceof RepositoryError) ? "repository" : undefined;
 }
 
 function describeFailure(run: Ending, problem: string): string {

@@ -22,7 +22,7 @@ import { planAttempt } from "./distributed/attempt.js";
 import { planDistributedBackup } from "./distributed/back-up.js";
 import { planHolders } from "./distributed/content.js";
 import { planDistributedRestore } from "./distributed/restore.js";
-import { end } from "./ending.js";
+import { end, reasonOfFailure } from "./ending.js";
 import { planFailback } from "./failback.js";
 import { planHandover } from "./handover.js";
 import { planListing } from "./listing.js";
@@ -68,7 +68,7 @@ function planOperation(now: Situation, id: string): Step | undefined {
     return advance(now, operation);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return end({ ...now, operation }, "failed", error.message);
+    return end({ ...now, operation }, "failed", error.message, reasonOfFailure(now));
   }
 }
 

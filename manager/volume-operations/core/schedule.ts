@@ -1,5 +1,6 @@
 /** Begins the backups and verifications that are due. After an outage, each kind runs once. */
 import { backOffMs } from "../../../shared/core/back-off.js";
+import { PairCache } from "../../../shared/core/pair-cache.js";
 import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { BackupPolicy } from "../../../shared/model/backup-policy.js";
@@ -17,12 +18,13 @@ import {
 } from "../../volumes/core/read-volumes.js";
 import { resticObstacle, stopLimitOf } from "./choose-node.js";
 import { slotsOf, volumeOf } from "./copies.js";
+import { FIRST_RETRY_MS, isLasting, lastFailure } from "./failures.js";
 import { awaitsListing, inPresentEpoch } from "./listing.js";
 import { membersOf, newOperation } from "./request.js";
 import { change, type Situation, type Step } from "./step.js";
 
 /** A scheduled backup that has failed is tried again after these times. */
-const RETRIES_MS = [5 * MINUTE_MS, 30 * MINUTE_MS];
+const RETRIES_MS = [FIRST_RETRY_MS, 30 * MINUTE_MS];
 /** A backup is overdue once its time, its retries and its usual duration have passed. */
 const OVERDUE_AFTER_MS = HOUR_MS;
 
@@ -46,13 +48,28 @@ export function nextBackupMs(
   return Math.min(regularMs ?? Infinity, last.endedAtMs + retryMs);
 }
 
+/** A scheduled verification that ended without a verdict is tried once more. */
+function nextVerificationMs(log: BackupLog, { verify }: BackupPolicy): number {
+  if (log.plan === undefined || verify === undefined || log.snapshots.length === 0) return Infinity;
+  const regularMs = dueAfter(verify, log.plan.verifyAfterMs);
+  const failure = lastFailure(log, "verify");
+  if (failure === undefined || failure.reason === "cancelled" || isLasting(failure))
+    return regularMs;
+  return Math.min(regularMs, failure.endedAtMs + FIRST_RETRY_MS);
+}
+
+/** The leader looks for overdue backups every few seconds, and evaluating a schedule is slow. */
+const dueTimes = new PairCache<BackupLog, Cron, number>();
+
 /** Whether a backup that the schedule asked for has not succeeded. */
 export function isOverdue(log: BackupLog, { schedule }: BackupPolicy, atMs: number): boolean {
   const { history, lastGoodMs = 0, plan } = log;
   if (plan === undefined || schedule === undefined) return false;
   const last = history.find((one) => one.operation === "backup" && one.result === "completed");
   const usualMs = last === undefined ? 0 : last.endedAtMs - last.startedAtMs;
-  const dueMs = nextTimeMs(schedule, Math.max(lastGoodMs, plan.sinceMs)) ?? Infinity;
+  const dueMs = dueTimes.get(log, schedule, () =>
+    dueAfter(schedule, Math.max(lastGoodMs, plan.sinceMs)),
+  );
   return atMs > dueMs + usualMs + OVERDUE_AFTER_MS;
 }
 
@@ -78,8 +95,7 @@ export function planSchedule(now: Situation, key: string): Step | undefined {
   const listing = key === CLUSTER_BACKUP ? beginListing(now) : undefined;
   if (listing !== undefined || awaitsListing(view)) return listing;
   const backupMs = nextBackupMs(log, policy) ?? Infinity;
-  const verifyMs =
-    log.snapshots.length > 0 ? dueAfter(policy.verify, log.plan.verifyAfterMs) : Infinity;
+  const verifyMs = nextVerificationMs(log, policy);
   const wakeInMs = Math.min(backupMs, verifyMs) - atMs;
   if (wakeInMs > 0) return { kind: "wait", name: "due", wakeInMs };
   // The one that has waited longer goes first, or backups without a pause would leave no turn.

@@ -42,7 +42,12 @@ function conclude(run: Run, backups: readonly Backup[]): Step {
   if (marking !== undefined) return marking;
   const [failure] = failedChecks;
   if (failure !== undefined)
-    return end(run, "failed", (key) => failedChecks.get(key) ?? `volume ${failure.join(": ")}`);
+    return end(
+      run,
+      "failed",
+      (key) => failedChecks.get(key) ?? `volume ${failure.join(": ")}`,
+      "check",
+    );
   return end(run, "completed", (key) => {
     const { snapshot } = backups.find((one) => one.key === key) ?? {};
     if (snapshot === undefined)

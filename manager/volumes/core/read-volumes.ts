@@ -60,12 +60,23 @@ export interface OwnedPolicy {
 export function policyOf(view: StoreView, key: string): OwnedPolicy | undefined {
   if (key === CLUSTER_BACKUP) {
     const { settings } = repositoryFacts(view);
-    return settings && { policy: clusterPolicy(settings) };
+    return settings && { policy: parseOnce(settings, clusterPolicy) };
   }
   const { policy } = findVolume(view, key) ?? {};
   if (policy === undefined) return undefined;
   const service = view.service(policy.serviceId);
-  return { policy: parseBackupPolicy(policy.settings), ...(service && { service }) };
+  return { policy: parseOnce(policy.settings, parseBackupPolicy), ...(service && { service }) };
+}
+
+const parsedPolicies = new WeakMap<object, BackupPolicy>();
+
+function parseOnce<Settings extends object>(
+  settings: Settings,
+  parse: (settings: Settings) => BackupPolicy,
+): BackupPolicy {
+  const policy = parsedPolicies.get(settings) ?? parse(settings);
+  parsedPolicies.set(settings, policy);
+  return policy;
 }
 
 export interface DistributedData {

@@ -5,7 +5,7 @@ import {
   InvalidArgumentError,
   NotFoundError,
 } from "../../../../shared/errors/cluster-error.js";
-import { type ClientCertificate, isAccepted } from "../../../../shared/model/client-certificate.js";
+import type { ClientCertificate } from "../../../../shared/model/client-certificate.js";
 import { formatTime } from "../../core/format-time.js";
 
 type Certificates = readonly ClientCertificate[];
@@ -41,19 +41,19 @@ export function addCertificate(
 }
 
 /**
- * Revokes all certificates of a name, or one by its id.
- * @throws NotFoundError none that is still valid
+ * Revokes all certificates of a name, or one by its id. Revoking an expired one ends its problem.
+ * @throws NotFoundError none that is not revoked yet
  */
 export function revokeCertificates(
   present: Certificates,
   reference: string,
   nowWallMs: number,
 ): { readonly certificates: Certificates; readonly revoked: Certificates } {
-  const valid = present.filter((one) => isAccepted(one, nowWallMs));
-  const named = valid.filter(({ name }) => name === reference);
+  const unrevoked = present.filter(({ revokedAtMs }) => revokedAtMs === undefined);
+  const named = unrevoked.filter(({ name }) => name === reference);
   const isPrefix = reference.length >= ID_PREFIX_MIN;
   const revoked =
-    named.length > 0 || !isPrefix ? named : valid.filter(({ id }) => id.startsWith(reference));
+    named.length > 0 || !isPrefix ? named : unrevoked.filter(({ id }) => id.startsWith(reference));
   if (revoked.length === 0) throw new NotFoundError("client certificate", reference);
   const certificates = present.map((one) =>
     revoked.includes(one) ? { ...one, revokedAtMs: nowWallMs } : one,

@@ -10,6 +10,7 @@ import { serviceName } from "../../../../shared/model/service.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
+import { lastFailure } from "../../../volume-operations/core/failures.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
 import {
   isOverdue,
@@ -86,11 +87,11 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
   };
 }
 
-function failuresOf({ history }: BackupLog): string[] {
+function failuresOf(log: BackupLog): string[] {
   return (["backup", "verify", "restore"] as const).flatMap((operation) => {
-    const last = history.find((one) => one.operation === operation);
+    const last = lastFailure(log, operation);
     // A failed restore has lost nothing, and matters only until something else has worked.
-    const matters = last?.result === "failed" && (operation !== "restore" || last === history[0]);
+    const matters = last !== undefined && (operation !== "restore" || last === log.history[0]);
     return matters ? `the last ${operationNoun(operation)} failed: ${last.message}` : [];
   });
 }

@@ -62,6 +62,16 @@ export function nextStep(state: NameState, nowMs: number): Step {
   return { kind: "wait", untilMs: allowedMs, reason: "orders" };
 }
 
+/** The failure of the account or of the name that explains why there is no new certificate. */
+export function presentFailure(state: NameState, nowMs: number): Failure | undefined {
+  const failure = [state.usage?.facts.failure, state.name?.facts.failure].find(
+    (one) => one?.directory === state.directory && !one.isRetried,
+  );
+  if (failure === undefined || failure.settings === state.settings) return failure;
+  // After a change of the settings, the failure says nothing about the attempt that is under way.
+  return nextStep(state, nowMs).kind === "wait" ? failure : undefined;
+}
+
 export function ordersAllowedMs(usage: NameState["usage"], nowMs: number): number {
   const oldestMs = recentOrders(usage, nowMs).at(-ORDERS_MAX);
   return oldestMs === undefined ? 0 : oldestMs + ORDERS_WINDOW_MS;

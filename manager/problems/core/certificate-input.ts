@@ -1,0 +1,20 @@
+/** What the rules know of certificates beyond the state, because pure code cannot parse them. */
+import type { Route } from "../../../shared/model/route.js";
+import type { NameState } from "../../routes/certificates/core/attempts.js";
+
+export interface CertificateInput {
+  readonly certificates: {
+    readonly rootNotAfterMs?: number;
+    /** One for each host name, in their order. */
+    readonly routes: readonly RouteCertificate[];
+  };
+}
+
+export interface RouteCertificate {
+  readonly route: Route;
+  readonly served?: { readonly notBeforeMs: number; readonly notAfterMs: number };
+  /** As `skep route ls` shows it. */
+  readonly problem?: string;
+  /** Present if the certificate is ordered from an ACME directory. */
+  readonly acme?: NameState;
+}
