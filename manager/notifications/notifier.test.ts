@@ -2,6 +2,7 @@
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import type { Problem } from "../../shared/docker-api/problem.js";
 import { Measurements } from "../../shared/metrics/measurements.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { NodeState } from "../../shared/model/node.js";
@@ -116,6 +117,55 @@ async function nextAttempt(): Promise<number> {
 async function counted(counter: "webhookDrops" | "webhookFailures"): Promise<number[]> {
   return (await measurements[counter].get()).values.map(({ value }) => value);
 }
+
+async function openProblem(): Promise<void> {
+  const problem: Problem = {
+    ID: "p1",
+    Kind: "service.crashing",
+    Subject: { Type: "service", Name: "web" },
+    Severity: "critical",
+    Since: "2026-01-01T00:00:00.000Z",
+    Cause: "Service web keeps crashing: exit 1",
+    Remedy: "Run `skep service rollback web`.",
+    Effects: ["Route a.test fails: no task is ready"],
+    Stacks: [],
+    LastLines: ["`<!channel>"],
+  };
+  const facts = { problem, effectKeys: [], closesAfterMs: 0, hasBeenCritical: true };
+  await store.update((tx) => createRecord(tx, { kind: "problem", key: problem.ID, facts }));
+}
+
+test("a chat that release 0.4.0 created for all events gets problems, with their remedy", async () => {
+  startManager()();
+  const events = WEBHOOK_EVENTS.filter((event) => !event.startsWith("problem."));
+  await addWebhook("chosen", { events, hasAllEvents: false });
+  const receiver = await addWebhook("ops", { type: "chat", events });
+  await openProblem();
+  await waitFor(() => expect(clock.sleeps).toEqual([SECOND_MS]));
+  await nextAttempt();
+  const lines = [
+    "[ops] Critical: `Service web keeps crashing: exit 1`",
+    "What to do: Run `skep service rollback web`.",
+    "Effect: `Route a.test fails: no task is ready`",
+    "Log: `'‹!channel›`",
+  ];
+  expect(receiver.bodies).toEqual([{ text: lines.join("\n") }]);
+});
+
+test("a problem does not wait while a storm is gathered", async () => {
+  startManager()();
+  const receiver = await addWebhook("ops");
+  for (const name of ["a", "b"]) {
+    await setNodes("down", name);
+    await nextAttempt();
+  }
+  await setNodes("down", "c");
+  await waitFor(() => expect(clock.sleeps).toEqual([4 * SECOND_MS]));
+  clock.sleeps.length = 0;
+  await openProblem();
+  expect(await nextAttempt()).toBe(SECOND_MS);
+  expect(receiver.messages.at(-1)).toBe("Critical: Service web keeps crashing: exit 1");
+});
 
 test("a webhook gets the events that it chose, from its creation on", async () => {
   startManager()();

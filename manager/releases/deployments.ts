@@ -87,6 +87,8 @@ export function beginDeployment(
     const outdated = outdatedVolumesOf(tx, target);
     if (outdated.length > 0) throw new OutdatedReleaseError(target, outdated);
   }
+  // A pipeline may run a rollback without a number after each failure, which no person has seen.
+  if (Rollback?.To !== undefined) acknowledgeUndo(tx, stack);
   recordFoundStack(tx, stack, content);
   forgetFinishedMoves(tx, stack);
   const source = target === undefined ? Source : target.Source;
@@ -238,10 +240,20 @@ export function endLease(
     const { digest } = content;
     if (digest !== facts.digest || addsToHistory(historyOf(tx.view, stack), { release, digest }))
       storeRelease(tx, { id: facts.id, release, formerDigest: facts.digest }, content);
+    else if (release.RollbackOf === undefined) acknowledgeUndo(tx, stack);
   }
   for (const release of expiredReleases(historyOf(tx.view, stack)))
     if (release.Number !== facts.release.RollbackOf)
       removeRecord(tx, "release", releaseKey(release));
+}
+
+/** The user has chosen a version after an undo. That closes the undo's problem, even if nothing changes. */
+function acknowledgeUndo(tx: Transaction, stack: string): void {
+  const latest = releaseRecords(tx.view, stack).findLast(
+    ({ facts }) => facts.release.Outcome !== "found",
+  );
+  if (latest?.facts.release.UndoOf !== undefined)
+    updateRecord<"release">(tx, latest, { isAcknowledged: true });
 }
 
 function resultOf(tx: Transaction, { id, stack }: Deployer): DeploymentResult {

@@ -30,6 +30,8 @@ export const RELEASE_KINDS = {
     formerDigest: Type.Optional(Text),
     /** The release has failed or was interrupted, but it still ran long afterwards, when the next deployment began. */
     isAccepted: Type.Optional(Flag),
+    /** The release is an undo, and a user has chosen a version since. */
+    isAcknowledged: Type.Optional(Flag),
     /** Why a rollback from this release needs a number, and until when. */
     guard: Type.Optional(Type.Object({ reason: Text, untilMs: Type.Optional(Type.Number()) })),
   }),

@@ -3,7 +3,11 @@ import type { FastifyInstance } from "fastify";
 
 import { DAY_NS, NS_PER_MS } from "../../../shared/core/time.js";
 import { type Problem, SilenceRequest } from "../../../shared/docker-api/problem.js";
-import { InvalidArgumentError, NotFoundError } from "../../../shared/errors/cluster-error.js";
+import {
+  FailedPreconditionError,
+  InvalidArgumentError,
+  NotFoundError,
+} from "../../../shared/errors/cluster-error.js";
 import { readableFormat } from "../../../shared/model/node.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { listProblems } from "../../problems/core/list-problems.js";
@@ -52,9 +56,11 @@ export function serveProblems(app: FastifyInstance, context: ApiContext): void {
 /** During an upgrade, an empty list could only mean that no manager looks for problems. */
 function checkLeaderKeepsProblems(view: StoreView, managers: ManagerStatuses): void {
   const leader = view.nodes().find(({ id }) => managers.managerStatus(id)?.leader === true);
-  const isEarlierRelease =
-    leader?.description !== undefined && readableFormat(leader) < PROBLEMS_FORMAT;
-  checkReadableByManagers(view, isEarlierRelease ? PROBLEMS_FORMAT : RECORDS_FORMAT);
+  if (leader?.description !== undefined && readableFormat(leader) < PROBLEMS_FORMAT)
+    throw new FailedPreconditionError(
+      "the leader's release of Skep does not look for problems: run `skep cluster upgrade`",
+    );
+  checkReadableByManagers(view, RECORDS_FORMAT);
 }
 
 function silence(tx: Transaction, record: StoredRecord<"problem">, durationMs: number): Problem {

@@ -169,8 +169,6 @@ export function addsToHistory(history: History, { digest, release }: Entry): boo
   const latest = history.at(-1);
   if (latest?.digest !== digest || hasFailed(release)) return true;
   if (hasWorked(release) && !hasWorked(latest.release)) return true;
-  // The user accepts the result of an undo, which closes its problem.
-  if (latest.release.UndoOf !== undefined) return true;
   const { Number, RollbackOf } = latest.release;
   if (release.RollbackOf !== undefined) return ![Number, RollbackOf].includes(release.RollbackOf);
   const reading = ({ Source }: Release): string => canonicalText({ ...Source, Commit: "" });

@@ -57,6 +57,7 @@ export async function recordSite(folder: string, cluster: TestCluster): Promise<
   await skep(manager, webhook, "http://127.0.0.1:9/hook");
   expect(await manager.skep.run(["webhook", "test", "Ops"])).toMatchObject({ code: 1 });
   await untilRoutesFail(manager);
+  await untilRecord(manager, "problem");
   await beginDnsOrder(manager, cluster);
 
   const nodeId = await nodeIdOf(manager);

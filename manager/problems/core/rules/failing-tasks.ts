@@ -48,7 +48,7 @@ export function describeFailingTasks(
   if (fault === undefined) return undefined;
   const name = serviceName(service.frame);
   const { DesiredTasks: desired, RunningTasks: ready } = countTasks(view, service);
-  const working = ready - faults.filter(({ hasReadyTask }) => hasReadyTask).length;
+  const working = ready - faults.filter(({ isBetweenCrashes }) => isBetweenCrashes === true).length;
   const severity = working > 0 ? "warning" : "critical";
   const nodes = possibleNodes(view, fault.task);
   const inactive =

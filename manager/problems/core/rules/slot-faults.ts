@@ -39,8 +39,8 @@ export interface SlotFault {
   readonly kind: (typeof FAULT_KINDS)[number];
   /** The task that shows the fault. In a crash loop, it is the last task that ended. */
   readonly task: Task;
-  /** A slot in a crash loop may have a ready task at this moment. */
-  readonly hasReadyTask: boolean;
+  /** The newest task of a crash loop is ready at this moment, but cannot be counted on. */
+  readonly isBetweenCrashes?: boolean;
 }
 
 /** The most urgent fault comes first. */
@@ -83,7 +83,7 @@ function judgeSlot(
   if (slot.active.length === 0) {
     const isFinal =
       hasFailed(task) && decideRestart(task, policy, task.updatedAtMs).kind === "finish";
-    return isFinal ? { kind: "not-restarted", task, hasReadyTask } : undefined;
+    return isFinal ? { kind: "not-restarted", task } : undefined;
   }
 
   const ended = isTerminal(task.status.state) ? task : slot.past.at(-1);
@@ -95,8 +95,8 @@ function judgeSlot(
   // A cluster may be set to keep no ended tasks. A worker may exit with 0 after a batch, but then it runs most of the time.
   const hasCrashed = ended === undefined || hasFailed(ended) || (hasCompleted && !hasReadyTask);
   if (hasCrashed && kind === "starting" && keepsRestarting(task, nowMs))
-    return { kind: "crashing", task: ended ?? task, hasReadyTask };
-  return hasReadyTask ? undefined : { kind, task, hasReadyTask };
+    return { kind: "crashing", task: ended ?? task, isBetweenCrashes: isReady(task) };
+  return hasReadyTask ? undefined : { kind, task };
 }
 
 function waitingKind(view: StoreView, service: Service, task: Task): SlotFault["kind"] {

@@ -14,7 +14,10 @@ export function findUndoneReleases({ view }: RuleInput): Finding[] {
   for (const release of [...allReleases(view), ...runningUndos])
     if (release.Outcome !== "found" && release.Number > (newest.get(release.Stack)?.Number ?? 0))
       newest.set(release.Stack, release);
-  return [...newest.values()].filter(isUndo).map((undo) => describeUndo(view, undo));
+  return [...newest.values()]
+    .filter(isUndo)
+    .filter((undo) => findRecord(view, "release", releaseKey(undo))?.facts.isAcknowledged !== true)
+    .map((undo) => describeUndo(view, undo));
 }
 
 function isUndo({ UndoOf }: Release): boolean {
