@@ -160,6 +160,18 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   },
   {
     kind: "command",
+    name: "status",
+    summary: "Show the cluster's problems, hosts, stacks and backups",
+    load: async () => (await import("./commands/status.js")).statusCommand,
+  },
+  {
+    kind: "group",
+    name: "problem",
+    summary: "List, inspect and silence the problems of the cluster",
+    load: async () => (await import("./commands/problem.js")).PROBLEM_COMMANDS,
+  },
+  {
+    kind: "command",
     name: "ps",
     summary: "List the tasks of the project in this directory",
     load: async () => (await import("./commands/ps.js")).psCommand,

@@ -99,7 +99,7 @@ export class PartialFailureError extends ClusterError {
   }
 }
 
-/** A command in a container ended with a status that is passed on; it has already said why. */
+/** A command, such as one in a container, ends with a status of its own. It has already said why. */
 export class CommandStatusError extends ClusterError {
   readonly code = "failed-precondition";
   readonly status: number;

@@ -1,5 +1,5 @@
 /** Requests whose failure is an answer, too. */
-import { ClusterError } from "../shared/errors/cluster-error.js";
+import { ClusterError, FailedPreconditionError } from "../shared/errors/cluster-error.js";
 import { DaemonResponseError } from "./errors.js";
 
 const HTTP_NOT_FOUND = 404;
@@ -27,4 +27,13 @@ export async function unless<T>(
 
 export function isUnknownRoute(error: unknown): boolean {
   return error instanceof DaemonResponseError && error.daemonCode === "unknown-route";
+}
+
+/** For `catch`, in a command that needs a route of this release. */
+export function explainOldManager(cause: unknown): never {
+  if (!isUnknownRoute(cause)) throw cause;
+  throw new FailedPreconditionError(
+    "this manager has an earlier release: run `skep cluster upgrade` first",
+    { cause },
+  );
 }

@@ -64,6 +64,8 @@ const ADDED = [
   "operation attach",
   "operation cancel",
   "operation ls",
+  ...["inspect", "ls", "silence", "unsilence"].map((verb) => `problem ${verb}`),
+  "status",
   "stack logs",
   "secret rotate",
   "config rotate",

@@ -5,16 +5,17 @@ import { useEffect } from "preact/hooks";
 import { EventsPage } from "./pages/events-page.js";
 import { ManagersPage } from "./pages/managers-page.js";
 import { ManualPage } from "./pages/manual-page.js";
-import { MapPage } from "./pages/map-page.js";
 import { NodePage } from "./pages/node-page.js";
+import { ProblemHistoryPage } from "./pages/problem-history-page.js";
 import { SearchPage } from "./pages/search-page.js";
 import { SecretsPage } from "./pages/secrets-page.js";
 import { ServicePage } from "./pages/service-page.js";
 import { StackPage } from "./pages/stack-page.js";
+import { StatusPage } from "./pages/status-page.js";
 import { TaskPage } from "./pages/task-page.js";
 import { Header } from "./parts/header.js";
 import { ServiceList } from "./parts/service-list.js";
-import { Problem } from "./parts/status.js";
+import { ErrorNotice } from "./parts/status.js";
 import type { Cluster } from "./state/cluster.js";
 import { useRoute } from "./state/route.js";
 import { useCluster } from "./state/use-cluster.js";
@@ -35,11 +36,11 @@ export function App(): VNode {
     <>
       <Header section={section} query={section === "search" ? name : ""} />
       <main key={section === "search" ? section : `${section}/${name}`} tabIndex={-1}>
-        <Problem text={problem && `${problem}. This page may be outdated.`} />
+        <ErrorNotice text={problem && `${problem}. This page may be outdated.`} />
         {section === "docs" ? (
           <ManualPage topic={name} section={tab} />
         ) : (
-          ((cluster.raft && pageFor(cluster, route)) ?? missing)
+          ((cluster.raft && pageFor(cluster, route, problem)) ?? missing)
         )}
       </main>
     </>
@@ -49,10 +50,13 @@ export function App(): VNode {
 function pageFor(
   cluster: Cluster,
   [section = "", name = "", tab = ""]: readonly string[],
+  connectionProblem: string | undefined,
 ): VNode | undefined {
   switch (section) {
     case "":
-      return <MapPage cluster={cluster} />;
+      return <StatusPage cluster={cluster} isOutdated={connectionProblem !== undefined} />;
+    case "problems":
+      return <ProblemHistoryPage />;
     case "services": {
       if (name === "")
         return (

@@ -1,19 +1,18 @@
 /** `cluster check`: the checks of `cluster up` for a running cluster, with its certificates and managers. */
-import { X509Certificate } from "node:crypto";
-
-import type { ShownClientCertificate } from "../../shared/docker-api/client-certificate.js";
 import { quorumOf } from "../../shared/model/quorum.js";
 import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { PartialFailureError } from "../errors.js";
 import { isUnavailable } from "../operations/floating-addresses.js";
 import { floatingProblems } from "../operations/routes.js";
-import { type Certificate, certificateProblems, nodeProblem } from "./core/cluster-health.js";
+import { certificateProblems } from "./core/cluster-health.js";
 import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.js";
 import { nodeOf } from "./core/plan-set-up.js";
 import { type Fleet, get, type Host } from "./fleet.js";
 import type { Installer } from "./installer.js";
+import { listedProblems, NOTHING_LISTED } from "./listed-problems.js";
 import { nonMemberAdvice } from "./named-hosts.js";
 import { messageOf } from "./progress.js";
+import { readCertificate } from "./read-certificate.js";
 import {
   canBeProbed,
   findCluster,
@@ -39,6 +38,7 @@ export async function checkCluster(
   const probed = members.filter(
     (host) => typeof host.facts.skep === "object" && canBeProbed(host, cluster),
   );
+  const listed = typeof found === "string" ? NOTHING_LISTED : await listedProblems(fleet, found);
   const subjects = {
     hosts: [
       ...fleet.unreachable.values(),
@@ -49,12 +49,9 @@ export async function checkCluster(
     ...(typeof found === "string"
       ? { managers: [found] }
       : {
-          nodes: found.cluster.nodes.flatMap((node) => nodeProblem(node) ?? []),
+          nodes: listed.nodes,
           ...(await floatingSubject(fleet, found)),
-          certificates: certificateProblems(
-            await certificatesOf(fleet, found),
-            fleet.context.clock.wallMs(),
-          ),
+          certificates: [...listed.certificates, ...nodeCertificateProblems(fleet)],
         }),
   };
   for (const [subject, { length }] of Object.entries(subjects))
@@ -69,6 +66,7 @@ export async function checkCluster(
   if (untested.length > 0) fleet.print(`ports not tested: ${untested.map(nameOf).join(", ")}`);
   const drained = cluster?.nodes.filter(({ Spec }) => Spec.Availability === "drain") ?? [];
   if (drained.length > 0) fleet.print(`drained: ${drained.map(nameOf).join(", ")}`);
+  for (const note of listed.notes) fleet.print(note);
   if (typeof found !== "string") await warnOfRouters(fleet, found);
   const problems = [...Object.values(subjects).flat(), ...(web?.problems ?? [])];
   if (problems.length > 0) throw new PartialFailureError(problems);
@@ -104,34 +102,10 @@ function hostProblems(
   return [`${facts.label} is not in this cluster: ${nonMemberAdvice(host, contextClusterId)}`];
 }
 
-async function certificatesOf(
-  fleet: Fleet,
-  { cluster, managers }: FoundCluster,
-): Promise<Certificate[]> {
-  const clients = await fleet.onManager(managers, (client) =>
-    get(client, "GET /skep/v1/client-certs"),
+/** The managers do not know these certificates, which are read over SSH. */
+function nodeCertificateProblems({ context, hosts }: Fleet): string[] {
+  const certificates = hosts.flatMap(({ facts }) =>
+    readCertificate("node", facts.label, facts.certificate),
   );
-  const valid = clients.filter(({ RevokedAt }) => RevokedAt === undefined);
-  const isReplaced = ({ ExpiresAt, Name }: ShownClientCertificate): boolean =>
-    valid.some(
-      (other) => other.Name === Name && Date.parse(other.ExpiresAt) > Date.parse(ExpiresAt),
-    );
-  return [
-    ...read("root", "the cluster's root", cluster.swarm.TLSInfo?.TrustRoot ?? ""),
-    ...fleet.hosts.flatMap(({ facts }) => read("node", facts.label, facts.certificate)),
-    ...valid
-      .filter((client) => !isReplaced(client))
-      .map(({ CreatedAt, ExpiresAt, Name }): Certificate => ({
-        kind: "client",
-        name: `the client ${Name}`,
-        fromMs: Date.parse(CreatedAt),
-        untilMs: Date.parse(ExpiresAt),
-      })),
-  ];
-}
-
-function read(kind: Certificate["kind"], name: string, pem: string): Certificate[] {
-  if (pem === "") return [];
-  const { validFrom, validTo } = new X509Certificate(pem);
-  return [{ kind, name, fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) }];
+  return certificateProblems(certificates, context.clock.wallMs());
 }

@@ -6,7 +6,7 @@ import { printLine } from "../context.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { toggle } from "../flags/numbers.js";
 import { followOperation, readOperation, resultOf } from "../operations/follow-operation.js";
-import { isUnknownRoute } from "../optional-answer.js";
+import { explainOldManager } from "../optional-answer.js";
 import { humanDuration } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";
@@ -100,11 +100,3 @@ const cancelCommand = defineCommand({
 });
 
 export const OPERATION_COMMANDS: readonly Command[] = [attachCommand, cancelCommand, listCommand];
-
-function explainOldManager(cause: unknown): never {
-  if (!isUnknownRoute(cause)) throw cause;
-  throw new FailedPreconditionError(
-    "this manager has an earlier release: run `skep cluster upgrade` first",
-    { cause },
-  );
-}

@@ -26,11 +26,11 @@ describe("candidates", () => {
   test.each([
     [
       "_",
-      "add audit backup client-cert cluster completion config context cp dashboard deploy docs drill events exec export history image import info logs network node operation port-forward ps registry restart rollback route router run scale secret service stack swarm system task top version volume webhook",
+      "add audit backup client-cert cluster completion config context cp dashboard deploy docs drill events exec export history image import info logs network node operation port-forward problem ps registry restart rollback route router run scale secret service stack status swarm system task top version volume webhook",
     ],
-    ["s", "scale secret service stack swarm system"],
+    ["s", "scale secret service stack status swarm system"],
     ["--", "--help --host --version"],
-    ["-H x s", "scale secret service stack swarm system"],
+    ["-H x s", "scale secret service stack status swarm system"],
     ["--host=x n", "network node"],
     ["events --filter type=t", "type=task"],
     ["node _", "demote drain inspect ls promote ps rm update"],

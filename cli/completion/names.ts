@@ -78,6 +78,10 @@ async function fetchNames(
       const operations = await client.request("GET /skep/v1/operations", { signal });
       return operations.map(({ ID }) => ID);
     }
+    case "problem": {
+      const { Open } = await client.request("GET /skep/v1/problems", { signal });
+      return [...new Set(Open.flatMap(({ ID, Subject }) => [Subject.Name, ID]))];
+    }
     case "webhook": {
       const webhooks = await client.request("GET /skep/v1/webhooks", { signal });
       return webhooks.map(({ Name: name }) => name);

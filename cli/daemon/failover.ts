@@ -42,6 +42,7 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /skep/v1/services/:id/rollback",
   "POST /skep/v1/routes/retry",
   "POST /skep/v1/operations/:id/cancel",
+  "POST /skep/v1/problems/:id/silence",
   "POST /skep/v1/one-offs",
   "POST /skep/v1/one-offs/:id/renew",
   "POST /skep/v1/one-offs/:id/start",

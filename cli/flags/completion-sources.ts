@@ -14,6 +14,7 @@ export const NAMED_OBJECTS = [
   "copy",
   "backup",
   "operation",
+  "problem",
   "webhook",
 ] as const;
 export type NamedObject = (typeof NAMED_OBJECTS)[number];

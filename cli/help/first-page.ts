@@ -8,6 +8,7 @@ export const GET_STARTED: readonly Example[] = [
 
 export const EVERY_DAY = [
   "deploy",
+  "status",
   "ps",
   "logs",
   "exec",
@@ -24,7 +25,7 @@ export const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   Data: ["add", "volume", "backup"],
   "Addresses and networks": ["route", "router", "network"],
   Images: ["image", "registry"],
-  Monitoring: ["dashboard", "top", "events", "operation", "webhook", "audit", "info"],
+  Monitoring: ["problem", "dashboard", "top", "events", "operation", "webhook", "audit", "info"],
   Access: ["context", "client-cert", "system"],
   "Docker Swarm": ["import", "export"],
   "This program": ["docs", "completion", "version"],

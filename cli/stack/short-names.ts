@@ -22,6 +22,7 @@ const LOOKUPS: Partial<Record<NamedObject, Lookup>> = {
   backup: isVolume,
   config: (client, id) => isFound(id, client.request("GET /configs/:id", { id })),
   network: (client, id) => isFound(id, client.request("GET /networks/:id", { id })),
+  problem: isSubjectOfProblem,
   secret: (client, id) => isFound(id, client.request("GET /secrets/:id", { id })),
   service: (client, id) => isFound(id, client.request("GET /services/:id", { id })),
   task: isTask,
@@ -176,6 +177,14 @@ async function isFound(name: string, answer: Promise<FoundObject>): Promise<bool
 /** This route also knows the names of slots, such as `web.2`. */
 function isTask(client: Client, id: string): Promise<boolean> {
   return isFound(id, client.request("GET /skep/v1/tasks/:id/explain", { id }));
+}
+
+async function isSubjectOfProblem(client: Client, name: string): Promise<boolean> {
+  const [{ Open }, closed] = await Promise.all([
+    client.request("GET /skep/v1/problems"),
+    client.request("GET /skep/v1/problems/history"),
+  ]);
+  return [...Open, ...closed].some(({ Subject }) => Subject.Name === name);
 }
 
 /** A lost volume may have only backups. `data@2` is the volume of one replica. */

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
 import { messageOf } from "../api/requests.js";
-import { Problem } from "../parts/status.js";
+import { ErrorNotice } from "../parts/status.js";
 
 export interface Step {
   readonly content: VNode;
@@ -63,7 +63,7 @@ function Dialog({
       >
         <h2>{`${label} ${subject}`}</h2>
         {step?.content}
-        <Problem text={error} />
+        <ErrorNotice text={error} />
         <p class="row buttons">
           {step && (
             <button class="primary" aria-disabled={isBusy}>

@@ -5,7 +5,7 @@ import type { OperationSummary } from "../../shared/docker-api/operation.js";
 import type { RollbackPlan } from "../../shared/docker-api/release.js";
 import { request } from "../api/requests.js";
 import { RollbackSteps } from "../parts/rollback-plan.js";
-import { Problem } from "../parts/status.js";
+import { ErrorNotice } from "../parts/status.js";
 import { OPERATION_TITLES } from "../state/use-stack-operations.js";
 import { Action, type Step } from "./action.js";
 
@@ -33,7 +33,7 @@ function confirmRollback(plan: RollbackPlan, problem?: string): Step {
   return {
     content: (
       <>
-        <Problem text={problem} />
+        <ErrorNotice text={problem} />
         <RollbackSteps plan={plan} />
       </>
     ),

@@ -8,7 +8,7 @@ import { jsonLinesOf } from "../api/requests.js";
 import { useStream } from "../api/use-api.js";
 import { formatTime } from "../parts/format.js";
 import { nodeLink, serviceLink, taskLink } from "../parts/object-lists.js";
-import { Problem, Status } from "../parts/status.js";
+import { ErrorNotice, Status } from "../parts/status.js";
 import { Table } from "../parts/table.js";
 import { Tabs } from "../parts/tabs.js";
 import type { ClusterProps } from "../state/cluster.js";
@@ -34,7 +34,7 @@ export function EventsPage({ cluster, type }: ClusterProps & { readonly type: st
     <>
       <h1>Events</h1>
       <Tabs label="Types of events" base={["events"]} tabs={TYPES} current={type} />
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       {events.length > 0 && <Timeline events={events} />}
       <Table
         label="events"

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 
 import { messageOf, request } from "../api/requests.js";
-import { Problem } from "../parts/status.js";
+import { ErrorNotice } from "../parts/status.js";
 
 /** @returns undefined if the manual has no such page */
 type RenderTopic = (topic: string) => string | undefined;
@@ -31,7 +31,7 @@ export function ManualPage({
     if (heading === null) scrollTo(0, 0);
     else heading.scrollIntoView();
   }, [html, section]);
-  if (error !== undefined) return <Problem text={`The manual cannot be loaded: ${error}`} />;
+  if (error !== undefined) return <ErrorNotice text={`The manual cannot be loaded: ${error}`} />;
   if (render === undefined) return <p>Loading…</p>;
   if (html === undefined) return <h1>Not found: {topic}</h1>;
   // The HTML is made of Skep's own pages. The address only chooses among them.

@@ -4,7 +4,7 @@ import type { VNode } from "preact";
 import type { NodeSummary } from "../../shared/docker-api/overview.js";
 import { NodeActions } from "../actions/node-actions.js";
 import { TaskList } from "../parts/object-lists.js";
-import { Problem, Status } from "../parts/status.js";
+import { ErrorNotice, Status } from "../parts/status.js";
 import { UsagePlots } from "../parts/usage-plots.js";
 import type { ClusterProps } from "../state/cluster.js";
 import { nodeHealth } from "../state/health.js";
@@ -17,7 +17,7 @@ export function NodePage({ cluster, node }: ClusterProps & { readonly node: Node
         <Status {...nodeHealth(node)} />
         {cluster.permits("admin") && <NodeActions node={node} />}
       </div>
-      <Problem text={node.Message} />
+      <ErrorNotice text={node.Message} />
       <div class="figures">
         <div class="card figure">
           Role <b>{node.ID === cluster.leader ? "leader" : node.Role}</b>

@@ -8,7 +8,7 @@ import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatTime } from "../parts/format.js";
 import { Message } from "../parts/message.js";
-import { Problem, Status } from "../parts/status.js";
+import { ErrorNotice, Status } from "../parts/status.js";
 import { OPERATION_PERIOD_MS, OPERATION_TITLES } from "../state/use-stack-operations.js";
 
 const TONES = { running: "busy", succeeded: "good", failed: "bad", cancelled: "off" } as const;
@@ -37,7 +37,7 @@ export function OperationCard({ canCancel, summary }: OperationCardProps): VNode
         <small>{`${formatTime(Date.parse(StartedAt))}, by ${authorOf(summary)}`}</small>
         {canCancel && isRunning && !IsCancelled && <StopOperation operation={summary} />}
       </div>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       {Rows.length > 0 && (
         <dl class="facts">
           {Rows.map(({ Name, Text }) => (

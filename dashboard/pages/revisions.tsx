@@ -11,7 +11,7 @@ import { RollBack } from "../actions/service-actions.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatTime, shortCommit } from "../parts/format.js";
-import { Problem, Status } from "../parts/status.js";
+import { ErrorNotice, Status } from "../parts/status.js";
 import type { ClusterProps } from "../state/cluster.js";
 
 const PERIOD_MS = 5_000;
@@ -26,7 +26,7 @@ export function Revisions({
   const [values, setValues] = useState<SecretValues>("hidden");
   return (
     <>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       <p>
         <button type="button" onClick={() => setValues(values === "hidden" ? "shown" : "hidden")}>
           {values === "hidden" ? "Show values" : "Hide values"}

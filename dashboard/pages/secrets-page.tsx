@@ -7,7 +7,7 @@ import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatTime } from "../parts/format.js";
 import { serviceLink } from "../parts/object-lists.js";
-import { Problem } from "../parts/status.js";
+import { ErrorNotice } from "../parts/status.js";
 import { Table } from "../parts/table.js";
 import { byName, type ClusterProps } from "../state/cluster.js";
 
@@ -36,7 +36,7 @@ function FileList({
   };
   return (
     <>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       {value && (
         <Table
           label={kind}

@@ -16,7 +16,7 @@ import { Waiting } from "../parts/plan.js";
 import { Routes } from "../parts/route-list.js";
 import { Runs } from "../parts/runs.js";
 import { stackLink } from "../parts/service-list.js";
-import { Problem, Status } from "../parts/status.js";
+import { ErrorNotice, Status } from "../parts/status.js";
 import { Tabs } from "../parts/tabs.js";
 import { UsagePlots } from "../parts/usage-plots.js";
 import { Volumes } from "../parts/volume-list.js";
@@ -109,7 +109,7 @@ function Explanation({ ID, Version }: ServiceSummary): VNode {
     : value?.Tasks.find(({ State }) => State === "starting");
   return (
     <>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       {value?.Circumstances.map((text) => (
         <p>{text}</p>
       ))}

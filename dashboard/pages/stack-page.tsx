@@ -6,7 +6,7 @@ import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { Routes } from "../parts/route-list.js";
 import { ServiceList } from "../parts/service-list.js";
-import { Problem } from "../parts/status.js";
+import { ErrorNotice } from "../parts/status.js";
 import { Verdicts } from "../parts/verdicts.js";
 import type { ClusterProps } from "../state/cluster.js";
 import { useStackOperations } from "../state/use-stack-operations.js";
@@ -26,7 +26,7 @@ export function StackPage({ cluster, stack }: ClusterProps & { readonly stack: s
   );
   const releases = value ?? [];
   if (services.length === 0 && releases.length === 0) {
-    if (error !== undefined) return <Problem text={error} />;
+    if (error !== undefined) return <ErrorNotice text={error} />;
     return value && cluster.isComplete ? <h1>Not found: {stack}</h1> : <p>Loading…</p>;
   }
   const isOperator = cluster.permits("operator");
@@ -39,14 +39,14 @@ export function StackPage({ cluster, stack }: ClusterProps & { readonly stack: s
       </div>
       <Routes serviceIds={services.map(({ ID }) => ID)} />
       <h2>Releases</h2>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       {operations.map((operation) => (
         <OperationCard key={operation.ID} summary={operation} canCancel={isOperator} />
       ))}
       {value && <ReleaseList releases={releases} canRollBack={canRollBack} />}
       <h2>Services</h2>
       <ServiceList services={services} />
-      <Verdicts stack={stack} />
+      <Verdicts cluster={cluster} stack={stack} />
     </>
   );
 }

@@ -9,7 +9,7 @@ import { Logs } from "../parts/logs.js";
 import { nodeLink, serviceLink, taskLink } from "../parts/object-lists.js";
 import { Waiting } from "../parts/plan.js";
 import { Shell } from "../parts/shell.js";
-import { Problem, Status } from "../parts/status.js";
+import { ErrorNotice, Status } from "../parts/status.js";
 import { Table } from "../parts/table.js";
 import { Tabs } from "../parts/tabs.js";
 import type { ClusterProps } from "../state/cluster.js";
@@ -55,7 +55,7 @@ function History({ cluster, task }: TaskProps): VNode {
   const successor = taskLink(cluster.tasks.get(value?.SuccessorID ?? ""));
   return (
     <>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       {value?.Waiting && <Waiting {...value.Waiting} />}
       {value && (
         <Table

@@ -1,12 +1,14 @@
-/** The backups of the cluster, or of one service's volumes. Without any it shows nothing. */
+/** The backups of the cluster, or of one service's volumes. */
 import type { VNode } from "preact";
 
 import type { BackupStatus } from "../../shared/docker-api/backups.js";
+import { NO_REPOSITORY } from "../../shared/model/status-text.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { linkTo } from "../state/route.js";
 import { formatAge, formatTime } from "./format.js";
-import { Problem, Status } from "./status.js";
+import { Message } from "./message.js";
+import { ErrorNotice, Status } from "./status.js";
 import { Table } from "./table.js";
 
 const PERIOD_MS = 5_000;
@@ -14,11 +16,20 @@ const PERIOD_MS = 5_000;
 export function Backups({ serviceId }: { readonly serviceId?: string }): VNode | null {
   const { error, value } = usePolled(jsonOf("GET /skep/v1/backups"), PERIOD_MS);
   const rows = value?.Volumes.filter(({ ServiceID }) => ServiceID === (serviceId ?? ServiceID));
+  if (serviceId === undefined && value !== undefined && value.Repository === undefined)
+    return (
+      <>
+        <h2>Backups</h2>
+        <p class="muted">
+          <Message text={NO_REPOSITORY} />
+        </p>
+      </>
+    );
   if (!rows?.length) return null;
   return (
     <>
       <h2>Backups</h2>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       <Table
         label="backups"
         rows={rows}

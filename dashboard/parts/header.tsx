@@ -6,7 +6,7 @@ import { linkTo } from "../state/route.js";
 import { Tabs } from "./tabs.js";
 
 const SECTIONS = {
-  "": "Map",
+  "": "Status",
   services: "Services",
   events: "Events",
   managers: "Managers",

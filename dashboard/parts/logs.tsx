@@ -7,7 +7,7 @@ import { textLinesOf } from "../api/requests.js";
 import { useStream } from "../api/use-api.js";
 import type { Cluster, ClusterProps } from "../state/cluster.js";
 import { formatTime } from "./format.js";
-import { Problem } from "./status.js";
+import { ErrorNotice } from "./status.js";
 
 const LINES_KEPT = 1_000;
 /** Lines that arrive within this time are drawn together. */
@@ -54,7 +54,7 @@ export function Logs({ cluster, id, kind }: LogsProps): VNode {
   }, [lines]);
   return (
     <>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       <p>
         <input
           type="search"

@@ -8,7 +8,7 @@ import { usePolled } from "../api/use-api.js";
 import { linkTo } from "../state/route.js";
 import { formatTime } from "./format.js";
 import { Message } from "./message.js";
-import { Problem, Status } from "./status.js";
+import { ErrorNotice, Status } from "./status.js";
 import { Table } from "./table.js";
 
 const PERIOD_MS = 5_000;
@@ -21,7 +21,7 @@ export function Routes({ serviceIds }: { readonly serviceIds?: readonly string[]
   return (
     <>
       <h2>Routes</h2>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       {value?.Warnings?.map((text) => (
         <p class="notice busy">
           Warning: <Message text={text} />
@@ -31,7 +31,7 @@ export function Routes({ serviceIds }: { readonly serviceIds?: readonly string[]
         label="routes"
         rows={rows}
         columns={{
-          URL: urlLink,
+          URL: ({ URL }) => urlLink(URL),
           Service: ({ ServiceName }) => <a href={linkTo("services", ServiceName)}>{ServiceName}</a>,
           Tasks: ({ Tasks }) => Tasks.length,
           Requests: ({ Traffic }) => (Traffic ? formatRate(Traffic) : "-"),
@@ -57,12 +57,12 @@ function errors({ Traffic }: RouteStatus): VNode | string {
 }
 
 /** The dashboard's own address may have a secret prefix, which no referrer must pass on. */
-function urlLink({ URL }: RouteStatus): VNode | string {
-  return URL.includes("*") ? (
-    URL
+export function urlLink(url: string): VNode | string {
+  return url.includes("*") ? (
+    url
   ) : (
-    <a href={URL} rel="noreferrer">
-      {URL}
+    <a href={url} rel="noreferrer">
+      {url}
     </a>
   );
 }

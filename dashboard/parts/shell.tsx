@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
 import { messageOf } from "../api/requests.js";
-import { Problem } from "./status.js";
+import { ErrorNotice } from "./status.js";
 
 export function Shell({ taskId }: { readonly taskId: string }): VNode {
   const screen = useRef<HTMLDivElement>(null);
@@ -30,7 +30,7 @@ export function Shell({ taskId }: { readonly taskId: string }): VNode {
         </button>
         <small>Shift+Esc leaves the terminal.</small>
       </p>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       <div class="shell" ref={screen} />
     </>
   );

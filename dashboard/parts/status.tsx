@@ -7,7 +7,7 @@ export function Status({ text, tone }: Health): VNode {
   return <span class={`status ${tone}`}>{text}</span>;
 }
 
-export function Problem({ text }: { readonly text: string | undefined }): VNode | null {
+export function ErrorNotice({ text }: { readonly text: string | undefined }): VNode | null {
   return text ? (
     <p class="notice bad" role="alert">
       {text}

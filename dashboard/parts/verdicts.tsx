@@ -1,14 +1,15 @@
 /** What the loss of a host would do to the stacks, as `skep drill` predicts it. */
 import type { VNode } from "preact";
 
-import type { Judgement, StackSurvey } from "../../shared/docker-api/drill.js";
+import type { Finding, Judgement, StackSurvey } from "../../shared/docker-api/drill.js";
 import { someOf, verdictText, worstFirst } from "../../shared/model/verdict.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
+import type { ClusterProps } from "../state/cluster.js";
 import { formatTime } from "./format.js";
 import { Message } from "./message.js";
 import { stackLink } from "./service-list.js";
-import { Problem, Status } from "./status.js";
+import { ErrorNotice, Status } from "./status.js";
 import { Table } from "./table.js";
 
 const PERIOD_MS = 10_000;
@@ -17,15 +18,25 @@ const TONES = { survives: "good", returns: "busy", "stays-down": "bad", unchecke
 type Stack = StackSurvey["Stacks"][number];
 
 /** @param stack only this one, with its findings unfolded */
-export function Verdicts({ stack }: { readonly stack?: string }): VNode | null {
-  const { error, value } = usePolled(jsonOf("GET /skep/v1/drill/stacks"), PERIOD_MS);
+export function Verdicts({
+  cluster,
+  stack,
+}: ClusterProps & { readonly stack?: string }): VNode | null {
+  const down = cluster.nodes.sorted.filter(({ State }) => State === "down").map(({ Name }) => Name);
+  const { error, value } = usePolled(jsonOf("GET /skep/v1/drill/stacks"), PERIOD_MS, down.join());
   const rows = value?.Stacks.filter(({ Name }) => Name === (stack ?? Name)).sort(worstFirst) ?? [];
   const [first] = rows;
   if (value === undefined || first === undefined) return null;
   return (
     <section class="verdicts">
-      <h2>If a host is lost</h2>
-      <Problem text={error} />
+      <h2>If {down.length === 0 ? "a" : "another"} host is lost</h2>
+      {down.length > 0 && (
+        <p>
+          {someOf(down)} {down.length === 1 ? "is" : "are"} down already. This is what the loss of
+          one more host would do.
+        </p>
+      )}
+      <ErrorNotice text={error} />
       {stack === undefined ? (
         <Table
           label="verdicts"
@@ -59,6 +70,7 @@ function folded(stack: Stack): VNode {
 }
 
 function headline(stack: Stack): VNode {
+  if (stack.Findings.some(holdsAlready)) return <Status text="not ready even now" tone="bad" />;
   return (
     <>
       {verdict(stack)} without{" "}
@@ -74,8 +86,9 @@ function findings({ Findings, MoreFindings }: Stack): VNode {
       {[...alike.values()].map((all) =>
         all.slice(0, 1).map((finding) => (
           <li>
-            <b>{finding.Subject}</b> {verdict(finding)} without{" "}
-            {someOf(all.map(({ Loss }) => Loss))}: <Message text={finding.Reason} />
+            <b>{finding.Subject}</b> {verdict(finding)}
+            {!holdsAlready(finding) && ` without ${someOf(all.map(({ Loss }) => Loss))}`}:{" "}
+            <Message text={finding.Reason} />
             {finding.Remedy && (
               <div class="muted">
                 Remedy: <Message text={finding.Remedy} />
@@ -87,6 +100,11 @@ function findings({ Findings, MoreFindings }: Stack): VNode {
       {MoreFindings > 0 && <li>and {MoreFindings} more</li>}
     </ul>
   );
+}
+
+/** The prediction for every working host has such a finding, although none of them is its cause. */
+function holdsAlready({ Cause }: Finding): boolean {
+  return Cause === "not-ready";
 }
 
 function verdict(judgement: Judgement): VNode {

@@ -6,7 +6,7 @@ import { copyOrigin, copyState, shortCopyId } from "../../shared/model/volume-wo
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatAge, formatBytes } from "./format.js";
-import { Problem, Status } from "./status.js";
+import { ErrorNotice, Status } from "./status.js";
 import { Table } from "./table.js";
 
 const PERIOD_MS = 5_000;
@@ -22,7 +22,7 @@ export function Volumes({ service }: { readonly service?: string }): VNode | nul
   return (
     <>
       <h2>Volumes</h2>
-      <Problem text={error} />
+      <ErrorNotice text={error} />
       <Table
         label="volumes"
         rows={rows}

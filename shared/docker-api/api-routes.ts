@@ -62,7 +62,7 @@ import type {
 import type { Node, NodeDrainRequest, UncheckedNodeSpec } from "./node-spec.js";
 import type { OneOffRequest, OneOffStatus } from "./one-off.js";
 import type { FollowedOperation, Operation, OperationSummary } from "./operation.js";
-import type { OverviewUpdate } from "./overview.js";
+import type { HostSummary, OverviewUpdate, StackSummary } from "./overview.js";
 import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-and-explain.js";
 import type { Problem, ProblemList, SilenceRequest } from "./problem.js";
 import type { RaftReport } from "./raft-report.js";
@@ -119,6 +119,8 @@ export interface ServedRoutes {
   "GET /dashboard/manual.json": { response: ManualFiles };
   "GET /dashboard/:id": { download: true };
   "GET /skep/v1/overview": { lines: OverviewUpdate };
+  "GET /skep/v1/overview/hosts": { response: readonly HostSummary[] };
+  "GET /skep/v1/overview/stacks": { response: readonly StackSummary[] };
   "GET /skep/v1/usage": { response: ClusterUsage };
   "GET /skep/v1/usage/history": { response: readonly UsagePoint[] };
 

@@ -1,5 +1,6 @@
-/** The stream of `GET /skep/v1/overview`: nodes, services and tasks in short form, and their changes. */
+/** `/skep/v1/overview…`: the objects of a cluster in short form, and the stream of their changes. */
 import type { RaftReport } from "./raft-report.js";
+import type { Release } from "./release.js";
 import type { ScheduleStatus } from "./service-spec.js";
 
 export interface NodeSummary {
@@ -87,4 +88,32 @@ export interface OverviewUpdate {
   readonly Removed: readonly string[];
   /** More tasks follow at once. */
   readonly More: boolean;
+}
+
+export interface UsedSpace {
+  readonly UsedBytes: number;
+  readonly TotalBytes: number;
+}
+
+/** One entry of `GET /skep/v1/overview/hosts`. */
+export interface HostSummary extends NodeSummary {
+  readonly IsLeader: boolean;
+  /** The fullest of the file systems that Skep and the engine use. */
+  readonly Disk?: UsedSpace;
+  readonly Memory?: UsedSpace;
+  /** What is no problem but worth knowing, such as why the figures are missing. */
+  readonly Remarks: readonly string[];
+}
+
+/** One entry of `GET /skep/v1/overview/stacks`. */
+export interface StackSummary {
+  /** The empty name stands for the services outside of stacks. */
+  readonly Name: string;
+  /** The tasks of all services except jobs. */
+  readonly Running: number;
+  readonly Desired: number;
+  /** The running deployment, or else the newest release. `docker stack deploy` stores no release. */
+  readonly Release?: Pick<Release, "Number" | "Outcome" | "RollbackOf" | "StartedAt">;
+  /** Redirects come last. */
+  readonly URLs: readonly string[];
 }

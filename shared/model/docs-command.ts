@@ -16,6 +16,7 @@ export const CITED_TOPICS = [
   "install",
   "install in-a-container",
   "install uninstall",
+  "lost-host lost-quorum",
   "lost-host remove-the-host",
   "managers",
   "placement",

@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { readContexts, storeContext, useContext } from "../../cli/daemon/contexts.js";
+import { eventuallyPasses } from "../e2e/eventually.js";
+import { sampleProblem } from "../samples/problems.js";
 import { adviceIn, checkedCommands, runAdvice } from "../setup/advice.js";
 import { ApiFixture } from "../setup/api-fixture.js";
 import { closedAddress } from "../setup/closed-address.js";
@@ -58,6 +60,24 @@ describe("with fake daemons", () => {
     hosts.answers.set("/skep/v1/swarm/raft", { members: [{ role: "leader" }] });
     hosts.answers.set("/skep/v1/client-certs", []);
     hosts.answers.set("/services", []);
+  });
+
+  test("the check fails for a host's problem before it opens, and only notes other problems", async () => {
+    const quorum = sampleProblem({ Kind: "cluster.quorum", Cause: "There are 2 managers" });
+    hosts.answers.set("/skep/v1/problems", { Open: [quorum], Pending: [sampleProblem()] });
+    expect(await refusal("cluster check a")).toBe("Node host3 is down. Start the host.\n");
+    const Open = [quorum, sampleProblem({ Recovering: true })];
+    hosts.answers.set("/skep/v1/problems", { Open, Pending: [] });
+    expect(await succeed("cluster check a")).toMatch(/nodes: ok[^]*note: There are 2 managers/);
+  });
+
+  test("the check judges a cluster of 0.4.0 by itself", async () => {
+    hosts.answers.set("/skep/v1/problems", new Error("page not found"));
+    await succeed("cluster check a");
+    hosts.answers.set("/skep/v1/client-certs", [
+      { Name: "ci", CreatedAt: "2020-01-01", ExpiresAt: "2021-01-01" },
+    ]);
+    expect(await refusal("cluster check a")).toContain("the client ci has expired");
   });
 
   test("a host that has left is added again", async () => {
@@ -141,9 +161,11 @@ describe("with a real API", () => {
   test("a client gets a new certificate beside the one that expires", async () => {
     const cwd = vi.spyOn(process, "cwd").mockReturnValue(home);
     onTestFinished(() => cwd.mockRestore());
-    await succeed("client-cert ci --role viewer --expiry 24h");
-    const values = { NAME: "ci", ROLE: "viewer", DIRECTORY: "renewed" };
-    await runAdvice(await refusal("cluster check"), "client-cert", skep, values);
+    // After two seconds, it has less than 14 days left.
+    await succeed("client-cert ci --role viewer --expiry 336h2s");
+    await eventuallyPasses(async () => expect(await succeed("status")).toContain("client ci"));
+    const values = { DIRECTORY: "renewed" };
+    await runAdvice(await refusal("cluster check"), "client-cert create", skep, values);
     expect(await succeed("cluster check")).toContain("certificates: ok");
   });
 });

@@ -51,8 +51,8 @@ export interface FakeHost {
 
 export class FakeHosts {
   readonly all: FakeHost[] = [];
-  /** What the managers answer to further routes, by path. */
-  readonly answers = new Map<string, unknown>();
+  /** What the managers answer to further routes, by path. An error is a refusal. */
+  readonly answers = new Map<string, unknown>([["/skep/v1/problems", { Open: [], Pending: [] }]]);
   #spec: unknown;
 
   add(name: string, settings: Partial<FakeHost> = {}): FakeHost {
@@ -148,7 +148,9 @@ export class FakeHosts {
     else if (role !== "manager") throw new Error("This node is not a swarm manager.");
     if (path === "/swarm") return { ID: "cluster", Spec: this.#spec ?? {}, JoinTokens: TOKENS };
     if (path === "/nodes") return this.all.filter((one) => one.role !== undefined).map(nodeOf);
-    return this.answers.get(path ?? "") ?? {};
+    const answer = this.answers.get(path ?? "") ?? {};
+    if (answer instanceof Error) throw answer;
+    return answer;
   }
 
   #enter(host: FakeHost, request: Record<string, unknown>): void {

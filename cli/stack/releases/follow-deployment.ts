@@ -30,6 +30,7 @@ export async function followDeployment(
   if (operation.State !== "succeeded") {
     const result = await unless("failed", lease.end());
     if (operation.State === "cancelled") reportCancellation(context, operation, result);
+    await report.failed?.(lease.stack);
     throw await followFailure(context, operation, followed, result);
   }
   const result = await lease.end();

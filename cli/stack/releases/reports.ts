@@ -17,6 +17,7 @@ import { unless } from "../../optional-answer.js";
 import { printAddresses, printRoutes } from "../addresses.js";
 import type { DeployFlags } from "../deploy-flags.js";
 import { neededHostsLine } from "../needed-hosts.js";
+import { mentionProblems } from "../open-problems.js";
 import { type PlannedDeployment, stackPlanSummary } from "../plan-stack.js";
 import { resultLine } from "./history-view.js";
 
@@ -34,6 +35,8 @@ export interface DeployReport {
   planned(planned: PlannedDeployment): void;
   readonly progress: FollowOptions;
   deployed(deployed: DeployedStack): Promise<void>;
+  /** Called before the reason is printed. */
+  failed?(stack: string): Promise<void>;
 }
 
 /** Addresses and URLs are a result and not progress, so `--quiet` prints them too. */
@@ -65,7 +68,9 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
       await printAddresses(context, stack);
       if (routes === undefined) printRoutes(context, specs);
       else reportAwaited(context, routes, { isQuiet: false });
+      await mentionProblems(context, stack, flags.detach === true ? "continues" : "ended");
     },
+    failed: (stack) => mentionProblems(context, stack, "ended"),
   };
 }
 

@@ -5,8 +5,10 @@ import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
 
 import type { OverviewUpdate } from "../../../shared/docker-api/overview.js";
+import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { ReleasedProject, web } from "../../../test/setup/released-project.js";
 
 test("many tasks come in several lines", async () => {
   await using api = await ApiFixture.start();
@@ -46,4 +48,28 @@ test("a follower gets what has changed, until the host is no manager any more", 
   expect((await nextChange()).Removed).toContain(id);
   api.events.close();
   await expect(once(response, "end")).rejects.toThrow("aborted");
+});
+
+test("a viewer gets the hosts, also if one of them hangs", async () => {
+  const clock = new ManualClock();
+  const open = () => new Promise<never>(() => void clock.advance(3_000));
+  await using api = await ApiFixture.start({ clock, tunnels: { open } });
+  expect((await api.callAs("viewer", { path: "/skep/v1/overview/hosts" })).json).toMatchObject([
+    {
+      Name: "manager1",
+      IsLeader: true,
+      Remarks: ["disk and memory are unknown: no answer within 3 s"],
+    },
+  ]);
+});
+
+test("a stack has its newest release, its URLs, and its tasks without migrations", async () => {
+  await using shop = await ReleasedProject.start();
+  const migration = "  migrate: { image: migrate, deploy: { mode: replicated-job } }";
+  await shop.deployed(web("web:1"));
+  await shop.deployed(web("web:2", "x-route: 'shop.test:80'") + migration, "--detach");
+  const { json } = await shop.swarm.api.callAs("viewer", { path: "/skep/v1/overview/stacks" });
+  expect(json).toMatchObject([
+    { Name: "myshop", Desired: 1, Release: { Number: 2 }, URLs: ["https://shop.test"] },
+  ]);
 });

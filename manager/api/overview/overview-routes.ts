@@ -1,5 +1,5 @@
 /**
- * `GET /skep/v1/overview`. It shows this manager's own copy of the state, without asking the leader,
+ * `/skep/v1/overview…`. It shows this manager's own copy of the state, without asking the leader,
  * so that it goes on during an election and without a quorum.
  */
 import { once } from "node:events";
@@ -14,7 +14,9 @@ import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { queryFlag } from "../request-input.js";
 import { serve } from "../route-handler.js";
+import { summarizeStacks } from "./core/stack-summaries.js";
 import { UnsentObjects } from "./core/unsent-objects.js";
+import { summarizeHost } from "./host-summaries.js";
 
 /** Changes within this time are sent together. */
 const COLLECT_MS = 100;
@@ -31,6 +33,14 @@ interface OverviewRequest {
 }
 
 export function serveOverview(app: FastifyInstance, { clock, host, logger }: ApiContext): void {
+  serve(app, "GET /skep/v1/overview/hosts", () => {
+    const manager = host.manager();
+    const nodes = manager.store.committed.nodes();
+    return Promise.all(nodes.map((node) => summarizeHost(manager, node, clock)));
+  });
+
+  serve(app, "GET /skep/v1/overview/stacks", () => summarizeStacks(host.manager().store.committed));
+
   serve(app, "GET /skep/v1/overview", async (request, reply) => {
     const manager = host.manager();
     const follow = queryFlag(request, "follow") && request.method === "GET";

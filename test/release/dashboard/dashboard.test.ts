@@ -14,6 +14,9 @@ const MARKUP = "<img src=x onerror=alert(1)>";
 const PROGRAM = ["sh", "-c", `echo '${MARKUP}'; while echo "tick $((++n))"; do sleep 1; done`];
 const CREATE = ["service", "create", "--detach", "--no-resolve-image", "--stop-signal", "SIGKILL"];
 const QUICK = ["--update-monitor=100ms", "--rollback-monitor=100ms"];
+/** A problem opens and closes half a minute after its condition. */
+const DAMPED = { timeout: 30_000 + WAIT_TIMEOUT_MS };
+const LONG = { timeout: 3 * DAMPED.timeout };
 
 describeIf("in Chromium", chromiumObstacle(), () =>
   describeWithLab("the dashboard", () => {
@@ -94,9 +97,9 @@ describeIf("in Chromium", chromiumObstacle(), () =>
     test("shows nodes, tasks, usage, and what a pending task lacks", async () => {
       await open("");
       await see(
-        /Nodes ready 3\/3.*Tasks running 5\/6 CPU \d\S+ cores.*host1 leader ready monitor.host1.*Waiting for a node cache.1/,
+        /host1 leader ready Disk \d+% of .* Memory \d+% of .*monitor.host1.*Waiting for a node cache.1.*Nodes ready 3\/3.*Tasks running 5\/6 CPU \d\S+ cores/,
       );
-      await page.getByRole("link", { name: "cache", exact: true }).click();
+      await open("services/cache");
       await see(/host2 lacks [\d.,]+ [GT]iB of memory/);
       await reviewPage(page, "pending");
       await page.getByRole("link", { name: "cache.1" }).click();
@@ -217,10 +220,15 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       expect(await page.innerText(":focus")).toBe("Start a shell");
     });
 
-    test("follows the loss of a host", async () => {
+    test("follows the loss of a host", LONG, async () => {
       await open("");
       await cluster.lose("host3");
-      await see(/Nodes ready 2\/3.*Tasks running 5\/6.*host3 worker down/);
+      await see(/Host host3 is down.*host3 worker down.*Nodes ready 2\/3.*Tasks running 5\/6/);
+      await page.getByRole("article").getByText("Host host3 is down").waitFor(DAMPED);
+      await see(/If another host is lost host3 is down already.*Not in a stack not ready even now/);
+      expect((await cluster.skepOn("host1").run(["status"])).stdout).toMatch(
+        /Host host3 is down[^]*host2 +worker +ready +\d+% of .* \d+% of .*\nhost3 +worker +down/,
+      );
       await reviewPage(page, "map");
       await click("Dark");
       expect(await page.evaluate("getComputedStyle(document.body).colorScheme")).toBe("dark");
@@ -230,7 +238,24 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       await page.reload();
       await see(/node update host3 [^/]*state.new: down/);
       await reviewPage(page, "events");
+    });
+
+    test("silences a problem, and has it in the history once it has closed", LONG, async () => {
+      await open("");
+      const problem = page.getByRole("article").filter({ hasText: "Host host3 is down" });
+      await problem.getByRole("button", { name: "Silence" }).click();
+      await page.getByLabel("Duration").selectOption("7 days");
+      await reviewPage(page, "silence");
+      await page.getByRole("dialog").getByRole("button", { name: "Silence" }).click();
+      await see(/apart from 1 silenced.*silenced until/);
+      await click("Unsilence");
+      await page.getByRole("dialog").getByRole("button", { name: "Unsilence" }).click();
+      await problem.getByRole("button", { name: "Silence", exact: true }).waitFor();
+
       await cluster.lab.mend("host3");
+      await page.getByRole("link", { name: "History" }).click();
+      await page.getByRole("cell").getByText("Host host3 is down").click(DAMPED);
+      await reviewPage(page, "problem-history");
     });
 
     test("drains, activates, promotes and demotes a node", async () => {
@@ -255,6 +280,9 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       await open("services");
       await cluster.lab.kill("host1", "skepd");
       await see(/No connection to the manager.*web/);
+      await open("");
+      await see(/The state of the cluster is unknown/);
+      await open("services");
       await cluster.lab.start("host1", "skepd");
       await see(/^Services/);
       await open("services/nothing");

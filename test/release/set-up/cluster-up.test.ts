@@ -167,14 +167,17 @@ describeIf("skep cluster", obstacle, () => {
         "--role",
         "viewer",
         "--expiry",
-        "24h",
+        "336h2s",
         "--output",
         "/run/bob",
         "bob",
       ]);
+      await eventuallyPasses(async () =>
+        expect((await hosts.skep.run(["status"])).stdout).toContain("client bob"),
+      );
       await expectRefusal(
         () => hosts.cluster("check"),
-        /^admin@host1 cannot reach admin@host3 at 192.0.2.3 on 4789\/udp: .*\nthe certificate of the client bob expires on .*\n$/,
+        /^admin@host1 cannot reach admin@host3 at 192.0.2.3 on 4789\/udp: .*\nThe certificate of the client bob expires .*\n$/,
       );
       await hosts.on("host3", UNBLOCK);
     });

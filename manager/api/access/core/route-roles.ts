@@ -33,6 +33,8 @@ const ROUTE_ROLES: RouteRoles = {
   "GET /skep/v1/usage": "viewer",
   "GET /skep/v1/usage/history": "viewer",
   "GET /skep/v1/overview": "viewer",
+  "GET /skep/v1/overview/hosts": "viewer",
+  "GET /skep/v1/overview/stacks": "viewer",
   "GET /skep/v1/audit": "viewer",
   "GET /skep/v1/client-certs": "viewer",
   "GET /skep/v1/webhooks": "viewer",

@@ -42,14 +42,12 @@ export function* gatherFacts(view: StoreView): Generator<undefined, ServiceFacts
     const { frame, id, revision } = service;
     const [name, tasks] = [serviceName(frame), view.tasksOfService(id)];
     const template = view.revision(id, revision)?.template ?? {};
-    const isDone = presentLifetime(view, service) !== "repeated" && hasCompleted(view, service);
-    const isWanted = (frame.Mode?.Replicated?.Replicas ?? tasks.length) > 0;
     all.push({
       service,
       name,
       stacks: stacksOf(service),
       template,
-      isLasting: isWanted && !isDone && !isJob(frame) && !isScheduled(frame),
+      isLasting: isLasting(view, service),
       minimum: minAvailable(frame),
       ready: readyTasks(view, tasks),
       primary: hasPrimaryCheck(template) ? primaryOf(view, id) : undefined,
@@ -59,6 +57,13 @@ export function* gatherFacts(view: StoreView): Generator<undefined, ServiceFacts
     yield;
   }
   return all;
+}
+
+export function isLasting(view: StoreView, service: Service): boolean {
+  const { frame, id } = service;
+  const isDone = presentLifetime(view, service) !== "repeated" && hasCompleted(view, service);
+  const isWanted = (frame.Mode?.Replicated?.Replicas ?? view.tasksOfService(id).length) > 0;
+  return isWanted && !isDone && !isJob(frame) && !isScheduled(frame);
 }
 
 /** Helpers fail with their operation, which is tried again. */

@@ -1,42 +1,64 @@
-/** The first page: every node with its tasks, and the services that need attention. */
+/** The first page: what `skep status` shows, with the tasks of each host, and then the details. */
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
-import type { NodeSummary, TaskSummary } from "../../shared/docker-api/overview.js";
+import type {
+  HostSummary,
+  NodeSummary,
+  TaskSummary,
+  UsedSpace,
+} from "../../shared/docker-api/overview.js";
+import { hostRemarks, usedShare, usedSpaceText } from "../../shared/model/status-text.js";
+import { jsonOf } from "../api/requests.js";
+import { usePolled } from "../api/use-api.js";
 import { Backups } from "../parts/backup-list.js";
+import { Message } from "../parts/message.js";
 import { nodeLink } from "../parts/object-lists.js";
 import { Routes } from "../parts/route-list.js";
-import { ServiceList } from "../parts/service-list.js";
+import { Stacks } from "../parts/stack-list.js";
 import { Status } from "../parts/status.js";
 import { UsagePlots } from "../parts/usage-plots.js";
 import { Verdicts } from "../parts/verdicts.js";
 import { Volumes } from "../parts/volume-list.js";
 import type { ClusterProps } from "../state/cluster.js";
-import { hasEnded, nodeHealth, serviceHealth, taskHealth } from "../state/health.js";
+import { hasEnded, nodeHealth, taskHealth } from "../state/health.js";
 import { linkTo } from "../state/route.js";
+import { Problems, type StatusProps } from "./problem-list.js";
 
 /** A node with more tasks shows them without names. */
 const NAMED_TASKS_MAX = 16;
 const SHOWN_TASKS_MAX = 500;
+/** Each request makes the manager ask every host. */
+const HOSTS_PERIOD_MS = 15_000;
 
-export function MapPage({ cluster }: ClusterProps): VNode {
-  const { leader } = cluster;
-  const [nodes, services] = [cluster.nodes.sorted, cluster.services.sorted];
-  const troubled = services.filter((service) =>
-    ["bad", "busy"].includes(serviceHealth(service).tone),
+export function StatusPage({ cluster, isOutdated }: StatusProps): VNode {
+  return (
+    <>
+      <h1>Cluster</h1>
+      <Problems cluster={cluster} isOutdated={isOutdated} />
+      <Hosts cluster={cluster} />
+      <Stacks />
+      <Backups />
+      <Totals cluster={cluster} />
+      <Routes />
+      <Volumes />
+      <Verdicts cluster={cluster} />
+    </>
   );
-  const lasting = services.filter(({ Mode }) => Mode !== "job");
+}
+
+function Totals({ cluster }: ClusterProps): VNode {
+  const nodes = cluster.nodes.sorted;
+  const lasting = cluster.services.sorted.filter(({ Mode }) => Mode !== "job");
   const total = (field: "Desired" | "Running"): number =>
     lasting.reduce((sum, service) => sum + service[field], 0);
   const counts = {
     "Nodes ready": [nodes.filter(({ State }) => State === "ready").length, nodes.length],
-    "Services in order": [services.length - troubled.length, services.length],
     "Tasks running": [total("Running"), total("Desired")],
   };
-  const unplaced = cluster.tasksOf("");
   return (
     <>
-      <h1>Cluster</h1>
+      <h2>Totals</h2>
       <div class="figures">
         {Object.entries(counts).map(([title, count]) => (
           <div class="card figure">
@@ -45,12 +67,25 @@ export function MapPage({ cluster }: ClusterProps): VNode {
         ))}
         <UsagePlots query={{}} />
       </div>
-      <h2>Nodes</h2>
+    </>
+  );
+}
+
+function Hosts({ cluster }: ClusterProps): VNode {
+  const { leader } = cluster;
+  const nodes = cluster.nodes.sorted;
+  const { value: hosts = [] } = usePolled(jsonOf("GET /skep/v1/overview/hosts"), HOSTS_PERIOD_MS);
+  const hostsById = new Map(hosts.map((host) => [host.ID, host]));
+  const unplaced = cluster.tasksOf("");
+  return (
+    <>
+      <h2>Hosts</h2>
       <div class="map" aria-busy={!cluster.isComplete}>
         {nodes.map((node) => (
           <NodeCard
             key={node.ID}
             node={node}
+            host={hostsById.get(node.ID)}
             tasks={cluster.tasksOf(node.ID)}
             role={node.ID === leader ? "leader" : node.Role}
           />
@@ -62,28 +97,24 @@ export function MapPage({ cluster }: ClusterProps): VNode {
           </section>
         )}
       </div>
-      <Verdicts />
-      <Routes />
-      <Volumes />
-      <Backups />
-      {troubled.length > 0 && (
-        <>
-          <h2>Needs attention</h2>
-          <ServiceList services={troubled} />
-        </>
-      )}
+      {hostRemarks(hosts).map((remark) => (
+        <p class="muted">
+          <Message text={remark} />
+        </p>
+      ))}
     </>
   );
 }
 
 interface NodeCardProps {
   readonly node: NodeSummary;
+  readonly host: HostSummary | undefined;
   readonly role: string;
   readonly tasks: readonly TaskSummary[];
 }
 
 /** Drawn again only when it has changed: there may be hundreds. */
-function NodeCard({ node, role, tasks }: NodeCardProps): VNode {
+function NodeCard({ host, node, role, tasks }: NodeCardProps): VNode {
   return useMemo(
     () => (
       <section class={`card node ${nodeHealth(node).tone}`}>
@@ -92,10 +123,26 @@ function NodeCard({ node, role, tasks }: NodeCardProps): VNode {
           <small>{role}</small>
           <Status {...nodeHealth(node)} />
         </div>
+        {node.State === "ready" && (
+          <div class="space">
+            {spaceRow("Disk", host?.Disk)}
+            {spaceRow("Memory", host?.Memory)}
+          </div>
+        )}
         {taskMarks(tasks, node)}
       </section>
     ),
-    [node, role, tasks],
+    [host, node, role, tasks],
+  );
+}
+
+function spaceRow(title: string, space: UsedSpace | undefined): VNode {
+  return (
+    <>
+      <span>{title}</span>
+      <i style={{ "--used": `${100 * usedShare(space)}%` }} />
+      <span>{usedSpaceText(space)}</span>
+    </>
   );
 }
 

@@ -1,0 +1,84 @@
+/** What `cluster check` takes from the cluster's own list of problems. */
+import type { ShownClientCertificate } from "../../shared/docker-api/client-certificate.js";
+import type { Problem } from "../../shared/docker-api/problem.js";
+import { isSilenced } from "../../shared/model/status-text.js";
+import { printable } from "../../shared/printable-text.js";
+import { unless } from "../optional-answer.js";
+import { type Certificate, certificateProblems, nodeProblem } from "./core/cluster-health.js";
+import { type Fleet, get } from "./fleet.js";
+import { readCertificate } from "./read-certificate.js";
+import type { FoundCluster } from "./running-cluster.js";
+
+/** Scripts rely on the exit status being about hosts and certificates, and not about what is deployed. */
+const NODE_KINDS = ["node.down", "node.disk", "node.network"];
+const CERTIFICATE_KINDS = ["certificate.client", "certificate.root"];
+
+export interface ListedProblems {
+  readonly nodes: readonly string[];
+  readonly certificates: readonly string[];
+  /** The other problems, which do not fail the check. */
+  readonly notes: readonly string[];
+}
+
+export const NOTHING_LISTED: ListedProblems = { nodes: [], certificates: [], notes: [] };
+
+export async function listedProblems(fleet: Fleet, found: FoundCluster): Promise<ListedProblems> {
+  const list = await unless(
+    "refused",
+    fleet.onManager(found.managers, (client) => get(client, "GET /skep/v1/problems")),
+  );
+  if (list === undefined) return await judgeEarlierRelease(fleet, found);
+  // The check is about this moment, so it waits for no damping. A silence does not make a host work.
+  const present = [...list.Open, ...list.Pending].filter(({ Recovering }) => !Recovering);
+  const nodes = present.filter(({ Kind }) => NODE_KINDS.includes(Kind));
+  const certificates = present.filter(({ Kind }) => CERTIFICATE_KINDS.includes(Kind));
+  const others = present.filter(
+    (problem) => !nodes.includes(problem) && !certificates.includes(problem),
+  );
+  return {
+    nodes: nodes.map(withRemedy),
+    certificates: certificates.map(withRemedy),
+    notes: others
+      .filter((problem) => !isSilenced(problem))
+      .map(({ Cause }) => `note: ${printable(Cause)} (see \`skep status\`)`),
+  };
+}
+
+function withRemedy({ Cause, Remedy }: Problem): string {
+  return printable(`${Cause}. ${Remedy}`);
+}
+
+/** Managers up to release 0.4.0 have no list, and the check is what users run before an upgrade. */
+async function judgeEarlierRelease(fleet: Fleet, found: FoundCluster): Promise<ListedProblems> {
+  const certificates = await certificatesOf(fleet, found);
+  return {
+    nodes: found.cluster.nodes.map(nodeProblem).filter((problem) => problem !== undefined),
+    certificates: certificateProblems(certificates, fleet.context.clock.wallMs()),
+    notes: [],
+  };
+}
+
+async function certificatesOf(
+  fleet: Fleet,
+  { cluster, managers }: FoundCluster,
+): Promise<Certificate[]> {
+  const clients = await fleet.onManager(managers, (client) =>
+    get(client, "GET /skep/v1/client-certs"),
+  );
+  const valid = clients.filter(({ RevokedAt }) => RevokedAt === undefined);
+  const isReplaced = ({ ExpiresAt, Name }: ShownClientCertificate): boolean =>
+    valid.some(
+      (other) => other.Name === Name && Date.parse(other.ExpiresAt) > Date.parse(ExpiresAt),
+    );
+  return [
+    ...readCertificate("root", "the cluster's root", cluster.swarm.TLSInfo?.TrustRoot ?? ""),
+    ...valid
+      .filter((client) => !isReplaced(client))
+      .map(({ CreatedAt, ExpiresAt, Name }): Certificate => ({
+        kind: "client",
+        name: `the client ${Name}`,
+        fromMs: Date.parse(CreatedAt),
+        untilMs: Date.parse(ExpiresAt),
+      })),
+  ];
+}

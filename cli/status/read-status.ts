@@ -1,0 +1,104 @@
+/** Collects what `skep status` shows. A failure is a part of the result, so that it is never taken for health. */
+import { childController } from "../../shared/async/signals.js";
+import { SECOND_MS } from "../../shared/core/time.js";
+import type { BackupList, BackupStatus } from "../../shared/docker-api/backups.js";
+import type { HostSummary, StackSummary } from "../../shared/docker-api/overview.js";
+import type { Problem, Severity } from "../../shared/docker-api/problem.js";
+import { ClusterError, UnavailableError } from "../../shared/errors/cluster-error.js";
+import { NO_LEADER_REMEDY, worstSeverity } from "../../shared/model/status-text.js";
+import type { CommandContext } from "../context.js";
+import type { Client } from "../daemon/client.js";
+import { DaemonResponseError } from "../errors.js";
+import { withNextStep } from "../help/next-steps.js";
+import { isUnknownRoute } from "../optional-answer.js";
+import { compareNaturally } from "../output/human.js";
+
+/** A manager waits up to 25 s for a leader, and then gives a better reason than this limit. */
+const ANSWER_LIMIT_MS = 30 * SECOND_MS;
+
+/** The output of `--format json`. */
+export type ClusterStatus = KnownStatus | UnknownStatus;
+
+export interface KnownStatus {
+  readonly State: Severity | "ok";
+  readonly Problems: readonly Problem[];
+  readonly Pending: readonly Problem[];
+  readonly Hosts: readonly HostSummary[];
+  readonly Stacks: readonly StackSummary[];
+  readonly Backups: BackupSummary;
+}
+
+export interface UnknownStatus {
+  readonly State: "unknown";
+  readonly Reason: string;
+  readonly Remedy?: string;
+}
+
+export interface BackupSummary {
+  readonly HasRepository: boolean;
+  readonly Volumes: readonly Pick<BackupStatus, "LastGoodAt" | "Name" | "NextAt">[];
+}
+
+export async function readStatus({
+  client,
+  clock,
+  interrupted,
+}: CommandContext): Promise<ClusterStatus> {
+  using requests = childController(interrupted);
+  const timer = clock.after(ANSWER_LIMIT_MS, () => {
+    const seconds = ANSWER_LIMIT_MS / SECOND_MS;
+    requests.abort(
+      new UnavailableError(
+        `The manager at ${client.address} has not answered within ${seconds} s.`,
+      ),
+    );
+  });
+  try {
+    return await askManager(client.with({ signal: requests.signal }));
+  } catch (error) {
+    if (interrupted.aborted || !(error instanceof ClusterError)) throw error;
+    return { State: "unknown", ...explain(error) };
+  } finally {
+    timer.cancel();
+  }
+}
+
+async function askManager(client: Client): Promise<KnownStatus> {
+  const { Open, Pending } = await client.request("GET /skep/v1/problems");
+  const [hosts, stacks, backups] = await Promise.all([
+    client.request("GET /skep/v1/overview/hosts"),
+    client.request("GET /skep/v1/overview/stacks"),
+    client.request("GET /skep/v1/backups"),
+  ]);
+  return {
+    State: worstSeverity(Open) ?? "ok",
+    Problems: Open,
+    Pending,
+    Hosts: hosts.toSorted((a, b) => compareNaturally(a.Name, b.Name)),
+    Stacks: stacks,
+    Backups: summarizeBackups(backups),
+  };
+}
+
+function summarizeBackups({ Repository, Volumes }: BackupList): BackupSummary {
+  return {
+    HasRepository: Repository !== undefined,
+    Volumes: Volumes.filter(({ HasPolicy }) => HasPolicy).map(({ LastGoodAt, Name, NextAt }) => ({
+      Name,
+      ...(LastGoodAt !== undefined && { LastGoodAt }),
+      ...(NextAt !== undefined && { NextAt }),
+    })),
+  };
+}
+
+function explain(error: ClusterError): Omit<UnknownStatus, "State"> {
+  if (isUnknownRoute(error))
+    return {
+      Reason: "A manager has an earlier release of Skep, which keeps no list of problems.",
+      Remedy:
+        "Run `skep cluster upgrade`. Until then, use `skep cluster check` and `skep service ls`.",
+    };
+  if (!(error instanceof DaemonResponseError)) return { Reason: withNextStep(error.message) };
+  if (error.daemonCode !== "no-leader") return { Reason: error.daemonMessage };
+  return { Reason: error.daemonMessage, Remedy: NO_LEADER_REMEDY };
+}

@@ -1,0 +1,53 @@
+/** Each stack with its tasks, its release and its URLs. */
+import type { StackSummary } from "../../../../shared/docker-api/overview.js";
+import { type Route, routesOf, routeUrl } from "../../../../shared/model/route.js";
+import type { Service } from "../../../../shared/model/service.js";
+import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
+import { findRecord } from "../../../records/core/read-records.js";
+import { releasesOf } from "../../../releases/core/read-releases.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { isDrilled, isLasting, stacksOf } from "../../drill/core/service-facts.js";
+
+/** Skep's own services, such as routers and helpers, are left out. */
+export function summarizeStacks(view: StoreView): StackSummary[] {
+  const byStack = new Map<string, Service[]>();
+  for (const service of view.services().filter(isDrilled)) {
+    for (const stack of stacksOf(service)) {
+      const services = byStack.get(stack) ?? [];
+      services.push(service);
+      byStack.set(stack, services);
+    }
+  }
+  return [...byStack]
+    .map(([name, services]) => summarizeStack(view, name, services))
+    .sort((a, b) => a.Name.localeCompare(b.Name));
+}
+
+function summarizeStack(view: StoreView, name: string, services: readonly Service[]): StackSummary {
+  const counts = services
+    .filter((service) => isLasting(view, service))
+    .map((service) => countTasks(view, service));
+  const routes = services.flatMap(({ frame }) => routesOf(frame)).sort(redirectsLast);
+  const release =
+    findRecord(view, "deployment", name)?.facts.release ?? releasesOf(view, name).at(-1);
+  return {
+    Name: name,
+    Running: counts.reduce((sum, { RunningTasks }) => sum + RunningTasks, 0),
+    Desired: counts.reduce((sum, { DesiredTasks }) => sum + DesiredTasks, 0),
+    ...(release && {
+      Release: {
+        Number: release.Number,
+        Outcome: release.Outcome,
+        StartedAt: release.StartedAt,
+        ...(release.RollbackOf !== undefined && { RollbackOf: release.RollbackOf }),
+      },
+    }),
+    URLs: [...new Set(routes.map(routeUrl))],
+  };
+}
+
+/** Among the others, the shortest URL is most likely the site's own. */
+function redirectsLast(a: Route, b: Route): number {
+  const byKind = Number(a.target.kind === "redirect") - Number(b.target.kind === "redirect");
+  return byKind || routeUrl(a).length - routeUrl(b).length;
+}
