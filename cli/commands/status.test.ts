@@ -103,8 +103,8 @@ describe("skep status", () => {
       STACK  TASKS  RELEASE        URL
       shop   3/5    9 (back to 7)  https://shop.test (+1)
 
-      Backups: 2 of 3 exist. The oldest was taken 3 hours ago (shop_data). There is
-               none yet of shop_files.
+      Backups: 3 scheduled. The least recent was taken 3 hours ago (shop_data). There
+               is none yet of shop_files.
       "
     `);
   });
