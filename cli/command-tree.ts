@@ -273,6 +273,12 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     load: async () => (await import("./commands/webhook.js")).WEBHOOK_COMMANDS,
   },
   {
+    kind: "group",
+    name: "monitor",
+    summary: "Let an outside monitor raise an alarm when the cluster is silent",
+    load: async () => (await import("./commands/monitor.js")).MONITOR_COMMANDS,
+  },
+  {
     kind: "command",
     name: "top",
     summary: "Show what nodes, services and tasks use, live in the terminal",

@@ -93,6 +93,7 @@ const ADDED = [
   "volume revert",
   "volume rm",
   ...["create", "ls", "rm", "test"].map((verb) => `webhook ${verb}`),
+  ...["rm", "set", "status", "test"].map((verb) => `monitor ${verb}`),
 ];
 
 const SETTINGS = [

@@ -17,6 +17,7 @@ import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
+import { MonitorCaller } from "./outside-monitor/monitor-caller.js";
 import { ProblemKeeper, type ProblemKeeperOptions } from "./problems/problem-keeper.js";
 import { RecordMigrator } from "./records/record-migrator.js";
 import { AddressJobKeeper } from "./routes/address-jobs/address-job-keeper.js";
@@ -63,6 +64,7 @@ export function loopsOfLeader(
       logger,
     }),
     new NodeReplacer({ store, managers, clock, logger }),
+    new MonitorCaller({ store, confirmQuorum: (signal) => log.readIndex(signal), clock, logger }),
     new RecordMigrator({ store, clock, logger }),
     ...releaseLoops({ store, manager, clock, random: random.fork("deployments"), logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),

@@ -14,9 +14,16 @@ export const TOKEN = "T0KEN-of-the-receiver";
 
 export class WebhookReceiver implements Disposable {
   readonly bodies: Posted[] = [];
+  /** The targets of GET requests, which an outside monitor receives. */
+  readonly pings: string[] = [];
   headers: IncomingHttpHeaders = {};
   respond = (response: ServerResponse): unknown => response.end();
   readonly #server = createServer((request, response) => {
+    if (request.method === "GET") {
+      this.pings.push(request.url ?? "");
+      this.respond(response);
+      return;
+    }
     void json(request).then((body) => {
       this.bodies.push(body as Posted);
       this.headers = request.headers;

@@ -2,7 +2,6 @@
 import type { ShownWebhook, WebhookResult } from "../../shared/docker-api/webhook.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { WEBHOOK_EVENTS, WEBHOOK_TYPES } from "../../shared/model/webhook.js";
-import { decodeText } from "../../shared/text-file.js";
 import {
   AT_LEAST_ONE_ARGUMENT,
   type Command,
@@ -13,14 +12,13 @@ import {
 import { printLine } from "../context.js";
 import { namesOf, words } from "../flags/completion-sources.js";
 import { list, text } from "../flags/flag.js";
-import { toggle } from "../flags/numbers.js";
 import { omitUndefined } from "../omit-undefined.js";
 import { forEachReference } from "../operations/for-each.js";
 import { compareNaturally, humanDuration } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";
+import { readSecretUrl, SECRET_URL_FLAGS } from "../secret-url.js";
 
-/** The URL is no argument, because other users of the host and the shell's history would have it. */
 const createCommand = defineCommand({
   name: "create",
   summary: "Create a webhook; asks for its URL",
@@ -33,15 +31,12 @@ const createCommand = defineCommand({
     type: text(`Form of the messages: ${WEBHOOK_TYPES.join(", ")} (default: by the URL)`, {
       completion: words(...WEBHOOK_TYPES),
     }),
-    "url-stdin": toggle("Read the URL from standard input"),
+    ...SECRET_URL_FLAGS,
   },
   async run(context, { flags, args: [Name = ""] }) {
-    const url =
-      flags["url-stdin"] === true
-        ? decodeText(await context.readInput(), "the standard input")
-        : await context.ask("URL (or use --url-stdin)", "hidden");
+    const url = await readSecretUrl(context, flags);
     const Events = flags.event?.flatMap((names) => names.split(","));
-    const body = omitUndefined({ Name, URL: url.trim(), Type: flags.type, Events });
+    const body = omitUndefined({ Name, URL: url, Type: flags.type, Events });
     await context.client.request("POST /skep/v1/webhooks", { body });
     printLine(context.stdout, Name);
   },

@@ -69,6 +69,8 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "DELETE /skep/v1/images",
   "POST /skep/v1/webhooks",
   "DELETE /skep/v1/webhooks/:id",
+  "POST /skep/v1/monitor",
+  "DELETE /skep/v1/monitor",
   "POST /skep/v1/volumes/:id/move",
   "POST /skep/v1/volumes/:id/revert",
   "POST /skep/v1/volumes/:id/cancel",

@@ -74,6 +74,7 @@ import { serveTasks } from "./tasks/task-routes.js";
 import { asBytes, limitUnread } from "./unread-responses.js";
 import { serveUsage } from "./usage/usage-routes.js";
 import { serveVolumes } from "./volumes/volume-routes.js";
+import { serveMonitor } from "./webhooks/monitor-routes.js";
 import { serveWebhooks } from "./webhooks/webhook-routes.js";
 
 export interface ApiServerOptions {
@@ -267,6 +268,7 @@ function serveSubjects(app: FastifyInstance, context: ApiContext): void {
   serveOperationProgress(app, context);
   serveWebhooks(app, context);
   serveProblems(app, context);
+  serveMonitor(app, context);
   serveImages(app, context);
   serveExplain(app, context);
   serveDrill(app, context);

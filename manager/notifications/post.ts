@@ -1,4 +1,4 @@
-/** Makes one request to a webhook. */
+/** Makes one request to a webhook or to the outside monitor. An abort is a failure. */
 import http from "node:http";
 import https from "node:https";
 
@@ -19,20 +19,51 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   EPROTO: "the TLS handshake failed",
 };
 
-/** Only the head of the response is read, which Node limits to 16 KiB. An abort is a failure. */
+/** Healthchecks answers with the status 200 and these bodies when it has not counted a call. */
+const IGNORED_CALLS = new Map<string, Outcome>([
+  ["OK (not found)", { kind: "refused", message: "the monitor has no check with this URL" }],
+  ["OK (rate limited)", { kind: "unavailable", message: "the monitor limits the rate of calls" }],
+]);
+
+/** Only the head of the response is read, which Node limits to 16 KiB. */
 export function post(
   webhook: StoredRecord<"webhook">,
   body: object,
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<Outcome> {
-  const url = new URL(privateText(webhook));
-  const request = (url.protocol === "https:" ? https : http).request(url, {
-    method: "POST",
-    headers: { "content-type": "application/json; charset=utf-8", "user-agent": "Skep" },
-    agent: false,
-    signal,
-  });
+  const request = openRequest(webhook, "POST", signal);
+  request.setHeader("content-type", "application/json; charset=utf-8");
+  return waitForOutcome(request.end(JSON.stringify(body)), clock);
+}
+
+/** Uptime Kuma 1 takes only GET. Of the response's body, only the first chunk is read. */
+export function ping(
+  monitor: StoredRecord<"monitor">,
+  clock: Clock,
+  signal?: AbortSignal,
+): Promise<Outcome> {
+  const request = openRequest(monitor, "GET", signal);
+  request.setHeader("cache-control", "no-cache");
+  return waitForOutcome(request.end(), clock, IGNORED_CALLS);
+}
+
+function openRequest(
+  receiver: StoredRecord<"monitor" | "webhook">,
+  method: "GET" | "POST",
+  signal: AbortSignal | undefined,
+): http.ClientRequest {
+  const url = new URL(privateText(receiver));
+  const options = { method, headers: { "user-agent": "Skep" }, agent: false, signal };
+  return (url.protocol === "https:" ? https : http).request(url, options);
+}
+
+/** @param outcomesByBody these take precedence over the status */
+function waitForOutcome(
+  request: http.ClientRequest,
+  clock: Clock,
+  outcomesByBody?: ReadonlyMap<string, Outcome>,
+): Promise<Outcome> {
   return new Promise((resolve) => {
     const end = (outcome: Outcome): void => {
       timer.cancel();
@@ -42,13 +73,19 @@ export function post(
     const timer = clock.after(TIMEOUT_MS, () =>
       end({ kind: "unavailable", message: `no response within ${TIMEOUT_MS / SECOND_MS} s` }),
     );
-    request.on("response", ({ headers, statusCode = 0 }) =>
-      end(outcomeOf(statusCode, headers["retry-after"], clock.wallMs())),
-    );
+    request.on("response", (response) => {
+      const { headers, statusCode = 0 } = response;
+      const outcome = outcomeOf(statusCode, headers["retry-after"], clock.wallMs());
+      if (outcomesByBody === undefined) {
+        end(outcome);
+        return;
+      }
+      response.once("data", (chunk) => end(outcomesByBody.get(String(chunk).trim()) ?? outcome));
+      response.once("close", () => end(outcome));
+    });
     // The messages of errors name the host, which is the secret part of some URLs.
     request.on("error", ({ code = "no code" }: NodeJS.ErrnoException) =>
       end({ kind: "unavailable", message: `${PROBLEMS[code] ?? "the request failed"} (${code})` }),
     );
-    request.end(JSON.stringify(body));
   });
 }

@@ -51,6 +51,7 @@ import type {
   RebootUpdate,
 } from "./maintenance.js";
 import type { ManualFiles } from "./manual-files.js";
+import type { MonitorRequest, MonitorStatus } from "./monitor.js";
 import type {
   Network,
   NetworkCreateRequest,
@@ -159,6 +160,10 @@ export interface ServedRoutes {
   "GET /skep/v1/problems": { response: ProblemList };
   "GET /skep/v1/problems/history": { response: readonly Problem[] };
   "POST /skep/v1/problems/:id/silence": { body: SilenceRequest; response: Problem };
+  "GET /skep/v1/monitor": { response: MonitorStatus };
+  "POST /skep/v1/monitor": { body: MonitorRequest; response: undefined };
+  "DELETE /skep/v1/monitor": { response: undefined };
+  "POST /skep/v1/monitor/test": { response: WebhookResult };
   "GET /skep/v1/webhooks": { response: readonly ShownWebhook[] };
   "POST /skep/v1/webhooks": { body: WebhookRequest; response: undefined };
   "DELETE /skep/v1/webhooks/:id": { response: undefined };

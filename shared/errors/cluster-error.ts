@@ -66,6 +66,7 @@ export type ObjectKind =
   | "open problem"
   | "webhook"
   | "record"
+  | "monitor"
   | "registry credential"
   | "client certificate";
 

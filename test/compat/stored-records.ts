@@ -22,6 +22,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   "dns-order": "site",
   "local-certificate": "site",
   "local-root": "site",
+  monitor: "site",
   "one-off": "unfinished",
   operation: "shop",
   problem: "site",
@@ -84,6 +85,8 @@ function lastingFacts({ facts, kind }: StoredRecord): object {
       return without(facts, "check");
     case "address-job":
       return without(facts, "removals");
+    case "monitor": // the status follows the problems of the host that opens the sample
+      return without(facts, "status");
     case "operation": {
       const { operation, watch } = facts;
       if (watch === undefined || operation.State !== "running") return facts;

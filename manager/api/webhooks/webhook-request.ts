@@ -43,7 +43,8 @@ function readBody(request: RequestWithBody<WebhookRequest>): WebhookRequest {
   }
 }
 
-function parseUrl(text: string): URL {
+/** @throws InvalidArgumentError */
+export function parseUrl(text: string): URL {
   if (text.length > URL_LENGTH_MAX) refuse(`the URL has more than ${URL_LENGTH_MAX} characters`);
   if (!/^https?:\/\//i.test(text)) refuse("the URL must begin with https:// or http://");
   if (/\s/.test(text)) refuse("the URL contains a space or a line break");

@@ -18,12 +18,11 @@ import { createRecord, removeRecord, updateRecord } from "../../records/write-re
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
-import { auditedClient } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { formatTime } from "../core/format-time.js";
 import { idempotent, pathId } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
+import { beginTest, resultOfTest } from "./receiver-test.js";
 import { type NewWebhook, readWebhook } from "./webhook-request.js";
 
 /** Each has a queue in the leader's memory, and a write to the state for each request. */
@@ -78,23 +77,15 @@ function create(tx: Transaction, { name, url, ...settings }: NewWebhook): void {
   createRecord(tx, { kind: "webhook", key: name, facts, privateText: url.href });
 }
 
-/** Makes one attempt. A follower fails at the first write, and forwards the request to the leader. */
 async function sendTest(request: RequestWithId, context: ApiContext): Promise<WebhookResult> {
   const { clock, host, random } = context;
   const { store, writer } = host.manager();
-  const webhook = await writer.update((tx) => {
-    const found = find(tx.view, request);
-    const object = { objectType: "webhook", objectId: found.uid, objectName: found.key };
-    const done = { action: "test", fields: "", outcome: "done", attempts: 1 } as const;
-    tx.record({ ...auditedClient(request), ...object, ...done });
-    return found;
-  });
+  const webhook = await beginTest(request, context, (view) => find(view, request));
   const content = { name: webhook.key, message: "This is a test from Skep", atMs: clock.wallMs() };
   const test = notification({ event: "test", ...content }, newId(random));
   const body = payload(webhook, store.committed.cluster()?.id ?? "", [test]);
-  const { kind, message } = await post(webhook, body, clock);
-  const State = kind === "delivered" ? kind : "failed";
-  const result: WebhookResult = { At: formatTime(clock.wallMs()), State, Message: message };
+  const outcome = await post(webhook, body, clock);
+  const result = resultOfTest(outcome, clock.wallMs());
   await writer.update((tx) => updateRecord(tx, webhook, { result }));
   return result;
 }

@@ -56,6 +56,8 @@ export async function recordSite(folder: string, cluster: TestCluster): Promise<
   const webhook = "webhook create --url-stdin --type chat --event job.failed Ops";
   await skep(manager, webhook, "http://127.0.0.1:9/hook");
   expect(await manager.skep.run(["webhook", "test", "Ops"])).toMatchObject({ code: 1 });
+  await manager.skep.run(["monitor", "set", "--url-stdin"], "http://127.0.0.1:9/ping");
+  await untilRecord(manager, "monitor");
   await untilRoutesFail(manager);
   await untilRecord(manager, "problem");
   await beginDnsOrder(manager, cluster);

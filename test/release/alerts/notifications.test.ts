@@ -43,6 +43,10 @@ test("the next leader reports the loss of the former one, and what that left", a
   await skep(b, "swarm update --session-limit 3s");
   await createWebhook(b, receiver);
   expect(await skep(c, "webhook test ops")).toBe("Delivered: status 200");
+  using monitor = await WebhookReceiver.start();
+  expect(await c.skep.run(["monitor", "set", "--url-stdin"], monitor.url)).toMatchObject({
+    code: 0,
+  });
   const failUpdate = async (name: string, action: string): Promise<void> => {
     await skep(b, `service create --name ${name} --update-monitor 1s none sleep 10000`);
     await skep(b, `service update -d --update-failure-action ${action} --args false ${name}`);
@@ -63,8 +67,10 @@ test("the next leader reports the loss of the former one, and what that left", a
   );
 
   receiver.respond = (response) => response.end();
+  const callsBefore = monitor.pings.length;
   await a.kill();
   await received(5);
+  expect(monitor.pings.length).toBeGreaterThan(callsBefore);
   await a.start();
   await received(6);
   expect(receiver.messages).toEqual([

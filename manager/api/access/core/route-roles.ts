@@ -38,6 +38,7 @@ const ROUTE_ROLES: RouteRoles = {
   "GET /skep/v1/audit": "viewer",
   "GET /skep/v1/client-certs": "viewer",
   "GET /skep/v1/webhooks": "viewer",
+  "GET /skep/v1/monitor": "viewer",
   "GET /skep/v1/drill": "viewer",
   "GET /skep/v1/drill/stacks": "viewer",
   "GET /nodes": "viewer",

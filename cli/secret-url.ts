@@ -1,0 +1,17 @@
+/** Reads a URL that is a credential. As an argument, other users and the shell's history would have it. */
+import { decodeText } from "../shared/text-file.js";
+import type { CommandContext } from "./context.js";
+import { toggle } from "./flags/numbers.js";
+
+export const SECRET_URL_FLAGS = { "url-stdin": toggle("Read the URL from standard input") };
+
+export async function readSecretUrl(
+  context: CommandContext,
+  flags: { readonly "url-stdin"?: boolean | undefined },
+): Promise<string> {
+  const url =
+    flags["url-stdin"] === true
+      ? decodeText(await context.readInput(), "the standard input")
+      : await context.ask("URL (or use --url-stdin)", "hidden");
+  return url.trim();
+}

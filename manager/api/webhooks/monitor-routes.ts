@@ -1,0 +1,77 @@
+/** `/skep/v1/monitor`: an extension to Docker's API. The URL is never returned or quoted. */
+import type { FastifyInstance } from "fastify";
+
+import { MonitorRequest } from "../../../shared/docker-api/monitor.js";
+import { NotFoundError } from "../../../shared/errors/cluster-error.js";
+import { MONITOR_KEY } from "../../../shared/records/monitor.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
+import { ping } from "../../notifications/post.js";
+import { findRecord } from "../../records/core/read-records.js";
+import { createRecord, removeRecord } from "../../records/write-records.js";
+import { checkReadableByManagers } from "../../store/core/manager-formats.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { Transaction } from "../../store/store-access.js";
+import { writerFor } from "../access/client-writer.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { formatTime } from "../core/format-time.js";
+import { MalformedRequestError } from "../core/malformed-request.js";
+import { idempotent, readJson } from "../request-input.js";
+import { type RequestWithBody, serve } from "../route-handler.js";
+import { beginTest, resultOfTest } from "./receiver-test.js";
+import { parseUrl } from "./webhook-request.js";
+
+/** A leader that does not read this format would make no calls, and so raise a false alarm. */
+const MONITOR_FORMAT = 10;
+
+const replay = (): void => undefined;
+
+export function serveMonitor(app: FastifyInstance, context: ApiContext): void {
+  serve(app, "GET /skep/v1/monitor", () =>
+    readCommitted(context, (view) => find(view).facts.status),
+  );
+
+  serve(app, "POST /skep/v1/monitor", async (request, reply) => {
+    const store = writerFor(request, context);
+    const url = parseUrl(readBody(request).URL ?? "");
+    await store.update((tx) => set(tx, url), idempotent(request, "set-monitor", replay));
+    reply.code(204);
+  });
+
+  serve(app, "DELETE /skep/v1/monitor", async (request, reply) => {
+    await writerFor(request, context).update(
+      (tx) => removeRecord(tx, "monitor", find(tx.view).key),
+      idempotent(request, "remove-monitor", replay),
+    );
+    reply.code(204);
+  });
+
+  serve(app, "POST /skep/v1/monitor/test", async (request) => {
+    const monitor = await beginTest(request, context, find);
+    const outcome = await ping(monitor, context.clock);
+    return resultOfTest(outcome, context.clock.wallMs());
+  });
+}
+
+function readBody(request: RequestWithBody<MonitorRequest>): MonitorRequest {
+  try {
+    return readJson(request, MonitorRequest);
+  } catch {
+    throw new MalformedRequestError(
+      "the body must be JSON with the string URL, and have that content type",
+    );
+  }
+}
+
+function set(tx: Transaction, url: URL): void {
+  checkReadableByManagers(tx.view, MONITOR_FORMAT);
+  const status = { State: "pending", Since: formatTime(tx.atMs), Message: "" } as const;
+  createRecord(tx, { kind: "monitor", key: MONITOR_KEY, facts: { status }, privateText: url.href });
+}
+
+/** @throws NotFoundError */
+function find(view: StoreView): StoredRecord<"monitor"> {
+  const monitor = findRecord(view, "monitor", MONITOR_KEY);
+  if (monitor === undefined)
+    throw new NotFoundError("monitor", "URL", "Set it with `skep monitor set`.");
+  return monitor;
+}
