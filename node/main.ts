@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of `skepd`. */
-import { GIB } from "../shared/core/bytes.js";
+import { GIB, MIB } from "../shared/core/bytes.js";
 import { AssertionError } from "../shared/errors/assert.js";
 import { reportingBugs } from "../shared/errors/bugs.js";
 import { ClusterError } from "../shared/errors/cluster-error.js";
@@ -50,6 +50,10 @@ async function run(flags: Flags): Promise<void> {
       ...joinSettings(flags),
       genericResources: parseGenericResources(flags.genericResource),
       privilegedTasks: flags.privilegedTasks,
+      protection: {
+        cgroup: flags.taskCgroup,
+        ...(flags.reservedMemory !== undefined && { reserveBytes: flags.reservedMemory * MIB }),
+      },
       diskLimits: { cleanAbove: flags.cleanDiskAbove, fullAbove: flags.diskFullAbove },
       imageLimitBytes: flags.imageStoreLimit * GIB,
       programPath: process.env["PATH"] ?? "",

@@ -2,7 +2,7 @@
 import type { Node, NodeDescription } from "../../shared/docker-api/node-spec.js";
 import { NANO_CPUS_PER_CPU } from "../../shared/model/resources.js";
 import { capitalized, goTimestamp, humanSize } from "./human.js";
-import { line, page, pairLines, section } from "./page.js";
+import { line, page, type PageLine, pairLines, section } from "./page.js";
 
 export function nodePage(node: Node): string {
   const { Spec: spec, Description: description, Status: status, ManagerStatus: manager } = node;
@@ -34,11 +34,20 @@ export function nodePage(node: Node): string {
     "Resources:",
     ` CPUs:\t\t\t${Math.trunc((description.Resources?.NanoCPUs ?? 0) / NANO_CPUS_PER_CPU)}`,
     ` Memory:\t\t${humanSize(description.Resources?.MemoryBytes ?? 0)}`,
+    ...protectionLines(description),
     section("Plugins:", pluginLines(description)),
     `Engine Version:\t\t${description.Engine?.EngineVersion ?? ""}`,
     section("Engine Labels:", pairLines(" - ", description.Engine?.Labels)),
     tlsSection(description),
   ]);
+}
+
+function protectionLines({ Protection: protection = {} }: NodeDescription): PageLine[] {
+  const { Missing: missing, OfferedBytes: offered } = protection;
+  return [
+    line(" Memory for tasks:\t", offered === undefined ? undefined : humanSize(offered)),
+    line(" Not protected:\t\t", missing),
+  ];
 }
 
 function pluginLines({ Engine: engine }: NodeDescription): string[] {

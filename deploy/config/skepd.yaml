@@ -49,6 +49,12 @@
 # Whether tasks may be privileged, or use this host's devices, processes or IPC: allow or deny.
 #privileged-tasks: deny
 
+# Memory that tasks leave to the system, Docker and skepd, in MiB; default: 384 and 5 % of the host's.
+#reserved-memory: 512
+
+# The cgroup that limits all tasks together: auto, off or a path.
+#task-cgroup: auto
+
 # Address on which a manager also serves the API over TCP, with TLS and client certificates.
 # See `skep docs remote-access`.
 #api: tcp://0.0.0.0:2376

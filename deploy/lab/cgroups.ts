@@ -113,6 +113,11 @@ export class LabCgroups {
     return join("/", this.#name, host, "containers");
   }
 
+  /** Value for `--task-cgroup` of `skepd`. */
+  taskGroup(host: string): string {
+    return join(this.containerParent(host), "skep");
+  }
+
   isFrozen(host: string): boolean {
     const { version } = this.#mounts.freezer;
     const file = version === 1 ? "freezer.self_freezing" : "cgroup.freeze";

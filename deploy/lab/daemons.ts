@@ -61,7 +61,7 @@ export class HostDaemons {
       skepd: {
         logPath: host.skepLog,
         socket: host.skepSocket,
-        command: skepdCommand(host, skepd),
+        command: skepdCommand(host, skepd, target.cgroups.taskGroup(host.name)),
         is: ({ argv }) => argv.includes("--engine-socket") && argv.includes(host.skepData),
       },
     };
@@ -195,8 +195,11 @@ function dockerdCommand(host: LabHost, containerParent: string): Argv {
   ];
 }
 
-function skepdCommand(host: LabHost, program: string): Argv {
+function skepdCommand(host: LabHost, program: string, taskGroup: string): Argv {
   return [
+    // Earlier releases would refuse the flag.
+    "env",
+    `SKEP_TASK_CGROUP=${taskGroup}`,
     process.execPath,
     program,
     ...["--data-dir", host.skepData],

@@ -12,6 +12,7 @@ import { ProcessRequests } from "../../worker/container-api/process-requests.js"
 import { PulledImages } from "../../worker/disk/pulled-images.js";
 import { AnonymousVolumes } from "../../worker/engine/docker/anonymous-volumes.js";
 import type { AttachedContainers } from "../../worker/engine/docker/attached-containers.js";
+import type { Confiner } from "../../worker/engine/docker/confiner.js";
 import { DockerEngine } from "../../worker/engine/docker/docker-engine.js";
 import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import { VolumeList } from "../../worker/engine/docker/volume-list.js";
@@ -27,6 +28,8 @@ export interface HostEngine {
   /** Answers managers about containers of tasks. */
   readonly containerRequests: ContainerRequests;
   readonly engine: Engine & LogSource & UsageSource;
+  /** It names the cgroup of all tasks, which builds and helpers join. */
+  readonly confiner?: Confiner | undefined;
   /** Where tasks and images are. */
   readonly dataFolders: () => readonly string[];
   /** Absent for tasks that are processes. */
@@ -39,24 +42,24 @@ export interface HostEngine {
   readonly volumes?: VolumeList;
 }
 
-export function createEngine(
-  kind: EngineKind,
-  host: {
-    readonly identity: EngineIdentity;
-    readonly engineSocket: string;
-    /** Socket of `skepd`. */
-    readonly socketPath: string;
-    readonly dataDir: string;
-    readonly network: NetworkCapability;
-    readonly privilegedTasks: PrivilegedTasks | undefined;
-    readonly plane?: NetworkPlane;
-    readonly clusterImages?: ClusterImages;
-    readonly onVolumesChanged: () => void;
-    readonly clock: Clock;
-    readonly logger: Logger;
-    readonly measurements?: Measurements;
-  },
-): HostEngine {
+interface EngineHost {
+  readonly identity: EngineIdentity;
+  readonly engineSocket: string;
+  /** Socket of `skepd`. */
+  readonly socketPath: string;
+  readonly dataDir: string;
+  readonly network: NetworkCapability;
+  readonly privilegedTasks: PrivilegedTasks | undefined;
+  readonly plane?: NetworkPlane;
+  readonly confiner?: Confiner;
+  readonly clusterImages?: ClusterImages;
+  readonly onVolumesChanged: () => void;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly measurements?: Measurements;
+}
+
+export function createEngine(kind: EngineKind, host: EngineHost): HostEngine {
   const { identity, engineSocket, socketPath, dataDir, network, plane, clock, logger } = host;
   if (kind === "process") {
     const engine = new ProcessEngine({ identity, root: join(dataDir, "tasks"), clock, logger });
@@ -90,6 +93,7 @@ export function createEngine(
     socketPath: engineSocket,
     network,
     privilegedTasks: host.privilegedTasks,
+    confiner: host.confiner,
     apiSocket,
     pulledImages,
     clusterImages: host.clusterImages,
@@ -103,5 +107,9 @@ export function createEngine(
   const client = new EngineClient(() => engineSocket, clock, host.measurements);
   const containerRequests = new DockerRequests({ client, identity, logger });
   const always = { containerRequests, engine, apiSocket, dataFolders, pulledImages, volumes };
-  return { ...always, ...(engine.attached && { attachedContainers: engine.attached }) };
+  return {
+    ...always,
+    confiner: host.confiner,
+    ...(engine.attached && { attachedContainers: engine.attached }),
+  };
 }

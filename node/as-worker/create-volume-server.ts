@@ -22,7 +22,7 @@ interface Options {
 
 export function createVolumeServer(
   { clock, dataDir, engineSocket, hostname, identity, logger, random }: Options,
-  { volumes: list }: HostEngine,
+  { confiner, volumes: list }: HostEngine,
   holds: VolumeHolds,
   isShutDown: Agent["isShutDown"],
 ): VolumeServer | undefined {
@@ -32,5 +32,9 @@ export function createVolumeServer(
   const shared = { holds, clock, logger, random: random.fork("volumes") };
   const host = { client, dataDir, identity: { clusterId, nodeId, hostname }, isShutDown, list };
   const trust = { kind: "member", identity } as const;
-  return new VolumeServer({ ...shared, ...hostVolumes({ ...shared, ...host }), trust });
+  return new VolumeServer({
+    ...shared,
+    ...hostVolumes({ ...shared, ...host, confiner }),
+    trust,
+  });
 }

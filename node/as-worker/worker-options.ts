@@ -10,6 +10,7 @@ import type { AgentStorage } from "../../worker/agent/agent-storage.js";
 import type { DiskLimits } from "../../worker/disk/core/disk-space.js";
 import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
 import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
+import type { ProtectionSettings } from "../../worker/protection/host-protection.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import type { ManagerClient } from "../manager-calls/manager-client.js";
@@ -20,6 +21,8 @@ export interface WorkerOptions {
   /** The resources from `--generic-resource`. */
   readonly genericResources?: readonly GenericResource[];
   readonly privilegedTasks?: PrivilegedTasks;
+  /** By default, tasks have no common cgroup. */
+  readonly protection?: ProtectionSettings;
   readonly engine: EngineKind;
   readonly engineSocket: string;
   /** The limits from `--clean-disk-above` and `--disk-full-above`. */

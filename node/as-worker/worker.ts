@@ -30,6 +30,7 @@ import type { WorkerFigures } from "../../worker/metrics/core/worker-metrics.js"
 import type { HostNetwork } from "../../worker/network/host-network.js";
 import { Kernel } from "../../worker/network/kernel/kernel.js";
 import { ListeningPorts } from "../../worker/network/listening-ports.js";
+import type { HostProtection } from "../../worker/protection/host-protection.js";
 import { Router } from "../../worker/router/router.js";
 import { withRouter } from "../../worker/router/router-engine.js";
 import { VolumeHolds } from "../../worker/volumes/volume-holds.js";
@@ -40,6 +41,7 @@ import { createAttachments, networkStateHandler } from "./create-attachments.js"
 import { createDiskMonitor, type DiskParts } from "./create-disk-monitor.js";
 import { createEngine, type HostEngine } from "./create-engine.js";
 import { createNetwork } from "./create-network.js";
+import { createProtection } from "./create-protection.js";
 import { createVolumeServer } from "./create-volume-server.js";
 import type { WorkerOptions } from "./worker-options.js";
 
@@ -68,6 +70,7 @@ export class Worker {
   readonly #router: Router | undefined;
   readonly #keepalived: Keepalived;
   readonly #isolator: Isolator;
+  readonly #protection: HostProtection;
   readonly #agent: Agent;
   readonly #logs: LogPublisher;
   readonly #tunnels: TunnelConnector;
@@ -99,7 +102,9 @@ export class Worker {
     this.#router = network && this.#createRouter(options, kernel);
     this.#keepalived = new Keepalived({ nodeId, kernel, clock, logger });
     const clusterImages = this.#createClusterImages(options);
+    this.#protection = createProtection(options, () => this.#agent);
     const host = createEngine(kind, {
+      confiner: this.#protection,
       clusterImages,
       identity: { clusterId, nodeId, hostname },
       engineSocket,
@@ -223,6 +228,7 @@ export class Worker {
       (until) => this.#isolator.run(until),
       async (until) => await this.#volumes?.run(until),
       (until) => this.#keepalived.run(until),
+      (until) => this.#protection.run(until),
       (until) => this.#disk.run(until),
       async (until) => await this.#listening?.run(until),
       async (until) => await this.#router?.run(until),
@@ -277,7 +283,7 @@ export class Worker {
   ): ContainerApi {
     const images =
       host.pulledImages &&
-      new ImageRequests(new EngineClient(() => engineSocket, clock), clusterImages);
+      new ImageRequests(new EngineClient(() => engineSocket, clock), clusterImages, host.confiner);
     return new ContainerApi(
       host.containerRequests,
       () =>
@@ -321,6 +327,7 @@ export class Worker {
         Own: [...options.ownPorts],
         ...(this.#listening && { Listening: [...this.#listening.current] }),
       }),
+      protection: this.#protection,
       tls: () => identity.tls,
       ...(volumes && { volumes: () => volumes.reported }),
       holds,

@@ -44,6 +44,8 @@ export interface Flags {
   readonly hostname: string;
   readonly genericResource: readonly string[];
   readonly privilegedTasks: PrivilegedTasks;
+  readonly reservedMemory?: number;
+  readonly taskCgroup: string;
   readonly cleanDiskAbove: number;
   readonly diskFullAbove: number;
   readonly imageStoreLimit: number;
@@ -148,6 +150,20 @@ function withTaskFlags(program: Command): Command {
       )
         .choices(PRIVILEGED_TASKS)
         .default("deny"),
+    )
+    .option(
+      "--reserved-memory <MiB>",
+      "memory that tasks leave to the system, Docker and skepd; default: 384 and 5 % of the host's",
+      readMebibytes,
+    )
+    .addOption(
+      new Option(
+        "--task-cgroup <path>",
+        "cgroup that limits all tasks together: auto, off or a path",
+      )
+        .env("SKEP_TASK_CGROUP")
+        .argParser(readCgroup)
+        .default("auto"),
     );
 }
 
@@ -215,6 +231,20 @@ function readPercentage(text: string): number {
 function readGibibytes(text: string): number {
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
   throw new InvalidOptionError("It must be a number of GiB, such as 50 or 0.5.");
+}
+
+function readMebibytes(text: string): number {
+  if (/^\d+$/.test(text)) return Number(text);
+  throw new InvalidOptionError("It must be a whole number of MiB, such as 512.");
+}
+
+function readCgroup(text: string): string {
+  if (text.split("/").includes("tasks"))
+    throw new InvalidOptionError('A cgroup cannot be named "tasks", which is a file in cgroup v1.');
+  if (/^(auto|off|(\/\w[\w.-]*)+)$/.test(text)) return text;
+  throw new InvalidOptionError(
+    "It must be auto, off, or the path of a cgroup, such as /skep.slice.",
+  );
 }
 
 function readJoinSource(text: string): string {

@@ -10,6 +10,7 @@ import { ResourceObject } from "./resources.js";
 import {
   choice,
   Flag,
+  Int64,
   Nanoseconds,
   reply,
   struct,
@@ -108,6 +109,26 @@ export const DiskDescription = struct({
 });
 export type DiskDescription = Static<typeof DiskDescription>;
 
+/** Processes were killed for lack of memory. Without a service, they were of a build or a helper. */
+export const MemoryKill = struct({
+  ServiceID: Text,
+  Revision: Uint32,
+  /** Whose limit was reached. */
+  Limit: choice("host", "task"),
+});
+export type MemoryKill = Static<typeof MemoryKill>;
+
+/** Extension to Docker's API. Releases up to 0.4.0 do not protect a host from its tasks. */
+export const ProtectionDescription = struct({
+  /** Why tasks can take what the host needs; absent if they cannot. */
+  Missing: Text,
+  /** The memory that tasks may reserve; absent if that is all of the host's. */
+  OfferedBytes: Int64,
+  /** The recent kills; absent if there are none. */
+  Kills: Type.Array(MemoryKill),
+});
+export type ProtectionDescription = Static<typeof ProtectionDescription>;
+
 /** Extension to Docker's API. Each port is written as `22/tcp`. */
 export const PortsDescription = struct({
   /** The ports of `skepd`, which no service can publish. */
@@ -165,6 +186,7 @@ export const NodeDescription = struct({
   Disk: DiskDescription,
   /** Extension: since when upgraded packages have been waiting for a reboot. */
   RebootDueSince: Timestamp,
+  Protection: ProtectionDescription,
   Ports: PortsDescription,
   ContainerOptions: ContainerOptionsDescription,
   /**

@@ -28,6 +28,13 @@ export function nodeCapacity(node: Node): Resources {
   };
 }
 
+/** What new tasks may reserve: the capacity without the memory that the host keeps for itself. */
+export function offeredResources(node: Node): Resources {
+  const capacity = nodeCapacity(node);
+  const offeredBytes = node.description?.Protection?.OfferedBytes;
+  return offeredBytes === undefined ? capacity : { ...capacity, memoryBytes: offeredBytes };
+}
+
 export function reservationOf(template: TaskSpec): Resources {
   const reserved = template.Resources?.Reservations;
   return {

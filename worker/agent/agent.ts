@@ -32,6 +32,7 @@ import type { Engine } from "../engine/engine.js";
 import type { VolumeHolds } from "../volumes/volume-holds.js";
 import type { AgentStorage } from "./agent-storage.js";
 import { AssignmentHandler, type NetworkReconciler } from "./assignment-handler.js";
+import type { Assignment } from "./core/apply-assignments.js";
 import { overrideDescription } from "./core/override-description.js";
 import { EngineMonitor } from "./engine-monitor.js";
 import {
@@ -50,6 +51,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
   /** Added to the generic resources that the engine reports; replaces those of the same kind. */
   readonly generics?: readonly GenericResource[];
   readonly release?: ReleaseDescription;
+  /** Adds how the host is protected from its tasks. See `hostChanged`. */
+  readonly protection?: { describe(described: NodeDescription): NodeDescription };
   /** Undefined while there is space; see `hostChanged`. */
   readonly disk?: () => DiskDescription | undefined;
   /** See `hostChanged`. */
@@ -117,6 +120,10 @@ export class Agent {
   /** Undefined before the agent runs. */
   get engineHealth(): EngineHealth | undefined {
     return this.#monitor?.health;
+  }
+
+  get tasks(): ReadonlyMap<TaskId, Assignment> {
+    return this.#assignments.assignments.tasks;
   }
 
   /** The name of the service of a task that is assigned to this node. */
@@ -263,8 +270,8 @@ export class Agent {
 
   #describeHost(described: NodeDescription): void {
     this.#engineDescription = described;
-    const { disk, ports, tls, volumes } = this.#options;
-    const description = overrideDescription(described, {
+    const { disk, ports, protection, tls, volumes } = this.#options;
+    const description = overrideDescription(protection?.describe(described) ?? described, {
       ...this.#options,
       disk: disk?.(),
       rebootDueSince: this.#options.rebootDueSince?.(),

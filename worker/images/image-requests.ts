@@ -6,16 +6,19 @@ import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import type { EngineClient } from "../../shared/engine/engine-client.js";
 import { type ErrorReply, HttpProxy, localEngine, sendError } from "../../shared/http-proxy.js";
 import { pushStored } from "../../shared/images/engine-transfer.js";
+import type { Confiner } from "../engine/docker/confiner.js";
 import type { ClusterImages } from "./cluster-images.js";
 
 export class ImageRequests {
   readonly #engine: EngineClient;
   readonly #images: ClusterImages;
   readonly #proxy: HttpProxy;
+  readonly #confiner: Confiner | undefined;
 
-  constructor(engine: EngineClient, images: ClusterImages) {
+  constructor(engine: EngineClient, images: ClusterImages, confiner?: Confiner) {
     this.#engine = engine;
     this.#images = images;
+    this.#confiner = confiner;
     this.#proxy = new HttpProxy(localEngine(engine), toReply);
   }
 
@@ -30,12 +33,19 @@ export class ImageRequests {
       case "GET inspect":
         return forward(`/images/${image}/json`);
       case "POST build":
-        return forward(`/build?${search}`);
+        return forward(`/build?${this.#confined(query)}`);
       case "POST push":
         return void this.#push(query, response);
       default:
         return sendError(response, { status: 404, message: "page not found" });
     }
+  }
+
+  /** The steps of a build run in the cgroup of the tasks. */
+  #confined(query: URLSearchParams): string {
+    const parent = this.#confiner?.cgroupParent;
+    if (parent !== undefined) query.set("cgroupparent", parent);
+    return query.toString();
   }
 
   /** Answers as the engine answers `docker push`. */

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import type { Confiner } from "../engine/docker/confiner.js";
 import type { EngineIdentity } from "../engine/engine.js";
 import { Copier } from "./copier.js";
 import { VolumeContent, type VolumeContentOptions } from "./volume-content.js";
@@ -17,6 +18,7 @@ interface HostVolumesOptions extends Pick<VolumeContentOptions, "isShutDown" | "
   readonly identity: EngineIdentity;
   readonly holds: VolumeHolds;
   readonly dataDir: string;
+  readonly confiner?: Confiner | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -27,7 +29,7 @@ export function hostVolumes(options: HostVolumesOptions): {
 } {
   const { client, clock, dataDir } = options;
   const { clusterId, hostname, nodeId } = options.identity;
-  const engine = new VolumeEngine(client, nodeId);
+  const engine = new VolumeEngine(client, nodeId, options.confiner);
   const copier = new Copier({ engine, hostname, directory: join(dataDir, "worker", "copies") });
   const users = new VolumeUsers({ engine, clusterId, clock });
   return {

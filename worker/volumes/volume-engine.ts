@@ -7,6 +7,7 @@ import { isConflict, isMissing, undefinedIfMissing } from "../../shared/engine/r
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { tracksAnonymousVolumes } from "../../shared/model/anonymous-volumes.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import type { Confiner } from "../engine/docker/confiner.js";
 import type { EngineVolume } from "../engine/docker/volume-ids.js";
 
 /** An image without files, created where it is missing: it needs no registry. */
@@ -30,10 +31,12 @@ export function uncancelled(): AbortSignal {
 export class VolumeEngine {
   readonly client: EngineClient;
   readonly #nodeId: NodeId;
+  readonly #confiner: Confiner | undefined;
 
-  constructor(client: EngineClient, nodeId: NodeId) {
+  constructor(client: EngineClient, nodeId: NodeId, confiner?: Confiner) {
     this.client = client;
     this.#nodeId = nodeId;
+    this.#confiner = confiner;
   }
 
   inspect(name: string, signal: AbortSignal): Promise<EngineVolume | undefined> {
@@ -76,7 +79,11 @@ export class VolumeEngine {
       ...config,
       Image: EMPTY_IMAGE,
       Labels: { ...config.Labels, [HELPER_LABEL]: this.#nodeId },
-      HostConfig: { ...config.HostConfig, NetworkMode: "none" },
+      HostConfig: {
+        ...config.HostConfig,
+        NetworkMode: "none",
+        CgroupParent: this.#confiner?.cgroupParent,
+      },
     };
     const create = async (): Promise<string> =>
       (await dockerodeOf(this.client, signal).createContainer(body)).id;

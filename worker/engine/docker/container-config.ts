@@ -28,6 +28,7 @@ import {
   type PlaceholderValues,
 } from "../../../shared/template/core/placeholders.js";
 import { genericEnvironment } from "../core/generic-environment.js";
+import type { Confinement } from "./confiner.js";
 import type { FileMount } from "./file-mounts.js";
 import { engineSecurityOptions, optionFields, type TaskDevices } from "./option-config.js";
 import { derivedCopyId } from "./volume-ids.js";
@@ -46,6 +47,7 @@ export interface ContainerConfigInput extends TaskDevices {
   readonly sockets?: ReadonlyMap<string, string>;
   /** Set if the task is on cluster networks. */
   readonly network?: ConfiguredNetwork;
+  readonly confinement?: Confinement | undefined;
 }
 
 /** The part of the body that connects a container to cluster networks. */
@@ -112,7 +114,7 @@ function hostConfig(
   input: ContainerConfigInput,
   container: Pick<ContainerSpec, HostField>,
 ): ContainerConfig {
-  const { spec, values, hostPorts, network, files = [] } = input;
+  const { spec, values, hostPorts, network, files = [], confinement = {} } = input;
   const [attachment] = spec.Networks ?? [];
   const isEngines = PREDEFINED_NETWORKS.includes(attachment?.Target ?? "");
   const options = containerOptions(spec.ContainerSpec);
@@ -127,7 +129,7 @@ function hostConfig(
     else binds.push(fillPlaceholders(relabelledBind(mount, label), values));
   }
   return compact({
-    ...resources(spec),
+    ...resources(spec, confinement),
     ...optionFields(options, input),
     Binds: nonEmpty(binds),
     Mounts: nonEmpty([...mounts, ...files.map(fileMount), ...namesMount(network)]),
@@ -147,7 +149,7 @@ function hostConfig(
     CapAdd: nonEmpty(container.CapabilityAdd),
     CapDrop: nonEmpty(container.CapabilityDrop),
     Ulimits: nonEmpty(container.Ulimits),
-    OomScoreAdj: container.OomScoreAdj,
+    OomScoreAdj: nonZero(container.OomScoreAdj) ?? confinement.oomScore,
     SecurityOpt: nonEmpty([
       ...securityOptions(container.Privileges ?? {}),
       ...engineSecurityOptions(options),
@@ -187,7 +189,7 @@ function namesMount(network: ConfiguredNetwork | undefined): ContainerConfig[] {
  * Reservations are for the scheduler only, as in Docker: an engine rejects those above the limit or
  * below 6 MB.
  */
-function resources({ Resources }: TaskSpec): ContainerConfig {
+function resources({ Resources }: TaskSpec, confinement: Confinement): ContainerConfig {
   const { Limits, SwapBytes, MemorySwappiness } = Resources ?? {};
   return {
     NanoCpus: nonZero(Limits?.NanoCPUs),
@@ -198,7 +200,8 @@ function resources({ Resources }: TaskSpec): ContainerConfig {
         ? SwapBytes
         : SwapBytes + (Limits?.MemoryBytes ?? 0) || undefined,
     MemorySwappiness,
-    PidsLimit: nonZero(Limits?.Pids),
+    PidsLimit: nonZero(Limits?.Pids) ?? confinement.pids,
+    CgroupParent: confinement.cgroupParent,
   };
 }
 

@@ -7,6 +7,7 @@ import { type Health, HEALTH_STATES, type TaskObservation } from "../core/observ
 /** The fields in use of `GET /containers/{id}/json`. */
 export interface ContainerInspect {
   readonly Id: string;
+  readonly HostConfig?: { readonly OomScoreAdj?: number | undefined };
   readonly Mounts?: readonly { readonly Source?: string }[] | null;
   readonly Config?: CheckedConfig & {
     readonly Labels?: Readonly<Record<string, string>> | null;
@@ -96,7 +97,10 @@ function portsOf({ NetworkSettings }: ContainerInspect): PublishedPort[] {
   });
 }
 
-export interface InspectedContainer extends Omit<ContainerInspect, "NetworkSettings"> {
+export interface InspectedContainer extends Omit<
+  ContainerInspect,
+  "HostConfig" | "NetworkSettings"
+> {
   readonly HostConfig?: { readonly NetworkMode?: string | undefined };
   readonly NetworkSettings?: {
     readonly Networks?: Readonly<

@@ -43,6 +43,7 @@ import type {
 } from "../engine.js";
 import type { Owner } from "../memory-files.js";
 import { AttachedContainers } from "./attached-containers.js";
+import type { Confiner } from "./confiner.js";
 import { containerConfig } from "./container-config.js";
 import { ContainerCreator } from "./container-creator.js";
 import { taskLabels } from "./container-labels.js";
@@ -93,6 +94,7 @@ export interface DockerEngineOptions {
   readonly clusterImages?: ClusterImages | undefined;
   /** Kept up to date. Absent: the managers do not know where volumes are. */
   readonly volumes?: VolumeList;
+  readonly confiner?: Confiner | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly measurements?: Measurements;
@@ -110,6 +112,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
   readonly #files: FileMounts;
   readonly #apiSocket: ApiSocket | undefined;
   readonly #volumes: VolumeList | undefined;
+  readonly #confiner: Confiner | undefined;
   /** Absent if containers cannot use cluster networks. */
   readonly #networks: OverlayNetworks | undefined;
   readonly attached: AttachedContainers | undefined;
@@ -135,6 +138,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     this.#files = new FileMounts(options.identity, logger);
     this.#apiSocket = options.apiSocket;
     this.#volumes = options.volumes;
+    this.#confiner = options.confiner;
     const { identity, plane } = options;
     const client = this.#client;
     const containers = this.#containers;
@@ -173,6 +177,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     this.#description = { ...described, ...(Network && { Network }) };
     this.#containerRoot = containerRoot(info);
     this.#dataFolders = dataFolders(info);
+    await this.#confiner?.engineDescribed(info);
     this.#api = api;
     return api;
   }
@@ -198,6 +203,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
       hostDevices: ContainerOptions?.Devices ?? [],
       values,
       labels,
+      confinement: this.#confiner?.confine(run),
       ...(networks && { network: configuredNetwork(networks, api) }),
     });
     const created = await this.#creator
@@ -358,6 +364,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
       const observation = observationOf(container);
       this.#containers.observed(taskId, containerId, observation);
       this.#updateNamespace(taskId, observation);
+      this.#confiner?.inspected(taskId, container);
       if (observation.kind === "exited") await this.#files.empty(taskId, container);
       return observation;
     } catch (cause) {

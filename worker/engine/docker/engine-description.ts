@@ -13,6 +13,7 @@ export interface EngineInfo {
   readonly NCPU: number;
   readonly MemTotal: number;
   readonly ServerVersion: string;
+  readonly CgroupDriver?: string;
   readonly Labels?: readonly string[] | null;
   /** The resources from the engine's configuration (`node-generic-resources`). */
   readonly GenericResources?: GenericResources | null;

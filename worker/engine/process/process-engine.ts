@@ -106,6 +106,7 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
       Platform: { Architecture: MACHINES[process.arch] ?? process.arch, OS: process.platform },
       Resources: { NanoCPUs: availableParallelism() * NANO_CPUS_PER_CPU, MemoryBytes: totalmem() },
       Engine: { EngineVersion: "process" },
+      Protection: { Missing: "tasks are plain processes" },
     };
     return Promise.resolve(describeNetwork(description, NO_NETWORKS));
   }

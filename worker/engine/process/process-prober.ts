@@ -8,9 +8,10 @@ import { commandEnded, commandTimedOut, OUTPUT_LENGTH_KEPT } from "../core/probe
 import type { Prober } from "../engine.js";
 import { HOST_ADDRESS, probePort } from "../port-probe.js";
 import { type TaskFolder, WORK_DIR } from "./task-folder.js";
+import { RESET_OOM_SCORE } from "./wrapper.js";
 
 /** The task's user may have no access to the folders above its own. */
-const IN_DIRECTORY = 'cd -P "$0" && exec "$@" 2>&1';
+const IN_DIRECTORY = `${RESET_OOM_SCORE}; cd -P "$0" && exec "$@" 2>&1`;
 
 export function processProber(
   folder: TaskFolder,

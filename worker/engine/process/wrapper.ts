@@ -19,9 +19,13 @@ import { type ChildProcess, spawn } from "node:child_process";
 /** Exit status of a wrapper whose task has already been started. */
 const ALREADY_STARTED = 125;
 
+/** A task must not inherit the low OOM score of `skepd`. */
+export const RESET_OOM_SCORE = "echo 0 2>/dev/null > /proc/self/oom_score_adj";
+
 // File names are relative to the working directory, the task's folder, because the task's user may
 // have no access to its parent folders.
 const SCRIPT = `
+${RESET_OOM_SCORE}
 dir=$1
 shift
 started=unknown

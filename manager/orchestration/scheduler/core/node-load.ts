@@ -6,7 +6,7 @@ import {
   addResources,
   fits,
   NO_RESOURCES,
-  nodeCapacity,
+  offeredResources,
   type Resources,
   subtractResources,
 } from "../../../../shared/model/resources.js";
@@ -30,7 +30,7 @@ export class NodeLoad {
   constructor(node: Node, rank: number) {
     this.rank = rank;
     this.#node = node;
-    this.#capacity = nodeCapacity(node);
+    this.#capacity = offeredResources(node);
     this.#generics.setCapacity(genericCapacity(node));
   }
 
@@ -41,7 +41,7 @@ export class NodeLoad {
   /** Updates the node's spec and description; the resources held by its tasks stay. */
   updateNode(node: Node): void {
     this.#node = node;
-    this.#capacity = nodeCapacity(node);
+    this.#capacity = offeredResources(node);
     this.#generics.setCapacity(genericCapacity(node));
     this.#share = this.#reservedShare();
   }

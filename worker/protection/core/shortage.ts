@@ -1,0 +1,65 @@
+/** Judges how short of memory the tasks of a host are. */
+import { GIB, MIB } from "../../../shared/core/bytes.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
+
+export const SAMPLE_PERIOD_MS = 5_000;
+const SHORTEST_PERIOD_MS = 100;
+/** The next reading comes before a leak of this speed has taken the remaining memory. */
+const FAST_LEAK_BYTES_PER_MS = GIB / SECOND_MS;
+const SCARCE_SHARE = 0.7;
+/** With less page cache than this, programs no longer fit into it. */
+const MAX_MARGIN_BYTES = 128 * MIB;
+const MARGIN_SHARE = 0.1;
+/** A disk that spins delivers about so many pages. */
+const THRASHING_FAULTS_PER_S = 100;
+/** The start of a program also reads many pages, but not for so long. */
+const THRASHING_MS = 3_000;
+
+export interface MemoryReading {
+  /** The memory of all tasks, without the page cache that the kernel can drop. */
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+  /** How much more swap the tasks may use. */
+  readonly freeSwapBytes: number;
+  /** A counter of the pages for which tasks had to wait. */
+  readonly majorFaults: number;
+}
+
+/** From here on, the kernel must know whom to kill. */
+export function isScarce({ limitBytes, usedBytes }: MemoryReading): boolean {
+  return usedBytes >= limitBytes * SCARCE_SHARE;
+}
+
+export function isExhausted(reading: MemoryReading): boolean {
+  return reading.limitBytes - reading.usedBytes < marginBytes(reading);
+}
+
+export function marginBytes({ limitBytes }: MemoryReading): number {
+  return Math.min(limitBytes * MARGIN_SHARE, MAX_MARGIN_BYTES);
+}
+
+export function nextReadingMs({ limitBytes, usedBytes }: MemoryReading): number {
+  const untilFullMs = (limitBytes - usedBytes) / FAST_LEAK_BYTES_PER_MS;
+  return Math.min(Math.max(untilFullMs, SHORTEST_PERIOD_MS), SAMPLE_PERIOD_MS);
+}
+
+/** The kernel kills nothing while it can drop a page, even if all tasks only wait for the disk. */
+export class ThrashingDetector {
+  #last: { readonly atMs: number; readonly majorFaults: number } | undefined;
+  #thrashedMs = 0;
+
+  /** @returns whether the tasks have thrashed for too long. The time then starts again. */
+  observe(reading: MemoryReading, nowMs: number): boolean {
+    const last = this.#last;
+    if (last !== undefined && nowMs - last.atMs < SECOND_MS) return false;
+    this.#last = { atMs: nowMs, majorFaults: reading.majorFaults };
+    if (last === undefined) return false;
+    const faultsPerS = ((reading.majorFaults - last.majorFaults) * SECOND_MS) / (nowMs - last.atMs);
+    const isFull = isExhausted(reading) && reading.freeSwapBytes < marginBytes(reading);
+    const isThrashing = isFull && faultsPerS >= THRASHING_FAULTS_PER_S;
+    this.#thrashedMs = isThrashing ? this.#thrashedMs + SECOND_MS : 0;
+    if (this.#thrashedMs < THRASHING_MS) return false;
+    this.#thrashedMs = 0;
+    return true;
+  }
+}
