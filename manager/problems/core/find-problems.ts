@@ -5,6 +5,7 @@ import { findBackupProblems } from "./rules/backups.js";
 import { findExpiringClients, findExpiringRoot } from "./rules/cluster-certificates.js";
 import { findDownNodes, findWeakQuorum } from "./rules/down-nodes.js";
 import { findFailingRoutes } from "./rules/failing-routes.js";
+import { findMemoryKills } from "./rules/node-memory.js";
 import { findFailingCertificates } from "./rules/route-certificates.js";
 import { findFailingServices } from "./rules/services.js";
 import { findUndoneReleases } from "./rules/undone-releases.js";
@@ -12,6 +13,7 @@ import { findUndoneReleases } from "./rules/undone-releases.js";
 const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding[])[] = [
   findDownNodes,
   findWeakQuorum,
+  findMemoryKills,
   findFailingServices,
   findFailingRoutes,
   findUndoneReleases,

@@ -13,6 +13,7 @@ import { isJob, type Service, serviceName } from "../../../../shared/model/servi
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Finding, RuleInput } from "../finding.js";
+import { serviceSubject } from "./service-causes.js";
 
 /** A kill has happened for certain, and nodes report it long enough to need no damping. */
 const COMMON = { kind: "node.memory", severity: "warning", opensAfterMs: 0 } as const;
@@ -62,11 +63,7 @@ function serviceFinding(view: StoreView, service: Service, kills: readonly HostK
   const name = serviceName(service.frame);
   const stack = service.frame.Labels?.[STACK_LABEL];
   const template = view.revision(service.id, service.revision)?.template ?? {};
-  const common = {
-    ...COMMON,
-    subject: { Type: "service", Name: name },
-    stacks: stack === undefined ? [] : [stack],
-  };
+  const common = { ...COMMON, ...serviceSubject(service) };
   const onFullHosts = kills.filter((kill) => kill.Limit === "host");
   if (onFullHosts.length > 0) {
     return {
