@@ -96,7 +96,7 @@ describe("a usage error prints one line with a hint to stderr", () => {
     ["service nonsense", 1, "unknown command: skep service nonsense (see 'skep service --help')"],
     ["up", 1, "unknown command: skep up (did you mean 'skep deploy'?)"],
     ["down", 1, "unknown command: skep down (did you mean 'skep stack rm STACK'?)"],
-    ["status", 1, "unknown command: skep health (did you mean 'skep status'?)"],
+    ["health", 1, "unknown command: skep health (did you mean 'skep status'?)"],
     ["nodes", 1, "unknown command: skep nodes (did you mean 'skep node'?)"],
     ["constructor", 1, "unknown command: skep constructor (see 'skep --help')"],
     [
