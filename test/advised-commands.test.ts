@@ -64,6 +64,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   ROLE: "viewer",
   "kind.kind": "secret",
   "old.revision": "1",
+  raisedLimit: "128M",
   role: "viewer",
   "target.revision": "1",
 };

@@ -6,8 +6,11 @@ import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import type { EngineClient } from "../../shared/engine/engine-client.js";
 import { type ErrorReply, HttpProxy, localEngine, sendError } from "../../shared/http-proxy.js";
 import { pushStored } from "../../shared/images/engine-transfer.js";
-import type { Confiner } from "../engine/docker/confiner.js";
 import type { ClusterImages } from "./cluster-images.js";
+
+interface Confiner {
+  readonly cgroupParent: string | undefined;
+}
 
 export class ImageRequests {
   readonly #engine: EngineClient;

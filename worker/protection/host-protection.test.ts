@@ -89,6 +89,17 @@ test("marks the service that grows, while memory is scarce", async () => {
   expect(read("proc/2/oom_score_adj")).toBe(0);
 });
 
+test("leaves a large database its score until memory is exhausted", async () => {
+  assign("db", { serviceLabels: { "skep.volumes.replicated": "true" } });
+  run("db", 1);
+  use({ db: 450 });
+  await after(100);
+  expect(read("proc/1/oom_score_adj")).toBe(0);
+  use({ db: 570 });
+  await after(100);
+  expect(read("proc/1/oom_score_adj")).toBe(1_000);
+});
+
 test.each([
   { usedMib: 570, faultsPerS: 500, victims: [1] },
   { usedMib: 570, faultsPerS: 5, victims: [] },
@@ -173,7 +184,8 @@ function run(name: string, pid: number, cgroup = `skep/${name}`): void {
   write(`proc/${pid}/cgroup`, `0::/${cgroup}\n`);
   write(`proc/${pid}/oom_score_adj`, 0);
   write(`sys/fs/cgroup/${cgroup}/cgroup.procs`, `${pid}\n`);
-  protection.inspected(assign(name).taskId, { Id: name, State: { ...RUNNING, Pid: pid } });
+  if (!tasks.has(name as TaskId)) assign(name);
+  protection.inspected(name as TaskId, { Id: name, State: { ...RUNNING, Pid: pid } });
 }
 
 function use(mibByTask: Record<string, number>): void {

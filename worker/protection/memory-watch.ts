@@ -56,7 +56,7 @@ export class MemoryWatch {
     const changeBytes = Math.abs(reading.usedBytes - this.#rankedAtBytes);
     if (isSampleDue || changeBytes > reading.limitBytes * RANKING_STEP) {
       this.#rankedAtBytes = reading.usedBytes;
-      this.#mark(isScarce(reading) ? this.#culprits(group) : []);
+      this.#mark(this.#toMark(group, reading));
     }
     const isThrashing = this.#thrashing.observe(reading, nowMs);
     if (nowMs >= this.#nextKillMs && (isThrashing || this.#endangersHost(group, reading))) {
@@ -92,6 +92,14 @@ export class MemoryWatch {
       if (hasSettled(container.sampledBytes ?? 0, usedBytes)) container.settledBytes = usedBytes;
       container.sampledBytes = usedBytes;
     }
+  }
+
+  /** A database that is merely large keeps its score, in case a neighbour leaks between two readings. */
+  #toMark(group: string, reading: MemoryReading): WatchedContainer[] {
+    if (!isScarce(reading)) return [];
+    const culprits = this.#culprits(group);
+    if (isExhausted(reading)) return culprits;
+    return culprits.filter(({ template }) => template === undefined || !isEssential(template));
   }
 
   #culprits(group: string): WatchedContainer[] {

@@ -73,12 +73,12 @@ function serviceFinding(view: StoreView, service: Service, kills: readonly HostK
     };
   }
   const limitMib = Math.ceil((template.Resources?.Limits?.MemoryBytes ?? 0) / MIB);
-  const raised = `${2 * limitMib}M`;
+  const raisedLimit = `${2 * limitMib}M`;
   const inFile = stack === undefined ? "" : " Raise it in the Compose file, too.";
   return {
     ...common,
     cause: `Processes of ${name} were killed at its memory limit of ${limitMib} MiB, on ${hostsOf(kills)}`,
-    remedy: `Unless it leaks, raise its limit with \`skep service update --limit-memory ${raised} ${name}\`.${inFile}`,
+    remedy: `Unless it leaks, raise its limit with \`skep service update --limit-memory ${raisedLimit} ${name}\`.${inFile}`,
   };
 }
 
