@@ -8,18 +8,28 @@ tests:
     input_series:
       - { series: 'up{job="skep"}', values: "1x60" }
       - { series: "skep_raft_has_leader", values: "1x60" }
-      - { series: "skep_raft_member_reachable", values: "1x60" }
-      - { series: "skep_agent_connected", values: "1x60" }
-      - { series: "skep_engine_up", values: "1x60" }
       - { series: "skep_dns_up", values: "1x60" }
-      - { series: 'skep_nodes{state="down"}', values: "0x60" }
-      - { series: "skep_network_programming_failures_total", values: "3x60" }
       - { series: "skep_bugs_total", values: "0x60" }
-      - { series: "skep_route_failing", values: "0x60" }
-      - { series: "skep_route_certificate_expiry_timestamp_seconds", values: "0x5 7776000x55" }
-      - { series: "skep_route_certificate_expiring", values: "0x60" }
     promql_expr_test:
       - { eval_time: 30m, expr: ALERTS, exp_samples: [] }
+
+  - name: SkepProblem, through a change of leader and until it is silenced
+    interval: 1m
+    input_series:
+      - series: 'skep_problem_open{instance="a", kind="node.down", subject="c", severity="critical", silenced="false"}'
+        values: "1x9 stale"
+      - series: 'skep_problem_open{instance="b", kind="node.down", subject="c", severity="critical", silenced="false"}'
+        values: "_x11 1x19 stale"
+      - series: 'skep_problem_open{instance="b", kind="node.down", subject="c", severity="critical", silenced="true"}'
+        values: "_x31 1x29"
+    promql_expr_test:
+      # It has fired at each of the 31 evaluations.
+      - eval_time: 30m
+        expr: count_over_time(ALERTS{alertname="SkepProblem"}[1h])
+        exp_samples:
+          - labels: '{alertname="SkepProblem", alertstate="firing", kind="node.down", subject="c", severity="critical"}'
+            value: 31
+      - { eval_time: 33m, expr: 'ALERTS{alertname="SkepProblem"}', exp_samples: [] }
 
   - name: SkepdDown
     interval: 1m
@@ -41,20 +51,6 @@ tests:
         expr: ALERTS{alertname="SkepNoLeader", alertstate="firing"}
         exp_samples:
           - labels: ALERTS{alertname="SkepNoLeader", alertstate="firing", severity="critical"}
-            value: 1
-
-  - name: SkepManagerUnreachable
-    interval: 1m
-    input_series:
-      - {
-          series: 'skep_raft_member_reachable{instance="a", node="b", member="1.2"}',
-          values: "0x60",
-        }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepManagerUnreachable", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepManagerUnreachable", alertstate="firing", node="b", member="1.2", severity="warning"}
             value: 1
 
   - name: SkepManagerBehind
@@ -91,150 +87,6 @@ tests:
         expr: ALERTS{alertname="SkepSlowDisk", alertstate="firing"}
         exp_samples:
           - labels: ALERTS{alertname="SkepSlowDisk", alertstate="firing", instance="a", severity="warning"}
-            value: 1
-
-  - name: SkepNodeDown
-    interval: 1m
-    input_series:
-      - { series: 'skep_nodes{instance="a", state="down"}', values: "1x60" }
-      - { series: 'skep_nodes{instance="a", state="ready"}', values: "2x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepNodeDown", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepNodeDown", alertstate="firing", severity="warning"}
-            value: 1
-
-  - name: SkepHostDisconnected
-    interval: 1m
-    input_series:
-      - { series: 'skep_agent_connected{instance="a"}', values: "0x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepHostDisconnected", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepHostDisconnected", alertstate="firing", instance="a", severity="warning"}
-            value: 1
-
-  - name: SkepEngineDown
-    interval: 1m
-    input_series:
-      - { series: 'skep_engine_up{instance="a"}', values: "0x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepEngineDown", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepEngineDown", alertstate="firing", instance="a", severity="critical"}
-            value: 1
-
-  - name: SkepTasksPending
-    interval: 1m
-    input_series:
-      - { series: 'skep_scheduler_pending_tasks{instance="a", reason="resources"}', values: "2x60" }
-      - { series: 'skep_scheduler_pending_tasks{instance="a", reason="ready"}', values: "0x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepTasksPending", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepTasksPending", alertstate="firing", reason="resources", severity="warning"}
-            value: 1
-
-  - name: SkepServiceIncomplete
-    interval: 1m
-    input_series:
-      - { series: 'skep_service_tasks_desired{instance="a", service="web"}', values: "3x60" }
-      - { series: 'skep_service_tasks_running{instance="a", service="web"}', values: "2x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepServiceIncomplete", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepServiceIncomplete", alertstate="firing", service="web", severity="warning"}
-            value: 1
-
-  - name: SkepUpdatePaused
-    interval: 1m
-    input_series:
-      - {
-          series: 'skep_service_update_state{instance="a", service="web", state="paused"}',
-          values: "1x60",
-        }
-      - {
-          series: 'skep_service_update_state{instance="a", service="api", state="completed"}',
-          values: "1x60",
-        }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepUpdatePaused", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepUpdatePaused", alertstate="firing", service="web", severity="warning"}
-            value: 1
-
-  - name: SkepRouteFailing
-    interval: 1m
-    input_series:
-      - { series: 'skep_route_failing{route="a.example.com", service="web"}', values: "1x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepRouteFailing", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepRouteFailing", alertstate="firing", route="a.example.com", service="web", severity="critical"}
-            value: 1
-
-  - name: SkepCertificateMissing
-    interval: 1m
-    input_series:
-      - series: 'skep_route_certificate_expiry_timestamp_seconds{name="a.example.com", source="acme"}'
-        values: "0x60"
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepCertificateMissing", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepCertificateMissing", alertstate="firing", name="a.example.com", severity="warning"}
-            value: 1
-
-  - name: SkepCertificateExpiring
-    interval: 1m
-    input_series:
-      - series: 'skep_route_certificate_expiring{name="a.example.com", source="acme"}'
-        values: "1x60"
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepCertificateExpiring", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepCertificateExpiring", alertstate="firing", name="a.example.com", severity="critical"}
-            value: 1
-
-  - name: SkepBackupOverdue
-    interval: 1m
-    input_series:
-      - { series: 'skep_backup_overdue{volume="data"}', values: "1x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepBackupOverdue", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepBackupOverdue", alertstate="firing", volume="data", severity="critical"}
-            value: 1
-
-  - name: SkepBackupUnusable
-    interval: 1m
-    input_series:
-      - { series: 'skep_backup_verify_failed{volume="data"}', values: "1x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepBackupUnusable", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepBackupUnusable", alertstate="firing", volume="data", severity="critical"}
-            value: 1
-
-  - name: SkepNetworkFailing
-    interval: 1m
-    input_series:
-      - { series: 'skep_network_programming_failures_total{instance="a"}', values: "0+1x60" }
-    promql_expr_test:
-      - eval_time: 30m
-        expr: ALERTS{alertname="SkepNetworkFailing", alertstate="firing"}
-        exp_samples:
-          - labels: ALERTS{alertname="SkepNetworkFailing", alertstate="firing", instance="a", severity="critical"}
             value: 1
 
   - name: SkepDnsDown

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { eventually } from "../e2e/eventually.js";
+import { eventually, WAIT_TIMEOUT_MS } from "../e2e/eventually.js";
 import { closedAddress } from "../setup/closed-address.js";
 import { type Labels, providePrometheus } from "./prometheus.js";
 
@@ -19,6 +19,9 @@ export const RULES = fileURLToPath(
 
 /** Instead of minutes; several times the scrape interval. */
 const RATE_RANGE = "[10s]";
+
+/** The leader opens a problem within this time of its condition. */
+const PROBLEM_OPENS_MS = 60_000;
 
 export interface QueryResult {
   readonly metric: Labels;
@@ -78,6 +81,13 @@ export class PrometheusServer implements AsyncDisposable {
       const [fired] = await this.query(`max_over_time(${alert}[1m])`);
       return fired?.metric;
     });
+  }
+
+  /** The labels of the alert for this problem, once it fires. */
+  async problem(kind: string, subject: string): Promise<Labels> {
+    const alert = `ALERTS{alertname="SkepProblem", kind="${kind}", subject="${subject}"}`;
+    const labels = async () => (await this.query(alert))[0]?.metric;
+    return await eventually(`${alert} fires`, labels, PROBLEM_OPENS_MS + WAIT_TIMEOUT_MS);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -102,16 +102,17 @@ test("a lost majority", async () => {
   // One slow scrape of another host fires this alert, too.
   const down = `ALERTS{alertname="SkepdDown", alertstate="firing", instance="${lost.address}"}`;
   await eventuallyPasses(async () => expect(await prometheus.query(down)).toHaveLength(1));
-  expect(await prometheus.alert("SkepManagerUnreachable")).toMatchObject({ node: "host2" });
-  await prometheus.alert("SkepHostDisconnected");
   for (const { skepd } of [manager, worker]) {
-    // The alert fires for the first host that loses its session.
     await eventuallyPasses(async () => {
       const { status, text } = await skepd.call({ path: "/readyz" });
       expect({ status, text }).toMatchObject({ status: 503 });
     });
     expect((await skepd.call({ path: "/healthz" })).status).toBe(200);
   }
+  await eventuallyPasses(async () => {
+    expect(await prometheus.query('skep_raft_member_reachable{node="host2"} == 0')).toHaveLength(1);
+    expect(await prometheus.query("skep_agent_connected == 0")).toHaveLength(2);
+  });
   const { text } = await manager.skepd.call({ path: "/readyz" });
   expect(text).toContain("The swarm does not have a leader.");
 });
@@ -128,23 +129,20 @@ test("a manager that does not follow", async () => {
   follower.skepd.signal("SIGCONT");
 });
 
-test("a lost worker", async () => {
+test("a lost worker, and services that do not run as wanted", async () => {
   const hosts = await startCluster(1, 1);
   const prometheus = await watch(hosts);
-  await hosts[1]!.skepd.kill();
-  await prometheus.alert("SkepNodeDown");
-});
-
-test("services that do not run as wanted", async () => {
-  const hosts = await startCluster(1, 0);
-  const prometheus = await watch(hosts);
   const { skep } = hosts[0]!.skepd;
+  await hosts[1]!.skepd.kill();
   await skep.output([...CREATE, "lost", "--constraint", "node.labels.disk==ssd", ...SLEEP]);
-  expect(await prometheus.alert("SkepTasksPending")).toMatchObject({ reason: "constraints" });
-  expect(await prometheus.alert("SkepServiceIncomplete")).toMatchObject({ service: "lost" });
-  await skep.output(["service", "create", "--name", "web", ...SLEEP]);
-  await skep.output(["service", "update", "--detach", "--args", "never", "web"]);
-  expect(await prometheus.alert("SkepUpdatePaused")).toMatchObject({ service: "web" });
+  await skep.output([...CREATE, "web", "busybox", "false"]);
+  expect(await prometheus.problem("node.down", "host2")).toMatchObject({ severity: "warning" });
+  expect(await prometheus.problem("service.replicas", "lost")).toMatchObject({
+    severity: "critical",
+  });
+  await prometheus.problem("service.crashing", "web");
+  const [openProblems = ""] = dashboardQueries();
+  expect(await prometheus.query(openProblems)).toHaveLength(3);
 });
 
 /** Replaces fdatasync(2) in a process of Node by one that takes 0.3 s. */
@@ -202,7 +200,8 @@ describeWithEngine("a container engine", (engineSocket) => {
         expect(await prometheus.query(`${metric}{service="web"}`)).toHaveLength(1);
     });
     await proxy.cut();
-    expect(await prometheus.alert("SkepEngineDown")).toMatchObject({ instance: host.address });
+    await prometheus.problem("node.down", "host1");
+    expect(await prometheus.query("skep_engine_up == 0")).toHaveLength(1);
     await proxy.restore();
   });
 });

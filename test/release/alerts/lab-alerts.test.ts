@@ -63,7 +63,7 @@ describeWithLab("the networks of a host", () => {
     await onHost(`mount --bind /bin/false ${NFT}`);
     // An idle host does not run the program.
     await docker.output(["service", "update", "--detach", "--publish-add", "8080:80", "web"]);
-    await prometheus.alert("SkepNetworkFailing");
+    await prometheus.problem("node.network", HOST);
     await onHost(`umount ${NFT}`);
   });
 });
