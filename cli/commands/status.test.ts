@@ -105,6 +105,7 @@ describe("skep status", () => {
 
       Backups: 3 scheduled. The least recent was taken 3 hours ago (shop_data). There
                is none yet of shop_files.
+      Outside monitor: none; set one with \`skep monitor set\`
       "
     `);
   });

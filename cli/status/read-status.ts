@@ -2,6 +2,7 @@
 import { childController } from "../../shared/async/signals.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { BackupList, BackupStatus } from "../../shared/docker-api/backups.js";
+import type { MonitorStatus } from "../../shared/docker-api/monitor.js";
 import type { HostSummary, StackSummary } from "../../shared/docker-api/overview.js";
 import type { Problem, Severity } from "../../shared/docker-api/problem.js";
 import { ClusterError, UnavailableError } from "../../shared/errors/cluster-error.js";
@@ -10,7 +11,7 @@ import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 import { withNextStep } from "../help/next-steps.js";
-import { isUnknownRoute } from "../optional-answer.js";
+import { isUnknownRoute, unless } from "../optional-answer.js";
 import { compareNaturally } from "../output/human.js";
 
 /** A manager waits up to 25 s for a leader, and then gives a better reason than this limit. */
@@ -26,6 +27,8 @@ export interface KnownStatus {
   readonly Hosts: readonly HostSummary[];
   readonly Stacks: readonly StackSummary[];
   readonly Backups: BackupSummary;
+  /** Absent unless an outside monitor is set. */
+  readonly Monitor?: MonitorStatus;
 }
 
 export interface UnknownStatus {
@@ -65,10 +68,11 @@ export async function readStatus({
 
 async function askManager(client: Client): Promise<KnownStatus> {
   const { Open, Pending } = await client.request("GET /skep/v1/problems");
-  const [hosts, stacks, backups] = await Promise.all([
+  const [hosts, stacks, backups, monitor] = await Promise.all([
     client.request("GET /skep/v1/overview/hosts"),
     client.request("GET /skep/v1/overview/stacks"),
     client.request("GET /skep/v1/backups"),
+    unless("missing", client.request("GET /skep/v1/monitor")),
   ]);
   return {
     State: worstSeverity(Open) ?? "ok",
@@ -77,6 +81,7 @@ async function askManager(client: Client): Promise<KnownStatus> {
     Hosts: hosts.toSorted((a, b) => compareNaturally(a.Name, b.Name)),
     Stacks: stacks,
     Backups: summarizeBackups(backups),
+    ...(monitor && { Monitor: monitor }),
   };
 }
 

@@ -12,6 +12,7 @@ import {
 } from "../../shared/model/status-text.js";
 import { someOf } from "../../shared/model/verdict.js";
 import { ellipsis } from "../output/human.js";
+import { describeMonitor } from "../output/monitor-status.js";
 import { renderTable } from "../output/table.js";
 import { type Layout, paragraph, problemLines, singleLine, timeAgo } from "./problem-text.js";
 import type { BackupSummary, ClusterStatus, KnownStatus, UnknownStatus } from "./read-status.js";
@@ -32,7 +33,7 @@ export function statusPage(status: ClusterStatus, layout: Layout): string {
           ...problemSections(status, layout),
           hostSection(status.Hosts, layout),
           stackSection(status.Stacks, layout),
-          paragraph("Backups: ", describeBackups(status.Backups, layout), layout),
+          safeguardSection(status, layout),
         ];
   return sections
     .filter((lines) => lines.length > 0)
@@ -114,6 +115,13 @@ function urlsText(urls: readonly string[], { detail }: Layout): string {
   const [first = "-", ...others] = urls;
   if (others.length === 0) return first;
   return detail === "all" ? urls.join(" ") : `${first} (+${others.length})`;
+}
+
+function safeguardSection({ Backups, Monitor }: KnownStatus, layout: Layout): string[] {
+  return [
+    ...paragraph("Backups: ", describeBackups(Backups, layout), layout),
+    ...paragraph("Outside monitor: ", describeMonitor(Monitor, layout.wallMs), layout),
+  ];
 }
 
 function describeBackups({ HasRepository, Volumes }: BackupSummary, { wallMs }: Layout): string {

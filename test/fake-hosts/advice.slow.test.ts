@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { readContexts, storeContext, useContext } from "../../cli/daemon/contexts.js";
-import { eventuallyPasses } from "../e2e/eventually.js";
 import { sampleProblem } from "../samples/problems.js";
 import { adviceIn, checkedCommands, runAdvice } from "../setup/advice.js";
 import { ApiFixture } from "../setup/api-fixture.js";
@@ -161,11 +160,9 @@ describe("with a real API", () => {
   test("a client gets a new certificate beside the one that expires", async () => {
     const cwd = vi.spyOn(process, "cwd").mockReturnValue(home);
     onTestFinished(() => cwd.mockRestore());
-    // After two seconds, it has less than 14 days left.
-    await succeed("client-cert ci --role viewer --expiry 336h2s");
-    await eventuallyPasses(async () => expect(await succeed("status")).toContain("client ci"));
-    const values = { DIRECTORY: "renewed" };
-    await runAdvice(await refusal("cluster check"), "client-cert create", skep, values);
+    await succeed("client-cert ci --role viewer --expiry 24h");
+    const values = { NAME: "ci", ROLE: "viewer", DIRECTORY: "renewed" };
+    await runAdvice(await refusal("cluster check"), "client-cert", skep, values);
     expect(await succeed("cluster check")).toContain("certificates: ok");
   });
 });

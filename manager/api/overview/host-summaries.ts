@@ -19,10 +19,13 @@ export async function summarizeHost(
   clock: Clock,
 ): Promise<HostSummary> {
   const figures = await readFigures(manager, node, clock);
+  const missing = node.description?.Protection?.Missing;
+  const unprotected = missing ? [`not protected from tasks, because ${missing}`] : [];
   return {
     ...summarizeNode(node),
     IsLeader: manager.managerStatus(node.id)?.leader === true,
     ...figures,
+    Remarks: [...figures.Remarks, ...unprotected],
   };
 }
 

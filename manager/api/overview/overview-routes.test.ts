@@ -9,6 +9,7 @@ import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
 import { ReleasedProject, web } from "../../../test/setup/released-project.js";
+import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 
 test("many tasks come in several lines", async () => {
   await using api = await ApiFixture.start();
@@ -72,4 +73,12 @@ test("a stack has its newest release, its URLs, and its tasks without migrations
   expect(json).toMatchObject([
     { Name: "myshop", Desired: 1, Release: { Number: 2 }, URLs: ["https://shop.test"] },
   ]);
+});
+
+test("a host that cannot protect itself has a remark", async () => {
+  await using swarm = await SimulatedSwarm.start();
+  await swarm.report("n1", { Protection: { Missing: "it has no cgroups" } });
+  expect((await swarm.skep("status")).stdout).toContain(
+    "Note: n1: not protected from tasks, because it has no cgroups",
+  );
 });
