@@ -111,15 +111,22 @@ export class HttpProxy {
     this.#toErrorReply = toErrorReply;
   }
 
-  /** @param headers replace those of the request */
+  /**
+   * @param headers replace those of the request
+   * @param onAnswer may listen to the engine's response while it is relayed
+   */
   forward(
     request: IncomingMessage,
     response: ServerResponse,
     target: VersionedPath,
     headers: OutgoingHttpHeaders = {},
+    onAnswer?: (answer: IncomingMessage) => void,
   ): void {
     this.#open(request, target, { ...KEPT_OPEN, ...headers }).then(
-      (engineRequest) => this.#exchange(request, response, engineRequest),
+      (engineRequest) => {
+        if (onAnswer !== undefined) engineRequest.on("response", onAnswer);
+        this.#exchange(request, response, engineRequest);
+      },
       (error: unknown) => this.#fail(response, error),
     );
   }

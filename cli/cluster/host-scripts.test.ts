@@ -8,6 +8,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,6 +23,16 @@ import { HOLD_FOLDER, INSPECT, receivePackage } from "./host-scripts.js";
 const hasLocks = existsSync("/proc/locks") && spawnSync("flock", ["--version"]).status === 0;
 
 describeIf("the temporary folder", hasLocks ? undefined : "it needs Linux and flock", () => {
+  test("replaces the folder that a power failure has left, but not another command's", () => {
+    const root = mkdtempSync(join(tmpdir(), "skep-scripts-"));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const stale = mkdtempSync(join(root, "skep-setup."));
+    const current = mkdtempSync(join(root, "skep-setup."));
+    utimesSync(stale, 0, 0);
+    execFileSync("sh", ["-euc", HOLD_FOLDER.replaceAll(/\/var\/lib|\/run/g, root)], { input: "" });
+    expect([existsSync(stale), existsSync(current)]).toEqual([false, true]);
+  });
+
   test("is not removed while a package is unpacked into it", async () => {
     const root = mkdtempSync(join(tmpdir(), "skep-scripts-"));
     onTestFinished(() => rmSync(root, { recursive: true }));

@@ -71,8 +71,12 @@ echo "certificate=$(sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' \\
   /var/lib/skep/certificates/node.pem 2>/dev/null | tr '\\n' ,)"
 `;
 
-/** Prints a new folder, and removes it when its input ends, which it also does with the connection. */
-export const HOLD_FOLDER = `folder=$(mktemp -d /var/lib/skep-setup.XXXXXX)
+/**
+ * Prints a new folder, and removes it when its input ends, which it also does with the connection.
+ * It first removes the folders of earlier days, which a power failure has left.
+ */
+export const HOLD_FOLDER = `find /var/lib -maxdepth 1 -name 'skep-setup.??????' -mtime +0 -exec rm -rf {} + || :
+folder=$(mktemp -d /var/lib/skep-setup.XXXXXX)
 trap '' HUP PIPE
 chmod 755 "$folder"
 echo "$folder" || :
@@ -163,7 +167,7 @@ tar -xzf ${folder}/package.files -C /
 mkdir -p /etc/skep
 [ -e /etc/skep/skepd.yaml ] || cp /usr/lib/skep/dist/bundle/system/skepd.yaml /etc/skep/
 getent group skep || groupadd --system skep
-if has restorecon; then restorecon -R /usr/lib/skep /usr/lib/systemd/system/skepd.* /etc/skep; fi
+if has restorecon; then restorecon -R /usr/lib/skep /usr/lib/systemd/system/*skep* /etc/skep; fi
 systemctl daemon-reload
 systemctl enable skepd.socket skepd.service
 systemctl start skepd.socket
@@ -178,12 +182,15 @@ const INSTALLED = [
   ...Object.values(COMPLETIONS),
   ...["usr/lib/systemd/system/skepd.*", "usr/share/doc/skep", "etc/skep", "var/lib/skep"],
   ...["run/skep", "usr/lib/skep"],
+  "usr/lib/systemd/system/run-skep_tasks.mount",
+  "run/skep_tasks",
 ];
 
 /** The host has left its cluster before. Docker stays, with its images and volumes. */
 export const UNINSTALL = uninterrupted(`case $(status_of skep) in
   "" | not-installed*)
     systemctl disable --now skepd.socket skepd.service || :
+    umount --lazy /run/skep_tasks || :
     groupdel skep || :
     cd /
     rm -rf ${INSTALLED.join(" ")}

@@ -21,7 +21,7 @@ test("finds the images of the current and the previous spec, and of a task that 
   await store.update((tx) => {
     tx.apply(createService("web")); // image:1
     const update = { kind: "update-service", serviceId, frame } as const;
-    tx.apply({ ...update, revision: 2, newRevision: revisionWith(2, "app") });
+    tx.apply({ ...update, revision: 2, newRevision: revisionWith(2, "docker.io/library/app") });
     const previous = { frame, revision: 2 };
     const newRevision = revisionWith(3, "hub:5000/app:3@sha256:ab");
     tx.apply({ ...update, revision: 3, newRevision, previous });

@@ -1,5 +1,5 @@
-/** Tells nodes which images are needed: these are not removed when a node's disk fills up. */
-import { engineImageName } from "../../shared/model/image-name.js";
+/** Tells nodes which images are needed, so that they do not remove them. */
+import { listedImageName } from "../../shared/model/image-name.js";
 import type { Service } from "../../shared/model/service.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { FindNamedRequest, FindNamedResponse } from "../../shared/rpc/images-rpc.js";
@@ -9,8 +9,8 @@ import { ownImages } from "./core/own-images.js";
 /** Includes the images of the specs to which services may roll back, and of tasks that wait to start. */
 export function findNamedImages(view: StoreView, { images }: FindNamedRequest): FindNamedResponse {
   const ofServices = view.services().flatMap((service) => imagesOf(view, service));
-  const named = new Set([...ofServices, ...ownImages(view).values()].map(engineImageName));
-  return { named: images.filter((image) => named.has(engineImageName(image))) };
+  const named = new Set([...ofServices, ...ownImages(view).values()].map(listedImageName));
+  return { named: images.filter((image) => named.has(listedImageName(image))) };
 }
 
 function imagesOf(view: StoreView, { id, previous, revision }: Service): readonly string[] {

@@ -6,6 +6,7 @@ import { EngineClient } from "../../shared/engine/engine-client.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { FIND_NAMED_IMAGES } from "../../shared/rpc/images-rpc.js";
+import { BuiltImages } from "../../worker/disk/built-images.js";
 import { DEFAULT_DISK_LIMITS, type DiskLimits } from "../../worker/disk/core/disk-space.js";
 import { DiskMonitor } from "../../worker/disk/disk-monitor.js";
 import { hostDisks } from "../../worker/disk/disks.js";
@@ -32,6 +33,8 @@ export interface DiskMonitorContext {
 export interface DiskParts {
   readonly monitor: DiskMonitor;
   readonly reboot: RebootMonitor;
+  /** Absent where tasks have no images. */
+  readonly built: BuiltImages | undefined;
   /** Runs all parts until `signal` aborts. */
   run(signal: AbortSignal): Promise<void>;
 }
@@ -48,12 +51,17 @@ export function createDiskMonitor(context: DiskMonitorContext): DiskParts {
   } = context;
   const logger = context.logger.child({ part: "disk" });
   const { dataFolders: folders, pulledImages: pulled } = host;
+  const builtPath = join(dataDir, "worker", "built-images.json");
+  const built = pulled && new BuiltImages(new StoredMap(builtPath, logger), pulled, clock);
   const images =
     pulled &&
+    built &&
     new ImageCleaner({
       client: new EngineClient(() => engineSocket, clock),
       folders,
       pulled,
+      built,
+      clock,
       isTask: (labels) => taskOf(labels, context.identity.node) !== undefined,
       findNamed: async (names) => {
         const request = { images: names };
@@ -75,6 +83,12 @@ export function createDiskMonitor(context: DiskMonitorContext): DiskParts {
   const earliest = new StoredMap<number>(join(dataDir, "worker", "reboot-due.json"), logger);
   const reboot = new RebootMonitor({ earliest, onChange, clock });
   const run = (signal: AbortSignal): Promise<void> =>
-    runConcurrently(signal, [(until) => monitor.run(until), (until) => reboot.run(until)]);
-  return { monitor, reboot, run };
+    runConcurrently(signal, [
+      (until) => monitor.run(until),
+      (until) => reboot.run(until),
+      async (until) => {
+        if (diskLimits.cleanAbove < 100) await images?.run(until);
+      },
+    ]);
+  return { monitor, reboot, built, run };
 }

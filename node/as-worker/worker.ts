@@ -277,13 +277,14 @@ export class Worker {
   }
 
   #createContainerApi(
-    { clock, engineSocket }: WorkerOptions,
+    { clock, engineSocket, logger }: WorkerOptions,
     host: HostEngine,
     clusterImages: ClusterImages,
   ): ContainerApi {
+    const client = new EngineClient(() => engineSocket, clock);
+    const { built } = this.#disk;
     const images =
-      host.pulledImages &&
-      new ImageRequests(new EngineClient(() => engineSocket, clock), clusterImages, host.confiner);
+      built && new ImageRequests(client, clusterImages, { built, confiner: host.confiner, logger });
     return new ContainerApi(
       host.containerRequests,
       () =>

@@ -14,6 +14,11 @@ export function engineImageName(image: string): string {
   return `${hasTag(named) ? named.slice(0, named.lastIndexOf(":")) : named}@${digest}`;
 }
 
+/** The name in the engine's list of images, which omits the prefixes of Docker Hub. */
+export function listedImageName(image: string): string {
+  return engineImageName(image).replace(/^(?:(?:index\.)?docker\.io\/)?(?:library\/(?!.*\/))?/, "");
+}
+
 /** The image in the configuration of a container. */
 export function containerImageName(image: string): string {
   return parseStoreReference(image) === undefined ? image : engineImageName(image);

@@ -2,6 +2,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { PassThrough } from "node:stream";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
@@ -11,6 +12,7 @@ import { silentLogger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
+import { BuiltImages } from "./built-images.js";
 import { DiskMonitor } from "./disk-monitor.js";
 import { ImageCleaner } from "./image-cleaner.js";
 import { PulledImages } from "./pulled-images.js";
@@ -27,6 +29,8 @@ let folder: string;
 let engine: ScriptedEngine;
 let clock: ManualClock;
 let pulled: PulledImages;
+let built: BuiltImages;
+let images: ImageCleaner;
 let present: Set<string>;
 let othersUse: number;
 let logsUse: number;
@@ -50,24 +54,31 @@ beforeEach(async () => {
   engine = await ScriptedEngine.listen((request, response) => {
     const url = decodeURIComponent(request.url ?? "");
     if (request.method === "DELETE") {
-      const image = url.replace(/^.*\/images\//, "");
+      const image = url.replace(/^.*\/images\/|\?.*/g, "");
       reply(response, present.delete(image) ? 200 : 404, []);
     } else if (url.includes("/images/json")) {
       reply(
         response,
         200,
-        [...present].map((name) => ({ Id: name, RepoTags: [name] })),
+        [...present].map((name) =>
+          !IMAGES.includes(name)
+            ? { Id: name }
+            : { Id: name, RepoTags: [name], RepoDigests: [`${name}@d`] },
+        ),
       );
     } else if (url.includes("/containers/json")) reply(response, 200, CONTAINERS);
     else reply(response, 200, {});
   });
   const path = join(folder, "pulled-images.json");
   pulled = new PulledImages({ path, clock, logger: silentLogger });
-  for (const image of IMAGES) await pulled.pulled(image, []);
-  const images = new ImageCleaner({
+  for (const image of IMAGES) await pulled.pulled(image, [`${image}@d`]);
+  built = new BuiltImages(new StoredMap(join(folder, "built.json"), silentLogger), pulled, clock);
+  images = new ImageCleaner({
     client: new EngineClient(() => engine.socketPath, systemClock),
     pulled: new PulledImages({ path, clock, logger: silentLogger }), // as after a restart
     folders: () => ["/data"],
+    built,
+    clock,
     isTask: (labels) => "task" in labels,
     findNamed: (names) => named(names),
     logger: silentLogger,
@@ -110,10 +121,10 @@ afterEach(async () => {
   await rm(folder, { recursive: true });
 });
 
-/** Runs until the monitor waits for its next round. */
-async function round(): Promise<void> {
+/** Runs until the part waits for its next round. */
+async function round(part: DiskMonitor | ImageCleaner = monitor): Promise<void> {
   let settled = false;
-  const running = monitor.run(stop.signal);
+  const running = part.run(stop.signal);
   while (!settled) {
     await new Promise(setImmediate);
     settled = clock.pending > 0;
@@ -131,6 +142,7 @@ test("unused images are removed until there is space; used and named ones stay",
   expect(removed).toEqual([
     expect.stringContaining("/containers/c2"),
     expect.stringContaining("/images/three:1"),
+    expect.stringContaining("/images/three:1@d"),
   ]);
   othersUse = 90;
   await round();
@@ -167,6 +179,44 @@ test("a separate disk of the daemon is reported, but costs no images and stops n
     Shortages: [{ Path: "/skep", MountPoint: "/skep", Resource: "space", Level: "full" }],
   });
   expect(await monitor.readUsage()).toMatchObject([{ Path: "/skep" }, { UsedBytes: 40 }]);
+});
+
+test("an idle host does not call its engine", async () => {
+  await round(images);
+  await round();
+  expect(engine.requests).toEqual([]);
+});
+
+test("a build replaces the cache of the build before, but only if it succeeds", async () => {
+  const build = async (digit: string, result: "built" | "failed"): Promise<void> => {
+    const id = digit.repeat(12);
+    present.add(id);
+    const texts = ["Step 2/3 : COPY . /", ` ---> ${id}\n`];
+    if (result === "built") texts.push(`Successfully built ${id}\n`);
+    await built.record(
+      "web",
+      texts.map((stream) => ({ stream })),
+    );
+  };
+  const cacheAfterRound = async (): Promise<string> => {
+    await round(images);
+    return [...present]
+      .slice(IMAGES.length)
+      .map((id) => id[0])
+      .join("");
+  };
+  await build("1", "built");
+  await build("2", "failed");
+  await build("3", "failed");
+  expect(await cacheAfterRound()).toBe("13");
+
+  await build("4", "built");
+  const output = new PassThrough();
+  const running = built.record("other", output);
+  expect(await cacheAfterRound()).toBe("134");
+  output.end();
+  await running;
+  expect(await cacheAfterRound()).toBe("4");
 });
 
 test("a record that cannot be written fails no pull", async () => {

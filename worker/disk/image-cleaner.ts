@@ -1,22 +1,36 @@
 /**
- * Removes images that nobody uses from a disk that fills up, with the containers of ended tasks, which
- * are only kept for their logs. The engine refuses to remove an image that has containers, so a task
- * that is created meanwhile is safe.
+ * Removes the unused images that Skep has pulled or built: the surplus after each pull or build, and
+ * all of them from a disk that fills up. The engine refuses to remove an image that has containers, so
+ * a task that is created meanwhile is safe.
  */
+import { pause } from "../../shared/async/signals.js";
 import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
+import { ClusterError } from "../../shared/errors/cluster-error.js";
+import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import { type LocalImage, namesOf, removableImages } from "./core/removable-images.js";
+import type { BuiltImages } from "./built-images.js";
+import {
+  type CleaningScope,
+  isOwnImage,
+  type LocalImage,
+  namesOf,
+  removableImages,
+  shortId,
+} from "./core/removable-images.js";
+import type { DiskCleaner } from "./disk-monitor.js";
 import type { PulledImages } from "./pulled-images.js";
 
 export interface ImageCleanerOptions {
   readonly client: EngineClient;
   readonly folders: () => readonly string[];
   readonly pulled: PulledImages;
+  readonly built: BuiltImages;
   /** Whether a container with these labels is a task of this node. */
   readonly isTask: (labels: Readonly<Record<string, string>>) => boolean;
   /** Asks the managers which of these images services name. */
   readonly findNamed: (images: readonly string[]) => Promise<readonly string[]>;
+  readonly clock: Clock;
   readonly logger: Logger;
 }
 
@@ -27,16 +41,18 @@ interface LocalContainer {
   readonly Labels?: Readonly<Record<string, string>> | null;
 }
 
-interface Candidates {
-  /** The one that was used longest ago first. */
-  readonly images: readonly LocalImage[];
+interface Removal {
+  readonly image: LocalImage;
+  readonly isBuilt: boolean;
   readonly endedTasks: readonly LocalContainer[];
 }
 
 const ENDED = ["exited", "dead"];
 const NOT_FOUND = 404;
+/** The pulls and builds of one deployment usually share one round. */
+const PERIOD_MS = 30_000;
 
-export class ImageCleaner {
+export class ImageCleaner implements DiskCleaner {
   readonly #options: ImageCleanerOptions;
 
   constructor(options: ImageCleanerOptions) {
@@ -48,63 +64,109 @@ export class ImageCleaner {
   }
 
   /**
-   * Removes one image after the other until `isEnough`.
-   * @returns the number of removed images
+   * Removes one image after the other until `isEnough`, with the containers of its ended tasks.
    * @throws ClusterError the engine or the managers do not answer: nothing more is removed
    */
-  async clean(isEnough: () => Promise<boolean>, signal: AbortSignal): Promise<number> {
-    const { findNamed, logger } = this.#options;
-    const { images, endedTasks } = await this.#candidates(signal);
-    if (images.length === 0) return 0;
-    const named = new Set(await findNamed(images.flatMap(namesOf)));
+  clean(isEnough: () => Promise<boolean>, signal: AbortSignal): Promise<number> {
+    return this.#removeImages("all", isEnough, signal);
+  }
+
+  /** Keeps the bounds until `signal` aborts. It calls the engine only after a pull or a build. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { built, clock, logger, pulled } = this.#options;
+    let handled = 0;
+    while (!signal.aborted) {
+      const changes = pulled.additions + built.endedBuilds;
+      try {
+        if (changes !== handled)
+          await this.#removeImages("surplus", () => Promise.resolve(false), signal);
+        handled = changes;
+      } catch (error) {
+        if (error === signal.reason) return;
+        const level = error instanceof ClusterError ? "debug" : "warn";
+        logger[level]({ error }, "cannot remove unused images");
+      }
+      await pause(clock, PERIOD_MS, signal);
+    }
+  }
+
+  async #removeImages(
+    scope: CleaningScope,
+    isEnough: () => Promise<boolean>,
+    signal: AbortSignal,
+  ): Promise<number> {
+    const { built, logger, pulled } = this.#options;
+    const { endedBuilds } = built;
     let removed = 0;
-    for (const image of images) {
-      const names = namesOf(image);
-      if (names.some((name) => named.has(name))) continue;
-      const containers = endedTasks.filter(({ ImageID }) => ImageID === image.Id);
-      const docker = dockerodeOf(this.#options.client, signal);
-      const removable = [
-        ...containers.map(({ Id }) => docker.getContainer(Id)),
-        ...names.map((name) => docker.getImage(name)),
-      ];
-      if (!(await this.#remove(removable))) continue;
-      await this.#options.pulled.removed(names);
+    for (const removal of await this.#plan(scope, signal)) {
+      // A build that had not ended before the plan may use any step of the cache.
+      if (removal.isBuilt && built.begunBuilds !== endedBuilds) continue;
+      if (!(await this.#remove(removal, signal))) continue;
+      const names = namesOf(removal.image);
+      await pulled.removed(names);
       removed++;
-      logger.info({ image: names[0] }, "removed unused image, because the disk is filling up");
+      logger.info({ image: names[0] ?? shortId(removal.image), scope }, "removed unused image");
       if (await isEnough()) break;
     }
     return removed;
   }
 
-  async #candidates(signal: AbortSignal): Promise<Candidates> {
-    const { client, isTask, pulled } = this.#options;
-    const docker = dockerodeOf(client, signal);
-    const [images, containers, times] = await Promise.all([
-      docker.listImages(),
-      docker.listContainers({ all: true }),
-      pulled.times,
-    ]);
-    const isEndedTask = ({ Labels, State }: LocalContainer): boolean =>
-      ENDED.includes(State) && isTask(Labels ?? {});
-    const others = containers.filter((container) => !isEndedTask(container));
-    const inUse = new Set(others.map(({ ImageID }) => ImageID));
-    return {
-      images: removableImages(images, { pulled: times, inUse }),
-      endedTasks: containers.filter(isEndedTask),
-    };
+  async #plan(scope: CleaningScope, signal: AbortSignal): Promise<Removal[]> {
+    const { built, client, clock, findNamed, isTask, pulled } = this.#options;
+    const images = await this.#listImages(signal);
+    const records = { pulled: await pulled.times, built: await built.images };
+    const own = images.filter((image) => isOwnImage(image, records));
+    if (own.length === 0) return [];
+    const containers = await dockerodeOf(client, signal).listContainers({ all: true });
+    const isRemovable = ({ Labels, State }: LocalContainer): boolean =>
+      scope === "all" && ENDED.includes(State) && isTask(Labels ?? {});
+    const staying = containers.filter((container) => !isRemovable(container));
+    const inUse = new Set(staying.map(({ ImageID }) => ImageID));
+    const named = new Set(await findNamed(own.flatMap(namesOf)));
+    for (const image of own)
+      if (namesOf(image).some((name) => named.has(name))) inUse.add(image.Id);
+    const input = { ...records, inUse, scope, nowMs: clock.wallMs() };
+    return removableImages(images, input).map((image) => ({
+      image,
+      isBuilt: records.built.has(shortId(image)),
+      endedTasks: containers.filter(({ ImageID }) => ImageID === image.Id),
+    }));
   }
 
-  /** @returns false if the engine refused: a container uses the image since */
-  async #remove(objects: readonly { remove(): Promise<unknown> }[]): Promise<boolean> {
-    for (const object of objects) {
-      try {
-        await object.remove();
-      } catch (cause) {
-        if (!(cause instanceof EngineResponseError)) throw cause;
-        // Digests go with the last tag of their repository.
-        if (cause.httpStatus !== NOT_FOUND) return false;
-      }
-    }
+  /** It also drops the records of images that are gone. */
+  async #listImages(signal: AbortSignal): Promise<readonly LocalImage[]> {
+    const { built, client, pulled } = this.#options;
+    // An image that is recorded later may be missing from the list.
+    const names = [...(await pulled.times).keys()];
+    const ids = [...(await built.images).keys()];
+    const images = await dockerodeOf(client, signal).listImages({ all: true });
+    const present = new Set([...images.flatMap(namesOf), ...images.map(shortId)]);
+    await pulled.removed(names.filter((name) => !present.has(name)));
+    await built.removed(ids.filter((id) => !present.has(id)));
+    return images;
+  }
+
+  /** @returns false if the engine refused: a container has begun to use the image */
+  async #remove({ endedTasks, image, isBuilt }: Removal, signal: AbortSignal): Promise<boolean> {
+    const docker = dockerodeOf(this.#options.client, signal);
+    for (const { Id } of endedTasks)
+      if (!(await succeeds(docker.getContainer(Id).remove()))) return false;
+    const references = isBuilt ? [...namesOf(image), image.Id] : namesOf(image);
+    // The parent of a built image may be the user's.
+    const options = isBuilt ? { noprune: true } : {};
+    for (const reference of references)
+      if (!(await succeeds(docker.getImage(reference).remove(options)))) return false;
     return true;
+  }
+}
+
+async function succeeds(removal: Promise<unknown>): Promise<boolean> {
+  try {
+    await removal;
+    return true;
+  } catch (cause) {
+    if (!(cause instanceof EngineResponseError)) throw cause;
+    // An image and its digests go with the last tag.
+    return cause.httpStatus === NOT_FOUND;
   }
 }

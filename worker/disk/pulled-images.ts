@@ -1,12 +1,12 @@
 /**
- * Remembers which images were pulled for tasks, and when they were last used. Only these may be
- * removed when the disk fills up. A lost record keeps the images.
+ * Remembers which images Skep has pulled, and when they were last used, so that it removes no image
+ * of the user's. A lost record keeps the images.
  */
 import { HOUR_MS } from "../../shared/core/time.js";
-import { readReplaceableJson, replaceFile } from "../../shared/durable-file.js";
-import { engineImageName } from "../../shared/model/image-name.js";
+import { listedImageName } from "../../shared/model/image-name.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import { StoredMap } from "./stored-map.js";
 
 export interface PulledImagesOptions {
   readonly path: string;
@@ -14,67 +14,48 @@ export interface PulledImagesOptions {
   readonly logger: Logger;
 }
 
-type Times = Map<string, number>;
-
 /** Uses are written no more often: they only decide which image is the oldest. */
 const USE_PRECISION_MS = HOUR_MS;
 
 export class PulledImages {
-  readonly #options: PulledImagesOptions;
-  #times: Promise<Times> | undefined;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #clock: Clock;
+  readonly #times: StoredMap<number>;
+  #additions = 0;
 
-  constructor(options: PulledImagesOptions) {
-    this.#options = options;
+  constructor({ clock, logger, path }: PulledImagesOptions) {
+    this.#clock = clock;
+    this.#times = new StoredMap(path, logger);
   }
 
   /** When each image was last pulled or used (wall clock), by its name. */
   get times(): Promise<ReadonlyMap<string, number>> {
-    return this.#load();
+    return this.#times.read();
+  }
+
+  /** Counts the pulls that have brought something new. */
+  get additions(): number {
+    return this.#additions;
   }
 
   /** @param digests the engine's names for the pulled content */
   async pulled(image: string, digests: readonly string[]): Promise<void> {
-    const times = await this.#load();
-    const nowMs = this.#options.clock.wallMs();
-    for (const name of [engineImageName(image), ...digests]) times.set(name, nowMs);
-    await this.#save(times);
+    const names = [listedImageName(image), ...digests];
+    await this.#times.update((times) => {
+      if (names.some((name) => !times.has(name))) this.#additions++;
+      for (const name of names) times.set(name, this.#clock.wallMs());
+    });
   }
 
   /** A container was created with the image. */
   async used(image: string): Promise<void> {
-    const times = await this.#load();
-    const name = engineImageName(image);
-    const before = times.get(name);
-    const nowMs = this.#options.clock.wallMs();
+    const name = listedImageName(image);
+    const before = (await this.times).get(name);
+    const nowMs = this.#clock.wallMs();
     if (before === undefined || nowMs - before < USE_PRECISION_MS) return;
-    times.set(name, nowMs);
-    await this.#save(times);
+    await this.#times.update((times) => times.set(name, nowMs));
   }
 
   async removed(names: readonly string[]): Promise<void> {
-    const times = await this.#load();
-    for (const name of names) times.delete(name);
-    await this.#save(times);
-  }
-
-  #load(): Promise<Times> {
-    this.#times ??= this.#read();
-    return this.#times;
-  }
-
-  async #read(): Promise<Times> {
-    const { path, logger } = this.#options;
-    const stored = await readReplaceableJson<Record<string, number>>(path, logger);
-    return new Map(Object.entries(stored ?? {}));
-  }
-
-  /** Saving never fails: a full disk must not end the daemon that is to clean it. */
-  #save(times: Times): Promise<void> {
-    const { logger, path } = this.#options;
-    this.#writing = this.#writing
-      .then(() => replaceFile(path, JSON.stringify(Object.fromEntries(times)), "soon"))
-      .catch((error: unknown) => logger.warn({ path, error }, "cannot record pulled images"));
-    return this.#writing;
+    await this.#times.delete(names);
   }
 }

@@ -28,6 +28,13 @@ export class StoredMap<Value> {
     await this.#writing;
   }
 
+  async delete(keys: readonly string[]): Promise<void> {
+    if (keys.length === 0) return;
+    await this.update((entries) => {
+      for (const key of keys) entries.delete(key);
+    });
+  }
+
   #load(): Promise<Map<string, Value>> {
     this.#entries ??= readReplaceableJson<Record<string, Value>>(this.#path, this.#logger).then(
       (stored) => new Map(Object.entries(stored ?? {})),

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
-import { lstat, mkdtemp, readFile, rm } from "node:fs/promises";
+import { lstat, mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { userInfo } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
@@ -21,11 +21,13 @@ const NO_MEMORY = existsSync("/dev/shm") ? undefined : "this machine has no /dev
 
 describeIf("files in memory", NO_MEMORY, () => {
   let root: string;
+  let roots: { own: string; shared: string };
   let files: MemoryFiles;
 
   beforeEach(async () => {
     root = await mkdtemp("/dev/shm/skep-test-");
-    files = new MemoryFiles(IDENTITY, { engine: "docker", root });
+    roots = { own: join(root, "own"), shared: root };
+    files = new MemoryFiles(IDENTITY, { engine: "docker", roots });
   });
 
   afterEach(() => rm(root, { recursive: true, force: true }));
@@ -37,13 +39,28 @@ describeIf("files in memory", NO_MEMORY, () => {
     expect(await files.tasks()).toEqual([TASK]);
     const other = new MemoryFiles(
       { ...IDENTITY, nodeId: "n2" as NodeId },
-      { engine: "docker", root },
+      { engine: "docker", roots },
     );
     expect(await other.tasks()).toEqual([]);
 
     await files.remove(TASK);
     expect(await files.tasks()).toEqual([]);
     expect(existsSync(folder)).toBe(false);
+  });
+
+  test("go to Skep's own file system, while those of an earlier release stay in place", async () => {
+    const earlier = await files.write(TASK, [FILE]);
+    await mkdir(roots.own);
+    const upgraded = new MemoryFiles(IDENTITY, { engine: "docker", roots });
+    expect(dirname(await upgraded.write("t2" as TaskId, [FILE]))).toBe(roots.own);
+    expect(await upgraded.tasks()).toEqual(["t2", TASK]);
+    expect(await upgraded.write(TASK, [FILE])).toBe(earlier);
+
+    await rm(earlier, { recursive: true }); // as by a reboot
+    await upgraded.empty(TASK, [join(earlier, FILE.path)]);
+    expect(await readFile(join(earlier, FILE.path), "utf8")).toBe("");
+    await upgraded.remove(TASK);
+    expect(await upgraded.tasks()).toEqual(["t2"]);
   });
 
   test("are replaced as a whole", async () => {
@@ -68,7 +85,10 @@ describeIf("files in memory", NO_MEMORY, () => {
   });
 
   test("are refused where a disk would keep them", async () => {
-    const onDisk = new MemoryFiles(IDENTITY, { engine: "docker", root: "/proc" });
+    const onDisk = new MemoryFiles(IDENTITY, {
+      engine: "docker",
+      roots: { ...roots, shared: "/proc" },
+    });
     await expect(onDisk.write(TASK, [FILE])).rejects.toThrow("/proc is not a tmpfs");
   });
 });

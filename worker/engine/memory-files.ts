@@ -1,9 +1,8 @@
 /**
- * The secrets and configs of running tasks, as files that no disk keeps: a folder for each task in
- * `/dev/shm`. All processes of a host see the same one, also engines with mounts of their own, and
- * it needs no privileges, survives restarts of the daemon, and is empty after a reboot.
+ * The secrets and configs of running tasks, as files that no disk keeps: a folder for each task in a
+ * tmpfs, which survives restarts of the daemon and is empty after a reboot.
  */
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { chmod, chown, mkdir, readdir, rm, statfs, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
@@ -24,7 +23,12 @@ export interface MemoryFile extends Pick<TaskFile, "label" | "uid" | "gid" | "mo
   readonly path: string;
 }
 
-const ROOT = "/dev/shm";
+const ROOTS = {
+  /** The systemd units mount it, because logind removes a user's files from `/dev/shm` at a logout. */
+  own: "/run/skep_tasks",
+  /** It serves a daemon without these units, and the tasks that releases up to 0.4.0 have started. */
+  shared: "/dev/shm",
+};
 /** `TMPFS_MAGIC` and `RAMFS_MAGIC` of linux/magic.h. */
 const MEMORY_FILE_SYSTEMS: readonly number[] = [0x01021994, 0x858458f6];
 const READABLE_BY_ALL = 0o004;
@@ -32,20 +36,23 @@ const READABLE_BY_ALL = 0o004;
 interface MemoryFilesOptions {
   /** A host that changes its engine removes the tasks of the former one only. */
   readonly engine: "docker" | "process";
-  readonly root?: string;
+  readonly roots?: typeof ROOTS;
   readonly logger?: Logger | undefined;
 }
 
 export class MemoryFiles {
-  readonly #root: string;
+  /** New folders are created in the first of these. */
+  readonly #roots: readonly [string, ...string[]];
   readonly #prefix: string;
   readonly #logger: Logger | undefined;
 
   constructor(
     { clusterId, nodeId }: Omit<EngineIdentity, "hostname">,
-    { engine, root = ROOT, logger }: MemoryFilesOptions,
+    { engine, roots = ROOTS, logger }: MemoryFilesOptions,
   ) {
-    this.#root = root;
+    const own = statSync(roots.own, { throwIfNoEntry: false });
+    const isUsable = own !== undefined && own.uid === process.geteuid?.();
+    this.#roots = isUsable ? [roots.own, roots.shared] : [roots.shared];
     this.#prefix = `skep.${engine}.${clusterId}.${nodeId}.`;
     this.#logger = logger;
   }
@@ -56,11 +63,19 @@ export class MemoryFiles {
    * @returns the path of the folder
    * @throws TaskRefusedError
    */
-  async write(taskId: TaskId, files: readonly MemoryFile[], owner?: Owner): Promise<string> {
-    const folder = this.#folderOf(taskId);
+  write(taskId: TaskId, files: readonly MemoryFile[], owner?: Owner): Promise<string> {
+    return this.#writeTo(this.#folderOf(taskId), taskId, files, owner);
+  }
+
+  async #writeTo(
+    folder: string,
+    taskId: TaskId,
+    files: readonly MemoryFile[],
+    owner?: Owner,
+  ): Promise<string> {
     await this.remove(taskId);
     try {
-      await this.#requireMemory();
+      await requireMemory(dirname(folder));
       // Fails if another user of this host has created it.
       await mkdir(folder, { mode: 0o700 });
       for (const file of files) await writeOwned(join(folder, file.path), file);
@@ -81,14 +96,17 @@ export class MemoryFiles {
    * @param paths absolute; those of other folders are left out
    */
   async empty(taskId: TaskId, paths: readonly string[]): Promise<void> {
-    const folder = `${this.#folderOf(taskId)}/`;
+    // After a reboot, only the paths say where the folder was.
+    const folder = this.#roots
+      .map((root) => `${this.#folderIn(root, taskId)}/`)
+      .find((candidate) => paths.some((path) => path.startsWith(candidate)));
+    if (folder === undefined) return this.remove(taskId);
     const empty = { label: "", uid: 0, gid: 0, mode: 0o444, data: new Uint8Array() };
     const files = paths
       .filter((path) => path.startsWith(folder))
       .map((path) => ({ ...empty, path: path.slice(folder.length) }));
     // A failed write has removed the files, which is what matters.
-    if (files.length > 0) await this.write(taskId, files).catch(() => undefined);
-    else await this.remove(taskId);
+    await this.#writeTo(folder, taskId, files).catch(() => undefined);
   }
 
   /** This never fails: what remains is tried again, because `tasks` returns it. */
@@ -110,23 +128,32 @@ export class MemoryFiles {
 
   /** The tasks of this node that have files. */
   async tasks(): Promise<readonly TaskId[]> {
-    const names = await readdir(this.#root).catch((): string[] => []);
+    const names = await Promise.all(
+      this.#roots.map((root) => readdir(root).catch((): string[] => [])),
+    );
     return names
+      .flat()
       .filter((name) => name.startsWith(this.#prefix))
       .map((name) => name.slice(this.#prefix.length) as TaskId);
   }
 
+  /** An existing folder stays where it is, because a container may mount its files. */
   #folderOf(taskId: TaskId): string {
-    return join(this.#root, `${this.#prefix}${taskId}`);
+    const root = this.#roots.find((candidate) => existsSync(this.#folderIn(candidate, taskId)));
+    return this.#folderIn(root ?? this.#roots[0], taskId);
   }
 
-  async #requireMemory(): Promise<void> {
-    const { type } = await statfs(this.#root);
-    if (MEMORY_FILE_SYSTEMS.includes(type)) return;
-    throw new TaskRefusedError(
-      `cannot store its secrets and configs in memory: ${this.#root} is not a tmpfs`,
-    );
+  #folderIn(root: string, taskId: TaskId): string {
+    return join(root, `${this.#prefix}${taskId}`);
   }
+}
+
+async function requireMemory(root: string): Promise<void> {
+  const { type } = await statfs(root);
+  if (MEMORY_FILE_SYSTEMS.includes(type)) return;
+  throw new TaskRefusedError(
+    `cannot store its secrets and configs in memory: ${root} is not a tmpfs`,
+  );
 }
 
 async function writeOwned(path: string, file: MemoryFile): Promise<void> {

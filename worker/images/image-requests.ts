@@ -1,27 +1,41 @@
 /** What managers ask of this node's engine about images: to find one, to build one, and to push one. */
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { PassThrough } from "node:stream";
 
 import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import type { EngineClient } from "../../shared/engine/engine-client.js";
+import { jsonLines } from "../../shared/engine/engine-messages.js";
 import { type ErrorReply, HttpProxy, localEngine, sendError } from "../../shared/http-proxy.js";
 import { pushStored } from "../../shared/images/engine-transfer.js";
+import type { Logger } from "../../shared/ports/logger.js";
+import type { BuiltImages } from "../disk/built-images.js";
 import type { ClusterImages } from "./cluster-images.js";
 
 interface Confiner {
   readonly cgroupParent: string | undefined;
 }
 
+interface BuildOptions {
+  readonly built: BuiltImages;
+  readonly confiner: Confiner | undefined;
+  readonly logger: Logger;
+}
+
 export class ImageRequests {
   readonly #engine: EngineClient;
   readonly #images: ClusterImages;
+  readonly #built: BuiltImages;
+  readonly #logger: Logger;
   readonly #proxy: HttpProxy;
   readonly #confiner: Confiner | undefined;
 
-  constructor(engine: EngineClient, images: ClusterImages, confiner?: Confiner) {
+  constructor(engine: EngineClient, images: ClusterImages, options: BuildOptions) {
     this.#engine = engine;
     this.#images = images;
-    this.#confiner = confiner;
+    this.#built = options.built;
+    this.#confiner = options.confiner;
+    this.#logger = options.logger;
     this.#proxy = new HttpProxy(localEngine(engine), toReply);
   }
 
@@ -29,14 +43,16 @@ export class ImageRequests {
   handle(request: IncomingMessage, response: ServerResponse, path: string): void {
     const [action, search = ""] = path.slice(NODE_IMAGES_PATH.length).split("?");
     const query = new URLSearchParams(search);
-    const forward = (to: string): void =>
-      this.#proxy.forward(request, response, { version: undefined, path: to });
+    const forward = (to: string, onAnswer?: (answer: IncomingMessage) => void): void =>
+      this.#proxy.forward(request, response, { version: undefined, path: to }, {}, onAnswer);
     const image = encodeURIComponent(query.get("image") ?? "");
     switch (`${request.method ?? ""} ${action ?? ""}`) {
       case "GET inspect":
         return forward(`/images/${image}/json`);
       case "POST build":
-        return forward(`/build?${this.#confined(query)}`);
+        return forward(`/build?${this.#confined(query)}`, (answer) =>
+          this.#recordBuild(query, answer),
+        );
       case "POST push":
         return void this.#push(query, response);
       default:
@@ -49,6 +65,15 @@ export class ImageRequests {
     const parent = this.#confiner?.cgroupParent;
     if (parent !== undefined) query.set("cgroupparent", parent);
     return query.toString();
+  }
+
+  #recordBuild(query: URLSearchParams, answer: IncomingMessage): void {
+    // Unlike a pipe, this copy never holds up the build's log.
+    const copy = new PassThrough();
+    answer.on("data", (chunk) => copy.write(chunk)).on("close", () => copy.end());
+    this.#built
+      .record(query.get("t") ?? "", jsonLines(copy))
+      .catch((error: unknown) => this.#logger.warn({ error }, "cannot follow a build to its end"));
   }
 
   /** Answers as the engine answers `docker push`. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import type { TaskId } from "../../shared/model/ids.js";
 
-/** As for secrets: it is in memory, and engines with mounts of their own see it too. */
+/** It is in memory. All files in these folders belong to root, so logind does not remove them. */
 const ROOT = "/dev/shm";
 
 export function taskFolder(prefix: string, taskId: TaskId): string {

@@ -93,7 +93,7 @@ function installedFiles({ architecture, bundle, format, runtime }: PackageOption
   for (const script of ["leave-cluster", "restart-delay"])
     add(`${LIBRARY}/${script}`, systemFile(bundle, script), "program");
   const units = format === "deb" ? "lib/systemd/system" : "usr/lib/systemd/system";
-  for (const unit of ["skepd.service", "skepd.socket"])
+  for (const unit of ["skepd.service", "skepd.socket", "run-skep_tasks.mount"])
     add(`${units}/${unit}`, systemFile(bundle, unit));
   for (const shell of SHELLS) add(COMPLETIONS[shell], COMPLETION_SCRIPTS[shell]);
   add("usr/share/doc/skep/copyright", COPYRIGHT);

@@ -51,7 +51,7 @@ const CREATE_WEB = `set -e
 skep swarm init --advertise-addr 127.0.0.1
 echo sesame | skep secret create word -
 skep network create --driver overlay back
-skep service create --name web --network back --publish 8080:80 --secret word \\
+skep service create --name web --network back --publish 8080:80 --secret source=word,uid=1000 \\
   --mount type=volume,source=data,target=/data --stop-grace-period 1s ${IMAGE} sh -c "$1"`;
 
 const PINNED_MAJOR = NODE_RELEASE.slice(1, 3);
@@ -111,6 +111,7 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
     expect(await taskPid()).toBe("");
     const left = system.changes().filter((path) => !before.includes(path) && !OTHERS.test(path));
     expect(left).toEqual([]);
+    expect(await output("ls", "/run")).not.toContain("skep_tasks");
     expect((await system.program("getent").run(["group", "skep"])).stdout).toBe("");
   });
 
@@ -125,7 +126,9 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
 
   test("its units are valid, and a daemon that hangs is restarted", async () => {
     await ensureInstalled();
-    expect(await shell("systemd-analyze verify skepd.service skepd.socket 2>&1")).toBe("");
+    expect(
+      await shell("systemd-analyze verify skepd.service skepd.socket run-skep_tasks.mount 2>&1"),
+    ).toBe("");
     await shell(SHORT_WATCHDOG);
     const daemon = await daemonPid();
     await output("kill", "-STOP", daemon);
@@ -152,6 +155,8 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
       await output("dpkg", "--install", file);
       expect(await page()).toBe(first);
       expect(await output("pgrep", "-f", "dns-main")).toBe(dnsServer);
+      expect(await shell("cat /run/skep_tasks/*/0; find /dev/shm -uid 1000")).toBe("sesame");
+      expect(await output("findmnt", "/run/skep_tasks")).not.toContain("noexec");
 
       await output("systemctl", "stop", "docker.socket", "docker");
       await output("systemctl", "restart", "skepd");

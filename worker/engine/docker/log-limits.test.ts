@@ -43,6 +43,16 @@ test("so do those of containers that were created at the same time as the first"
   expect(await logs.lacksLimits("c3", logs.withLimits(CONFIG), NEVER)).toBe(false);
 });
 
+test("so does a service that names json-file, whatever the engine's own driver is", async () => {
+  defaults = { Type: "journald", Config: {} };
+  await logs.lacksLimits("c1", CONFIG, NEVER);
+  defaults = { Type: "json-file", Config: {} };
+  const named = { HostConfig: { LogConfig: defaults } };
+  expect(await logs.lacksLimits("c2", named, NEVER)).toBe(true);
+  expect(logs.withLimits(named)).toHaveProperty("HostConfig.LogConfig.Config.max-size", "20m");
+  expect(logs.withLimits(CONFIG)).toBe(CONFIG);
+});
+
 test.each([
   ["the engine's limit", { Type: "json-file", Config: { "max-size": "1g" } }],
   ["another driver", { Type: "journald", Config: {} }],

@@ -16,8 +16,8 @@ interface LogConfig {
 
 export class LogLimits {
   readonly #client: EngineClient;
-  /** Whether the engine's own defaults bound a log. */
-  #defaults: "unknown" | "bounded" | "unbounded" = "unknown";
+  /** Whether the engine's own defaults bound a log, by the driver that a service names. */
+  readonly #defaults = new Map<string, "bounded" | "unbounded">();
 
   constructor(client: EngineClient) {
     this.#client = client;
@@ -25,11 +25,11 @@ export class LogLimits {
 
   /** The engine may have another configuration now. */
   engineRestarted(): void {
-    this.#defaults = "unknown";
+    this.#defaults.clear();
   }
 
   withLimits(config: ContainerConfig): ContainerConfig {
-    if (hasLogConfig(config) || this.#defaults !== "unbounded") return config;
+    if (hasLogConfig(config) || this.#defaults.get(driverOf(config)) !== "unbounded") return config;
     const LogConfig = { ...LIMITS, Config: { ...LIMITS.Config, ...logConfigOf(config)?.Config } };
     return { ...config, HostConfig: { ...(config["HostConfig"] as object), LogConfig } };
   }
@@ -45,21 +45,26 @@ export class LogLimits {
     signal: AbortSignal,
   ): Promise<boolean> {
     if (hasLogConfig(config)) return false;
-    if (this.#defaults !== "unknown") return this.#defaults === "unbounded";
+    const known = this.#defaults.get(driverOf(config));
+    if (known !== undefined) return known === "unbounded";
     const { HostConfig } = await dockerodeOf(this.#client, signal)
       .getContainer(containerId)
       .inspect();
     const { Type, Config } = logConfigOf({ HostConfig }) ?? {};
     const isUnbounded = Type === LIMITS.Type && Config?.["max-size"] === undefined;
-    this.#defaults = isUnbounded ? "unbounded" : "bounded";
+    this.#defaults.set(driverOf(config), isUnbounded ? "unbounded" : "bounded");
     return isUnbounded;
   }
 }
 
-/** Whether the service has chosen a driver or a size. */
+/** Whether the service has chosen another driver or a size. */
 function hasLogConfig(config: ContainerConfig): boolean {
   const { Type = "", Config } = logConfigOf(config) ?? {};
-  return Type !== "" || Config?.["max-size"] !== undefined;
+  return (Type !== "" && Type !== LIMITS.Type) || Config?.["max-size"] !== undefined;
+}
+
+function driverOf(config: ContainerConfig): string {
+  return logConfigOf(config)?.Type ?? "";
 }
 
 function logConfigOf({ HostConfig }: ContainerConfig): LogConfig | undefined {
