@@ -94,6 +94,8 @@ const DiskShortage = Type.Object({
   /** The directory of the engine, of a volume or of `skepd`. */
   Path: Text,
   MountPoint: Text,
+  /** Whether Docker keeps its images on this disk. */
+  HasImages: Flag,
   Resource: choice("space", "inodes"),
   /** `filling`: the disk will be full within a day at the present rate. */
   Level: choice("filling", "nearly-full", "full"),

@@ -21,6 +21,7 @@ export const CITED_TOPICS = [
   "managers",
   "placement",
   "primary",
+  "reboot work-on-one-host",
   "root-certificate",
   "routes headers-with-underscores",
   "routes when-a-host-is-lost",

@@ -176,7 +176,9 @@ test("a separate disk of the daemon is reported, but costs no images and stops n
   await round();
   expect(present.size).toBe(IMAGES.length);
   expect(monitor.description).toEqual({
-    Shortages: [{ Path: "/skep", MountPoint: "/skep", Resource: "space", Level: "full" }],
+    Shortages: [
+      { Path: "/skep", MountPoint: "/skep", HasImages: false, Resource: "space", Level: "full" },
+    ],
   });
   expect(await monitor.readUsage()).toMatchObject([{ Path: "/skep" }, { UsedBytes: 40 }]);
 });

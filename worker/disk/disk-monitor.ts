@@ -140,7 +140,7 @@ export class DiskMonitor {
   }
 
   async #findShortages(disks: readonly MeasuredDisk[]): Promise<DiskShortage[]> {
-    const { clock, limits, states } = this.#options;
+    const { clock, dataDir, engineFolders, limits, states } = this.#options;
     const atMs = clock.wallMs();
     const shortages: DiskShortage[] = [];
     for (const { folder, mountPoint, usage } of disks) {
@@ -157,6 +157,8 @@ export class DiskMonitor {
           shortages.push({
             Path: folder,
             MountPoint: mountPoint,
+            // The process engine uses the data directory, and has no images.
+            HasImages: folder !== dataDir && engineFolders().includes(folder),
             Resource: name,
             Level: state.level,
           });

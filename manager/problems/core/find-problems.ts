@@ -4,14 +4,18 @@ import type { Finding, RuleInput } from "./finding.js";
 import { findBackupProblems } from "./rules/backups.js";
 import { findExpiringClients, findExpiringRoot } from "./rules/cluster-certificates.js";
 import { findDownNodes, findWeakQuorum } from "./rules/down-nodes.js";
+import { findDueReboots } from "./rules/due-reboots.js";
 import { findFailingRoutes } from "./rules/failing-routes.js";
 import { findMemoryKills } from "./rules/node-memory.js";
+import { findFullDisks } from "./rules/full-disks.js";
 import { findFailingCertificates } from "./rules/route-certificates.js";
 import { findFailingServices } from "./rules/services.js";
 import { findUndoneReleases } from "./rules/undone-releases.js";
 
 const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding[])[] = [
   findDownNodes,
+  findFullDisks,
+  findDueReboots,
   findWeakQuorum,
   findMemoryKills,
   findFailingServices,

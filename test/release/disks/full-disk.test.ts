@@ -3,8 +3,10 @@ import { beforeAll, expect, test } from "vitest";
 
 import { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { provideHostPrograms } from "../../../deploy/lab/provide-programs.js";
+import type { ClusterUsage } from "../../../shared/docker-api/cluster-usage.js";
+import type { Problem, ProblemList } from "../../../shared/docker-api/problem.js";
 import { upTestLab } from "../../e2e/cluster/labs.js";
-import { eventuallyPasses } from "../../e2e/eventually.js";
+import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { labFolder } from "../../e2e/lab-traces.js";
 import { PrivateRegistry, USER } from "../../e2e/private-registry.js";
 import { skepOn } from "../../e2e/skep-on.js";
@@ -130,5 +132,54 @@ describeWithLab("a disk that fills up", () => {
     await others("rm other-data more-*");
     await expectRunning("late", "skep/busybox:1");
     expect(await shell("docker ps --quiet --no-trunc --filter name=web")).toBe(web);
+  });
+
+  async function get<Body>(path: string): Promise<Body> {
+    const { skepSocket } = lab.host("host1");
+    return JSON.parse(
+      await shell(`curl -sf --unix-socket ${skepSocket} http://localhost/skep/v1/${path}`),
+    ) as Body;
+  }
+
+  async function problem(kind: string): Promise<Problem | undefined> {
+    const { Open, Pending } = await get<ProblemList>("problems");
+    return [...Open, ...Pending].find(({ Kind }) => Kind === kind);
+  }
+
+  const problemWith = (kind: string, cause: string): Promise<Problem> =>
+    eventually(cause, async () => {
+      const found = await problem(kind);
+      return found?.Cause.includes(cause) === true ? found : undefined;
+    });
+
+  /** The laboratory's hosts have no sudo, and need none. */
+  const runRemedy = ({ Remedy }: Problem): Promise<string> =>
+    shell((Remedy.match(/(?<=`sudo )[^`]+/g) ?? []).join("\n"));
+
+  test("a disk that the user's images fill is a problem, which its remedy closes", async () => {
+    await shell(`
+      docker run --name made skep/busybox:1 sh -c 'head -c 120000000 /dev/zero > /data'
+      docker commit made
+      docker container rm made`);
+    const { Nodes } = await get<ClusterUsage>("usage");
+    expect(Nodes[0]?.Usage?.Disks).toHaveLength(1);
+    const { TotalBytes, UsedBytes } = Nodes[0]!.Usage!.Disks![0]!;
+    await others(`fallocate -l ${Math.round(0.92 * TotalBytes) - UsedBytes} other-data`);
+    await runRemedy(await problemWith("node.disk", "is nearly full"));
+    await eventuallyPasses(async () => expect(await problem("node.disk")).toBeUndefined());
+    await others("rm other-data");
+  });
+
+  test("a lack of inodes is a problem, whose remedy finds the volume", async () => {
+    await shell("docker volume create sessions");
+    await others("cd volumes/sessions/_data; seq $(($(stat -fc %d .) * 92 / 100)) | xargs touch");
+    const found = await problemWith("node.disk", "has few inodes left");
+    expect(await runRemedy(found)).toContain("volumes/sessions");
+    await shell("docker volume rm sessions");
+  });
+
+  test("a reboot that has been due for a week is a problem", async () => {
+    await shell("touch --date 2020-01-02T12:00Z /run/reboot-required");
+    await problemWith("node.reboot", "Host host1 has needed a reboot since 2020-01-02");
   });
 });
