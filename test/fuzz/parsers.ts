@@ -59,6 +59,8 @@ import { decodeRecords } from "../../shared/tar/tar-header.js";
 import { TarReader } from "../../shared/tar/tar-reader.js";
 import { Template } from "../../shared/template/core/template.js";
 import { decodeText } from "../../shared/text-file.js";
+import { BuildOutput } from "../../worker/disk/core/build-output.js";
+import { volumeMounts } from "../../worker/disk/core/volume-mounts.js";
 import { FrameParser, TerminalParser } from "../../worker/engine/docker/log-entries.js";
 import { LengthPrefixed } from "../../worker/network/dns/dns-forward.js";
 
@@ -81,6 +83,16 @@ export const PARSERS: readonly ParserCase[] = [
     name: "Go templates",
     parts: `{{ }} {{- ␣-}} {{if {{range {{with {{else {{end}} . .Name $x := = | ( ) " ' \` \\ /* */ 1.5 -0x printf print len index 1000 %9d , ␣ ⏎`,
     parse: (text) => new Template(text).render({ Name: "web", Labels: { a: "1" } }),
+  },
+  {
+    name: "the output of builds",
+    parts: `Step␣ 1/2 ␣:␣ FROM ␣--->␣ abcdef Successfully␣ built␣ tagged␣ Digest:␣ ⏎`,
+    parse: (text) => new BuildOutput().read(text),
+  },
+  {
+    name: "the table of mounts",
+    parts: `/docker /volumes/ \\040 ext4 rw ␣ ⏎`,
+    parse: (text) => volumeMounts(text, ["/docker"]),
   },
   {
     name: "Compose files",
