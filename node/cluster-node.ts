@@ -16,8 +16,10 @@ import { NodeRemovedError } from "../worker/agent/agent-errors.js";
 import type { AttachmentReconciler } from "../worker/agent/attachment-reconciler.js";
 import { TaskDb } from "../worker/agent/task-db.js";
 import { answerProbes } from "../worker/witness/answer-probes.js";
-import { selfAddress } from "./addresses/addresses.js";
+import { interfaceAddresses, selfAddress } from "./addresses/addresses.js";
+import { followAddresses, movedAddresses, withOrigins } from "./addresses/follow-addresses.js";
 import { ownPorts, type ServedAddresses } from "./addresses/own-ports.js";
+import { watchAddresses } from "./addresses/watch-addresses.js";
 import { ManagerRole } from "./as-manager/manager-role.js";
 import { FormerEngine } from "./as-worker/former-engine.js";
 import { type LeaveManner, Worker } from "./as-worker/worker.js";
@@ -60,6 +62,8 @@ export interface ClusterNodeOptions
    * Called when the cluster has removed this node. The object stays usable until `leave` is done.
    */
   readonly onRemoved: (node: ClusterNode) => void;
+  /** Called when the host has a new address. A node follows it when it starts. */
+  readonly onMoved: (node: ClusterNode) => void;
 }
 
 const MANAGER_WITHOUT_STATE =
@@ -225,6 +229,7 @@ export class ClusterNode {
 
   async #start(): Promise<void> {
     const { entry, founding, identity, logger } = this.#options;
+    this.#followAddresses();
     if (identity.isLocked) logger.warn({}, LOCKED);
     else if (identity.node.role === "manager") {
       // Without its state, a manager waits until the others report its role: it may be demoted.
@@ -262,8 +267,16 @@ export class ClusterNode {
     this.#runLoops(this.#worker);
   }
 
+  #followAddresses(): void {
+    const { addresses } = this.#settings;
+    const interfaces = interfaceAddresses();
+    for (const [former, address] of movedAddresses(addresses, interfaces))
+      this.#options.logger.warn({ former, address }, "following the new address of this host");
+    this.#settings = { ...this.#settings, addresses: followAddresses(addresses, interfaces) };
+  }
+
   #runLoops(worker: Worker): void {
-    const { clock, identity, logger, onFatal, onRemoved, random } = this.#options;
+    const { clock, identity, logger, onFatal, onMoved, onRemoved, random } = this.#options;
     const { signal } = this.#stopping;
     const working = this.#work(worker, signal).catch((error: unknown) => {
       if (!(error instanceof NodeRemovedError)) throw error;
@@ -282,7 +295,11 @@ export class ClusterNode {
     const following = [this.#role.run(signal), this.#rootFollower.run(signal)];
     const { listen } = this.#settings.addresses;
     const answering = answerProbes({ nodeId: identity.node.nodeId, listen, logger }, signal);
-    for (const loop of [working, maintaining, answering, ...following]) {
+    const watching = watchAddresses(
+      { clock, addresses: () => this.#settings.addresses, onMoved: () => onMoved(this) },
+      signal,
+    );
+    for (const loop of [working, maintaining, answering, watching, ...following]) {
       this.#running.push(loop.catch(onFatal));
     }
   }
@@ -320,7 +337,8 @@ export class ClusterNode {
   }
 
   async #save(settings: NodeSettings): Promise<void> {
-    this.#settings = settings;
-    await writeNodeSettings(this.#options.dataDir, settings);
+    const addresses = withOrigins(settings.addresses, interfaceAddresses());
+    this.#settings = { ...settings, addresses };
+    await writeNodeSettings(this.#options.dataDir, this.#settings);
   }
 }

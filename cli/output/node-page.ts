@@ -1,11 +1,13 @@
 /** Renders `skep node inspect --pretty`. */
 import type { Node, NodeDescription } from "../../shared/docker-api/node-spec.js";
+import { shownNetworkFault } from "../../shared/model/node.js";
 import { NANO_CPUS_PER_CPU } from "../../shared/model/resources.js";
 import { capitalized, goTimestamp, humanSize } from "./human.js";
 import { line, page, type PageLine, pairLines, section } from "./page.js";
 
 export function nodePage(node: Node): string {
   const { Spec: spec, Description: description, Status: status, ManagerStatus: manager } = node;
+  const fault = shownNetworkFault(description);
   return page([
     line("ID:\t\t\t", node.ID),
     line("Name:\t\t\t", spec.Name),
@@ -18,6 +20,7 @@ export function nodePage(node: Node): string {
     ` Availability:         \t${capitalized(spec.Availability ?? "")}`,
     ...(status.DrainWaits ?? []).map((wait) => ` Drain waits:\t\t${wait}`),
     line(" Address:\t\t", status.Addr),
+    line(" Network:\t\t", fault && `The node ${fault.Cause}. ${fault.Remedy}`),
     section(
       "Manager Status:",
       manager === undefined

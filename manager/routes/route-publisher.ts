@@ -18,6 +18,7 @@ import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js"
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
 import { changesFormerPorts } from "./core/former-ports.js";
 import { isWantedOrRunning } from "./core/healthy-routers.js";
+import { changesWithdrawals } from "./core/withdrawn-routers.js";
 import { changesMembers } from "./floating/core/floating-groups.js";
 import { routeTable } from "./route-table.js";
 import { RecentTraffic } from "./traffic/recent-traffic.js";
@@ -69,6 +70,7 @@ export class RoutePublisher implements RouterObservations {
       if (router === undefined) return;
       this.#isOutdated ||= events.some((one) => changesFormerPorts(options.store.committed, one));
       this.#isOutdated ||= events.some((one) => changesMembers(options.store.committed, one));
+      this.#isOutdated ||= changesWithdrawals(options.store.committed, events);
       const isOfRouter = ({ after, type }: StoreEvent): boolean =>
         type === "task" && after?.serviceId === router.id;
       if (this.#isOutdated || events.some(isOfRouter)) this.#schedule();

@@ -9,6 +9,7 @@ import type { StoreView } from "../store/core/view.js";
 import { routeCertificates } from "./certificates/route-certificates.js";
 import { claimedRoutes } from "./core/claimed-routes.js";
 import { formerPorts } from "./core/former-ports.js";
+import { withdrawnRouters } from "./core/withdrawn-routers.js";
 import { floatingGroups } from "./floating/core/floating-groups.js";
 import { isInvalidPunycode, readRouteFiles } from "./route-files.js";
 
@@ -42,6 +43,7 @@ export function routeTable(
       return [{ ...served, target: { kind: "closed" } }];
     }
   });
+  const withdrawn = withdrawnRouters(view);
   return {
     lacksLocalCertificate: claimed.some(
       ({ route }) => route.tls.kind === "local" && available.of(route).served === undefined,
@@ -55,6 +57,7 @@ export function routeTable(
     // The visitors of a single host have nowhere else to go.
     drainDelayMs: view.nodes().length > 1 ? routerSettings(view.cluster()?.spec).drainDelay : 0,
     trustedProxies: routerSettings(view.cluster()?.spec).trustedProxies,
+    ...(withdrawn.length > 0 && { withdrawnRouters: withdrawn }),
   };
 }
 

@@ -18,6 +18,8 @@ export interface InterfaceAddress {
   readonly address: string;
   readonly family: "IPv4" | "IPv6";
   readonly internal: boolean;
+  /** The address with its prefix length. */
+  readonly cidr?: string;
   /** It has the form of a floating address, so it may move to another host. */
   readonly mayFloat?: boolean;
 }
@@ -172,6 +174,7 @@ export function interfaceAddresses(interfaces = networkInterfaces()): InterfaceA
       address,
       family,
       internal,
+      ...(cidr !== null && { cidr }),
       mayFloat:
         cidr === rangeOfAddress(address) &&
         subnets.some((one) => offsetIn(one, address) !== undefined),

@@ -22,6 +22,16 @@ export type EngineKind = "docker" | "process";
 
 const Address = Type.Object({ host: Type.String(), port: Type.Integer() });
 
+/** Where this host had one of the node's addresses when it first used it. */
+const AddressOrigin = Type.Object({
+  address: Type.String(),
+  cidr: Type.String(),
+  interfaceName: Type.String(),
+  /** The other addresses of the host at that time, which have other purposes. */
+  others: Type.Array(Type.String()),
+});
+export type AddressOrigin = Static<typeof AddressOrigin>;
+
 const NodeAddresses = Type.Object({
   listen: Address,
   /** Set by the user. Absent: detected by the managers or by this host. */
@@ -30,6 +40,8 @@ const NodeAddresses = Type.Object({
   found: Type.Optional(Type.String()),
   /** Address for traffic between tasks. Absent: the advertised address. */
   dataPath: Type.Optional(Type.String()),
+  /** Releases up to 0.4.0 do not write it. */
+  origins: Type.Optional(Type.Array(AddressOrigin)),
   /** Command line values at that time, to detect later changes. */
   daemon: Type.Object({ listen: Address, advertise: Type.Optional(Type.String()) }),
 });

@@ -41,7 +41,7 @@ import { NodeRemoval } from "./node-removal.js";
 
 export interface NodeLifecycleOptions
   extends
-    Omit<ClusterNodeOptions, keyof EntryOptions | "callTimeout" | "onRemoved">,
+    Omit<ClusterNodeOptions, keyof EntryOptions | "callTimeout" | "onMoved" | "onRemoved">,
     Omit<AddressOptions, "clock" | "logger"> {
   readonly engine: EngineKind;
   /** Called before the host enters a cluster; replaces these options. */
@@ -78,6 +78,7 @@ export class NodeLifecycle implements SwarmLifecycle {
   #node: ClusterNode | undefined;
   #former: FormerNode | undefined;
   #pending: Promise<unknown> | undefined;
+  #restarted: Promise<void> | undefined;
   /** Nodes that exist in the cluster although this host failed to join: the next one replaces them. */
   #failedJoins: readonly NodeId[] = [];
   /** Outlasts a failed join, so that the next one waits longer. */
@@ -239,6 +240,7 @@ export class NodeLifecycle implements SwarmLifecycle {
   }
 
   async close(ending: "daemon" | "host" = "daemon"): Promise<void> {
+    await this.#restarted;
     await this.#stopRemoval();
     await this.#node?.close();
     if (ending === "host") await this.#node?.reportShutdown();
@@ -302,7 +304,18 @@ export class NodeLifecycle implements SwarmLifecycle {
       ...entry,
       callTimeout: this.#callTimeout,
       onRemoved: (node) => this.#onRemoved(node),
+      onMoved: (node) => this.#restart(node),
     });
+  }
+
+  /** Tasks keep running. If the node cannot start again, skepd ends, as it does in `resume`. */
+  #restart(node: ClusterNode): void {
+    if (this.#pending !== undefined || this.#removal !== undefined) return;
+    this.#restarted = this.#exclusively(ALREADY_LEAVING, async () => {
+      await node.close();
+      const { identity, settings } = node;
+      this.#node = await this.#start({ identity, settings, entry: "again" });
+    }).catch(this.#options.onFatal);
   }
 
   /** The cluster removed this node: stops its tasks. */

@@ -66,6 +66,18 @@ export const EngineDescription = struct({
 });
 export type EngineDescription = Static<typeof EngineDescription>;
 
+/** What a host cannot repair by itself. */
+export const NetworkFault = reply(
+  {
+    /** A phrase that follows the node's name, without a final period. */
+    Cause: Text,
+    /** Whole sentences. Each command is between backticks. */
+    Remedy: Text,
+  },
+  {},
+);
+export type NetworkFault = Static<typeof NetworkFault>;
+
 /** Extension to Docker's API. */
 export const NetworkDescription = struct({
   /** Address for the overlay traffic of this host, if it differs from the node's address. */
@@ -78,6 +90,10 @@ export const NetworkDescription = struct({
   SpentKey: Uint32,
   /** Its tasks search their networks for a name in the managers' order. Releases up to 0.4.0 use the order of the ids. */
   LookupOrder: Flag,
+  /** The host cannot apply its network state, so no task with networks can start on it. */
+  Fault: NetworkFault,
+  /** The host's firewall is in the way of some tasks. Others may work, so the node stays in use. */
+  FirewallFault: NetworkFault,
 });
 export type NetworkDescription = Static<typeof NetworkDescription>;
 

@@ -2,7 +2,7 @@
  * A node: one host. The user sets its spec (role, availability, labels), the host reports its
  * description, and the managers observe its status.
  */
-import type { NodeDescription, NodeSpec } from "../docker-api/node-spec.js";
+import type { NetworkFault, NodeDescription, NodeSpec } from "../docker-api/node-spec.js";
 import type { NodeId } from "./ids.js";
 import { canonicalAddress } from "./ip-address.js";
 import type { NetworkAddresses } from "./network.js";
@@ -132,6 +132,18 @@ export function releaseOf({ Release }: NodeDescription): string {
 
 export function isDown(node: Node | undefined): boolean {
   return node?.status.state === "down";
+}
+
+/** Such a node gets no tasks with networks, and only the traffic that no other node can serve. */
+export function hasNetworkFault(node: Node | undefined): boolean {
+  return node?.description?.Network?.Fault !== undefined;
+}
+
+/** The fault to show to users: the graver one, if the host has two. */
+export function shownNetworkFault(
+  description: NodeDescription | undefined,
+): NetworkFault | undefined {
+  return description?.Network?.Fault ?? description?.Network?.FirewallFault;
 }
 
 /** The state stores these messages of a status, so they never change. */

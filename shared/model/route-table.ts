@@ -1,7 +1,7 @@
 /** What the leader sends to the nodes that run a router, and what these report back. */
 import type { CanarySettings } from "./canary.js";
 import type { FloatingGroup } from "./floating-address.js";
-import type { ServiceId } from "./ids.js";
+import type { NodeId, ServiceId } from "./ids.js";
 import type { Route } from "./route.js";
 import type { RevisionTraffic, RouteTraffic } from "./traffic.js";
 
@@ -18,6 +18,8 @@ export interface RouteTable {
   readonly trustedProxies: readonly string[];
   /** How long a router is unhealthy before it stops. Absent before release 0.4.0. */
   readonly drainDelayMs?: number;
+  /** The nodes whose routers are unhealthy because of a network fault. Absent if there are none. */
+  readonly withdrawnRouters?: readonly NodeId[];
 }
 
 export interface ServedRoute extends Pick<Route, "host" | "path"> {

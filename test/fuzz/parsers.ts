@@ -63,6 +63,8 @@ import { BuildOutput } from "../../worker/disk/core/build-output.js";
 import { volumeMounts } from "../../worker/disk/core/volume-mounts.js";
 import { FrameParser, TerminalParser } from "../../worker/engine/docker/log-entries.js";
 import { LengthPrefixed } from "../../worker/network/dns/dns-forward.js";
+import { blockingChain } from "../../worker/network/firewall/core/blocking-chain.js";
+import { parseEngineRules } from "../../worker/network/firewall/core/engine-rules.js";
 
 export interface ParserCase {
   readonly name: string;
@@ -288,6 +290,16 @@ export const PARSERS: readonly ParserCase[] = [
       reader.write(latin1(text));
       reader.end();
     },
+  },
+  {
+    name: "rules of iptables",
+    parts: `*filter ⏎ ␣ :DOCKER -A FORWARD POSTROUTING -o docker0 -j MASQUERADE`,
+    parse: parseEngineRules,
+  },
+  {
+    name: "chains of nftables",
+    parts: `\tchain ␣ a { ⏎ \t} hook forward policy drop accept "`,
+    parse: (text) => blockingChain(text, "filtered"),
   },
   {
     name: "pax headers",

@@ -3,7 +3,7 @@
  * be lost after they took effect, as when an engine is killed. Tests can make containers exit, fail
  * their health check or disappear.
  */
-import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
+import type { NetworkFault, NodeDescription } from "../../shared/docker-api/node-spec.js";
 import {
   EngineUnavailableError,
   ImageUnavailableError,
@@ -63,6 +63,7 @@ export class SimulatedEngine implements Engine {
     Hostname: "simulated",
     Platform: { OS: "linux", Architecture: "x86_64" },
   };
+  #networkFault: NetworkFault | undefined;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #tasks = new Map<TaskId, TaskObservation>();
@@ -149,6 +150,12 @@ export class SimulatedEngine implements Engine {
     this.#emit("gone");
   }
 
+  /** While it has a fault, the host prepares no task with networks. */
+  setNetworkFault(fault: NetworkFault | undefined): void {
+    this.#networkFault = fault;
+    this.#emit({ kind: "resync" });
+  }
+
   hang(): void {
     this.availability = "hung";
   }
@@ -164,11 +171,15 @@ export class SimulatedEngine implements Engine {
 
   async describe(signal: AbortSignal): Promise<NodeDescription> {
     await this.#answer(signal);
-    return this.description;
+    if (this.#networkFault === undefined) return this.description;
+    const Network = { ...this.description.Network, Fault: this.#networkFault };
+    return { ...this.description, Network };
   }
 
   async prepare(run: TaskRun, signal: AbortSignal): Promise<TaskObservation> {
     const { taskId } = run;
+    if (this.#networkFault !== undefined && (run.networkIds ?? []).length > 0)
+      throw new EngineUnavailableError(`the networks of task ${taskId} are not set up yet`);
     const life = this.behaviourOf(run);
     if (life.prepareMs > 0) await this.#clock.sleep(life.prepareMs, signal);
     return await this.#act({ kind: "prepare", taskId }, signal, () => {

@@ -6,6 +6,7 @@ import { FIRST_DISTRIBUTED_SEED, FIRST_DRAIN_SEED } from "./volumes/workloads.js
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
 import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
 import { FIRST_MINIMUM_SEED } from "./whole/minimums.js";
+import { FIRST_NETWORK_FAULT_SEED } from "./whole/network-faults.js";
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
 import { FIRST_ONE_OFF_SEED } from "./whole/one-off-clients.js";
 import { FIRST_PRIMARY_SEED } from "./whole/primaries.js";
@@ -33,6 +34,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_ONE_OFF_SEED, 3),
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 1),
     ...seedRange(FIRST_MINIMUM_SEED, 3),
+    ...seedRange(FIRST_NETWORK_FAULT_SEED, 3),
   ],
   release: [
     ...seedRange(1, 120),
@@ -44,6 +46,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_ONE_OFF_SEED, 20),
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 20),
     ...seedRange(FIRST_MINIMUM_SEED, 20),
+    ...seedRange(FIRST_NETWORK_FAULT_SEED, 20),
   ],
 };
 

@@ -13,10 +13,8 @@ import { join } from "node:path";
 
 import { pause } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
-import { backOffMs } from "../../shared/core/back-off.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { NetworkDescription } from "../../shared/docker-api/node-spec.js";
-import { isBug } from "../../shared/errors/bugs.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
@@ -28,6 +26,7 @@ import { dnsState, networkNames } from "./dns/core/dns-state.js";
 import { withRouterNames } from "./dns/core/router-names.js";
 import type { DnsServerSupervisor } from "./dns/dns-server-supervisor.js";
 import { DriftRepairer } from "./drift-repairer.js";
+import { FirewallKeeper } from "./firewall/firewall-keeper.js";
 import { HostTasks } from "./host-tasks.js";
 import { IngressReconciler } from "./ingress/ingress-reconciler.js";
 import { HostRoutes } from "./kernel/host-routes.js";
@@ -38,18 +37,15 @@ import type { NetworkPlane, TaskDnsConfig, TaskNetwork } from "./network-plane.j
 import { NetworkStateFile } from "./network-state-file.js";
 import { OverlayReconciler } from "./overlay/overlay-reconciler.js";
 import { reattachVeths } from "./overlay/reattach-veths.js";
+import { PassFailures } from "./pass-failures.js";
 import { ConnectionResetter } from "./resets/connection-resetter.js";
 import { TaskFiles } from "./task-files.js";
 import { VipReconciler } from "./vip/vip-reconciler.js";
 
 /** Upper bound of a single wait; correctness does not depend on it. */
 const WAIT_LIMIT_MS = 15_000;
-/** Backoff after a failed pass. */
-const RETRY = { firstMs: 200, limitMs: 5_000 };
 /** Delay before a failed namespace is programmed again, unless its task has ended. */
 const NAMESPACE_RETRY_MS = 1_000;
-/** An engine changes many rules at once. */
-const FIREWALL_DELAY_MS = 100;
 /** How long a task waits for its networks, which arrive with its assignment or just before. */
 const NETWORKS_LIMIT_MS = 10_000;
 const HOST_RESOLV_CONF = "/etc/resolv.conf";
@@ -88,11 +84,9 @@ export class HostNetwork implements NetworkPlane {
   /** Last applied state; a pass is due while it differs from the desired one. */
   #applied: NodeNetworks | undefined;
   #isPassDue = false;
-  /** The host's firewall has changed; collects changes for a moment. */
-  #firewallTimer: Timer | undefined;
-  #isFirewallDue = false;
+  readonly #firewall: FirewallKeeper;
   readonly #checks: DriftCheckSchedule;
-  #failures = 0;
+  readonly #failures: PassFailures;
   #retry: Timer | undefined;
   readonly #requests = new Wakeup();
   readonly #passes = new Wakeup();
@@ -126,6 +120,14 @@ export class HostNetwork implements NetworkPlane {
       this.#logger,
       options.measurements?.networkRepairs,
     );
+    const onFaultChanged = (): void => this.#routes.markChanged();
+    const reporting = { ...options, logger: this.#logger, onFaultChanged };
+    this.#failures = new PassFailures(reporting);
+    this.#firewall = new FirewallKeeper({
+      ...reporting,
+      repairOwnChains: (applied) => this.#driftRepair.repairFirewall(applied),
+      onDue: () => this.#requests.wake(),
+    });
   }
 
   /** Answers the names of this host's tasks. */
@@ -174,21 +176,23 @@ export class HostNetwork implements NetworkPlane {
     const watchingHost = watchHost(watching, {
       desired: () => this.#overlay.desired,
       onHint,
-      onRules: () => this.#requestFirewallRepair(),
+      onRules: () => this.#firewall.markChanged(),
       onHostRoute: () => this.#routes.markChanged(),
     });
     this.#isPassDue = true;
+    this.#firewall.markChanged();
     while (!signal.aborted) {
       const waitMs = this.#checks.dueMs - clock.nowMs();
       const lookMs = this.#checks.lookDueMs - clock.nowMs();
-      if (this.#isFirewallDue) await this.#withRetry(() => this.#repairFirewall(), signal);
+      if (this.#firewall.isDue)
+        await this.#withRetry(() => this.#firewall.repair(this.#applied), signal);
       else if (waitMs <= 0) await this.#withRetry(() => this.#checkDrift(), signal);
       else if (this.#isDue()) await this.#withRetry(() => this.#applyPending(), signal);
       else if (lookMs <= 0) await this.#lookAtTasks();
       else await this.#waitForRequest(Math.min(waitMs, lookMs), signal);
     }
     this.#retry?.cancel();
-    this.#firewallTimer?.cancel();
+    this.#firewall.stop();
     this.#resets.stop();
     await watchingHost;
     this.#overlay.closeIdle();
@@ -216,7 +220,17 @@ export class HostNetwork implements NetworkPlane {
   async describe(): Promise<NetworkDescription> {
     const { spentKey: SpentKey } = this.#overlay;
     const routes = await this.#routes.describe();
-    return { ...routes, ...(SpentKey !== undefined && { SpentKey }), LookupOrder: true };
+    return {
+      ...routes,
+      ...(SpentKey !== undefined && { SpentKey }),
+      LookupOrder: true,
+      ...(this.#failures.fault && { Fault: this.#failures.fault }),
+      ...(this.#firewall.fault && { FirewallFault: this.#firewall.fault }),
+    };
+  }
+
+  reportEngineFirewall(refusal: string | undefined): void {
+    this.#firewall.reportEngine(refusal);
   }
 
   waitForDescriptionChange(signal: AbortSignal): Promise<void> {
@@ -276,22 +290,11 @@ export class HostNetwork implements NetworkPlane {
 
   /** Failures are retried with backoff, and with a full pass. */
   async #withRetry(act: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    try {
-      await act();
-      this.#failures = 0;
-    } catch (cause) {
-      // A full disk or a refused change may be temporary, and must not stop the tasks.
-      if (!(cause instanceof Error)) throw cause;
-      this.#options.measurements?.networkFailures.inc();
-      this.#logger[this.#failures === 0 ? "warn" : "debug"](
-        { reason: cause.message, ...(isBug(cause) && { error: cause }) },
-        "failed to apply the network state",
-      );
-      const delayMs = backOffMs(RETRY, ++this.#failures);
-      this.#isPassDue = true;
-      this.#checks.hintHost();
-      await pause(this.#options.clock, delayMs, signal);
-    }
+    const delayMs = await this.#failures.attempt(act);
+    if (delayMs === undefined) return;
+    this.#isPassDue = true;
+    this.#checks.hintHost();
+    await pause(this.#options.clock, delayMs, signal);
   }
 
   /** A function, because the value changes during awaits. */
@@ -310,7 +313,7 @@ export class HostNetwork implements NetworkPlane {
     if (node === undefined) return;
     const { clock, measurements } = this.#options;
     const startMs = clock.nowMs();
-    await this.#program(node);
+    await this.#failures.judge(this.#program(node));
     measurements?.networkPasses.observe((clock.nowMs() - startMs) / SECOND_MS);
     this.#applied = node;
     this.#onApplied.get(node)?.();
@@ -341,19 +344,6 @@ export class HostNetwork implements NetworkPlane {
     const repairs = await this.#overlay.repair(node);
     // A recreated bridge has lost its ports.
     if (repairs.length > 0) await reattachVeths(this.#options.kernel, node, this.#addresses.pids());
-  }
-
-  #requestFirewallRepair(): void {
-    this.#firewallTimer ??= this.#options.clock.after(FIREWALL_DELAY_MS, () => {
-      this.#firewallTimer = undefined;
-      this.#isFirewallDue = true;
-      this.#requests.wake();
-    });
-  }
-
-  async #repairFirewall(): Promise<void> {
-    this.#isFirewallDue = false;
-    if (this.#applied !== undefined) await this.#driftRepair.repairFirewall(this.#applied);
   }
 
   async #lookAtTasks(): Promise<void> {

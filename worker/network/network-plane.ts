@@ -41,6 +41,8 @@ export interface NetworkPlane {
   describe(): Promise<NetworkDescription>;
   /** Resolves once the description may have changed since the last call, or `signal` aborts. */
   waitForDescriptionChange(signal: AbortSignal): Promise<void>;
+  /** @param refusal the engine's error if it cannot write its firewall rules; undefined once it may again */
+  reportEngineFirewall(refusal: string | undefined): void;
   /** Ids of all networks that this node has a part in. */
   networkIds(): ReadonlySet<string>;
   /**

@@ -242,3 +242,11 @@ describe("the drain delay", () => {
     expect([await after(61_000), await waited]).toEqual([STOPS, 60_000]);
   });
 });
+
+test("a router is unhealthy while the leader withdraws it", async () => {
+  const { after, health } = world("m1 m2 m3");
+  health.followTable({ withdrawnRouters: ["m1" as NodeId] });
+  expect(await after(5_000)).toBe("the network of its node does not work");
+  health.followTable({ withdrawnRouters: ["m2" as NodeId] });
+  expect(await after(100)).toBe("");
+});

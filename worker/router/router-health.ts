@@ -7,6 +7,7 @@ import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import type { TaskId } from "../../shared/model/ids.js";
+import type { RouteTable } from "../../shared/model/route-table.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { HealthFiles } from "./health-files.js";
 import { PartitionWatch, type PartitionWatchOptions } from "./partition-watch.js";
@@ -48,6 +49,7 @@ export class RouterHealth {
   #cutOff: string | undefined;
   /** `inherited`: whatever an earlier `skepd` has left in the kernel. */
   #networks: "current" | "inherited" | "missing" | "outdated" = "inherited";
+  #isWithdrawn = false;
   #catchUpEndMs = 0;
   #reason = "";
 
@@ -76,6 +78,13 @@ export class RouterHealth {
   networksApplied(): void {
     if (this.#networks === "current") return;
     this.#networks = "current";
+    void this.#publish();
+  }
+
+  followTable({ withdrawnRouters = [] }: Pick<RouteTable, "withdrawnRouters">): void {
+    const isWithdrawn = withdrawnRouters.includes(this.#options.nodeId);
+    if (isWithdrawn === this.#isWithdrawn) return;
+    this.#isWithdrawn = isWithdrawn;
     void this.#publish();
   }
 
@@ -146,6 +155,7 @@ export class RouterHealth {
     const { caddies, clock } = this.#options;
     if (caddies.size === 0) return "";
     if ([...caddies.keys()].every((id) => this.#leaving.has(id))) return "it is about to stop";
+    if (this.#isWithdrawn) return "the network of its node does not work";
     const isBehind = this.#networks === "outdated" && clock.nowMs() < this.#catchUpEndMs;
     const lacksNetworks = isBehind || this.#networks === "missing";
     return this.#cutOff ?? (lacksNetworks ? "it waits for the state of the networks" : "");

@@ -87,6 +87,7 @@ export class Router {
 
   setTable(table: RouteTable): void {
     this.#table = table;
+    this.health.followTable(table);
     this.traffic.counter.countFor(table.routes);
     this.#serveAfter(0);
   }

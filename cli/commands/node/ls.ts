@@ -1,6 +1,7 @@
 /** `skep node ls`: lists the nodes of the swarm and marks this one. */
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { TLSInfo } from "../../../shared/docker-api/tls-info.js";
+import { shownNetworkFault } from "../../../shared/model/node.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { printLine } from "../../context.js";
 import { filter, filterQuery } from "../../flags/filter.js";
@@ -74,8 +75,11 @@ export const listCommand = defineCommand({
     if (ids === "only") return;
     for (const { Description, ID, Status } of nodes) {
       // For other nodes, the state says enough.
-      if (Status.State !== "ready" || !Status.Message) continue;
-      printLine(stderr, `WARNING: ${Description.Hostname ?? ID} ${Status.Message}`);
+      if (Status.State !== "ready") continue;
+      const name = Description.Hostname ?? ID;
+      if (Status.Message) printLine(stderr, `WARNING: ${name} ${Status.Message}`);
+      const fault = shownNetworkFault(Description);
+      if (fault) printLine(stderr, `WARNING: ${name} ${fault.Cause}. ${fault.Remedy}`);
     }
   },
 });

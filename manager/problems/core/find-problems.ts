@@ -8,6 +8,7 @@ import { findDueReboots } from "./rules/due-reboots.js";
 import { findFailingRoutes } from "./rules/failing-routes.js";
 import { findMemoryKills } from "./rules/node-memory.js";
 import { findFullDisks } from "./rules/full-disks.js";
+import { findNetworkFaults } from "./rules/node-network.js";
 import { findFailingCertificates } from "./rules/route-certificates.js";
 import { findFailingServices } from "./rules/services.js";
 import { findUndoneReleases } from "./rules/undone-releases.js";
@@ -18,6 +19,7 @@ const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding
   findDueReboots,
   findWeakQuorum,
   findMemoryKills,
+  findNetworkFaults,
   findFailingServices,
   findFailingRoutes,
   findUndoneReleases,

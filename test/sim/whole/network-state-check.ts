@@ -4,7 +4,9 @@
  * second of the last change.
  */
 import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { isCanary } from "../../../shared/model/canary.js";
 import type { TaskId } from "../../../shared/model/ids.js";
+import { hasNetworkFault } from "../../../shared/model/node.js";
 import type { OverlayNetwork } from "../../../shared/model/node-networks.js";
 import { isRouted } from "../../../shared/model/route.js";
 import { isRouter } from "../../../shared/model/router.js";
@@ -25,6 +27,8 @@ export class NetworkStateCheck implements Check {
   /** When the task last started or stopped serving. */
   readonly #changedMs = new Map<TaskId, number>();
   readonly #wasUnready = new Set<TaskId>();
+  /** The tasks on nodes with a network fault whose connections another task can take. */
+  #avoided: ReadonlySet<TaskId> = new Set();
   #nextMs = 0;
   /** A router is on the networks of routed services. Both sets include former ones. */
   readonly #routers = new Set<string>();
@@ -57,6 +61,32 @@ export class NetworkStateCheck implements Check {
         for (const task of view.tasksOfNode(id)) this.#changedMs.set(task.id, nowMs);
       }
     }
+    this.#updateAvoided();
+  }
+
+  #updateAvoided(): void {
+    const { nowMs, view } = this.#context;
+    const affected = view
+      .nodes()
+      .filter(hasNetworkFault)
+      .flatMap(({ id }) => view.tasksOfNode(id));
+    const avoided = new Set(
+      affected.filter((task) => this.#hasSubstitute(task)).map(({ id }) => id),
+    );
+    for (const id of [...avoided, ...this.#avoided])
+      if (avoided.has(id) !== this.#avoided.has(id)) this.#changedMs.set(id, nowMs);
+    this.#avoided = avoided;
+  }
+
+  #hasSubstitute(task: Task): boolean {
+    const { view } = this.#context;
+    const service = view.service(task.serviceId);
+    if (service === undefined) return false;
+    return view
+      .tasksOfService(service.id)
+      .filter((other) => other.addresses !== undefined && this.#serves(other))
+      .filter((other) => isCanary(service, other) === isCanary(service, task))
+      .some(({ nodeId }) => !hasNetworkFault(nodeId && view.node(nodeId)));
   }
 
   tick(): void {
@@ -108,7 +138,7 @@ export class NetworkStateCheck implements Check {
         const isReused = !living.includes(task) && own.some((address) => held.has(address));
         if (own.length === 0 || isReused) continue;
         const isNamed = own.some((address) => (primaryOf?.members ?? backends).includes(address));
-        if (isNamed === this.#serves(task)) continue;
+        if (isNamed === (this.#serves(task) && !this.#avoided.has(task.id))) continue;
         const detail = `on ${name}, ${task.id} (${task.desired}/${task.status.state}) is ${isNamed ? "" : "not "}behind its service on ${network.name}`;
         this.#context.reportViolation("names resolve to running tasks", detail);
       }

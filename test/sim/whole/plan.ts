@@ -11,6 +11,7 @@ import { ELECTION_FAULTS, FAULTS } from "./faults.js";
 import { FLOATING_REQUESTS, hasFloating } from "./floating-addresses.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { hasMinimums, MINIMUM_REQUESTS } from "./minimums.js";
+import { hasNetworkFaults, NETWORK_FAULTS } from "./network-faults.js";
 import { hasPrimaries, PRIMARY_REQUESTS } from "./primaries.js";
 import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import { CANARY_REQUESTS, FIRST_CANARY_SEED, USER_REQUESTS } from "./user-requests.js";
@@ -68,6 +69,7 @@ export function planOf(seed: number): Plan {
     always.push(...Object.keys(MINIMUM_REQUESTS), "set minimums", "activate all", "force");
   if (hasPrimaries(seed))
     always.push(...Object.keys(PRIMARY_REQUESTS).flatMap((kind) => [kind, kind, kind]));
+  if (hasNetworkFaults(seed)) always.push(...Object.keys(NETWORK_FAULTS));
   if (hasRoutes(seed)) always.push(...Object.keys(ROUTE_REQUESTS), ...Object.keys(ROUTE_REQUESTS));
   return {
     seed,

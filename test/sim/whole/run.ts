@@ -26,6 +26,7 @@ import {
 import { behaviourOf } from "./images.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { MINIMUM_REQUESTS } from "./minimums.js";
+import { NETWORK_FAULTS } from "./network-faults.js";
 import { networkRequests } from "./networks.js";
 import { oneOffClients } from "./one-off-clients.js";
 import type { Plan, PlannedEvent } from "./plan.js";
@@ -250,7 +251,7 @@ class Run {
 
   #runEvent({ kind, number }: PlannedEvent): void {
     const random = seededRandom(`whole ${this.#plan.seed}/happening ${number}`);
-    const fault = FAULTS[kind] ?? MANAGER_FAULTS[kind];
+    const fault = FAULTS[kind] ?? MANAGER_FAULTS[kind] ?? NETWORK_FAULTS[kind];
     const request =
       USER_REQUESTS[kind] ??
       CANARY_REQUESTS[kind] ??

@@ -323,6 +323,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     // After an engine upgrade the API version may differ, and its configuration after a restart.
     await this.describe(signal);
     this.#creator.logs.engineRestarted();
+    this.#networks?.plane.reportEngineFirewall(undefined);
     const sinceMs = this.#clock.wallMs();
     const events = containerEvents(this.#client, { identity: this.#identity, sinceMs }, signal);
     this.#nextListMs = this.#clock.nowMs() + LIST_PERIOD_MS;

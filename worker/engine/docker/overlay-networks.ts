@@ -33,6 +33,7 @@ import { networkLabels, networkOf, ownLabels } from "./container-labels.js";
 
 /** Part of the error message in all engine versions so far. */
 const OVERLAPS = /overlap/;
+const FIREWALL_FAILED = /ip6?tables|nftables|firewalld/i;
 const BRIDGE_OPTION = "com.docker.network.bridge.name";
 /** First minor API version (Engine 28.0) with the gateway mode `nat-unprotected`. */
 const UNPROTECTED_SINCE_MINOR = 48;
@@ -204,16 +205,27 @@ export class OverlayNetworks {
     const api = await this.#client.negotiate(signal);
     const body = networkConfig(attachment, bridge, this.#identity, api);
     try {
-      await docker.createNetwork(body);
+      await this.#create(body, signal);
     } catch (cause) {
       if (!(cause instanceof EngineResponseError) || !OVERLAPS.test(cause.message)) throw cause;
       // The conflicting network may be one of ours that is not used any more.
       await this.prune(signal);
       // Another caller may be removing it. Its subnet is taken until that has ended.
       await Promise.allSettled(this.#prunes);
-      await docker.createNetwork(body);
+      await this.#create(body, signal);
     }
     return engineNetworkName(attachment, bridge);
+  }
+
+  async #create(body: NetworkCreateOptions, signal: AbortSignal): Promise<void> {
+    try {
+      await dockerodeOf(this.#client, signal).createNetwork(body);
+      this.plane.reportEngineFirewall(undefined);
+    } catch (cause) {
+      if (cause instanceof EngineResponseError && FIREWALL_FAILED.test(cause.message))
+        this.plane.reportEngineFirewall(cause.message);
+      throw cause;
+    }
   }
 
   /** The engine networks on the bridge of this cluster network. */

@@ -21,8 +21,18 @@ import {
 } from "./core/overlay-state.js";
 
 interface KnownState {
+  readonly underlayAddress: string;
   readonly state: OverlayState;
   readonly underlayMtu: number;
+}
+
+export class MissingAddressError extends FailedPreconditionError {
+  readonly address: string;
+
+  constructor(address: string) {
+    super(`this host has no interface with the address ${address}, which the other nodes send to`);
+    this.address = address;
+  }
 }
 
 export class OverlayReconciler {
@@ -41,10 +51,11 @@ export class OverlayReconciler {
   }
 
   /**
-   * @throws FailedPreconditionError if no interface of this host has the underlay address
+   * @throws MissingAddressError if no interface of this host has the underlay address
    * @throws KernelRefusedError after which the kernel's state is read again
    */
   async apply(node: NodeNetworks): Promise<void> {
+    if (this.#known?.underlayAddress !== node.underlay.address) this.#known = undefined;
     const { state, underlayMtu } = this.#known ?? (await this.#read(node));
     await this.#change(state, node, underlayMtu);
   }
@@ -93,11 +104,16 @@ export class OverlayReconciler {
     const listing = await this.#kernel.listOverlay(hasIpv6 ? "both" : "ipv4");
     const link = listing.links.find((one) => hasAddress(one, underlay.address));
     if (link === undefined && networks.length > 0) {
-      throw new FailedPreconditionError(
-        `this host has no interface with the address ${underlay.address}, which the other nodes send to`,
-      );
+      // Passes must fail too, so that the node reports it. A host without peers works all the same.
+      const peers = networks.flatMap((network) => network.peers);
+      if (peers.some((peer) => peer.underlay !== underlay.address)) this.#known = undefined;
+      throw new MissingAddressError(underlay.address);
     }
-    return { state: parseOverlay(listing), underlayMtu: link?.mtu ?? 0 };
+    return {
+      underlayAddress: underlay.address,
+      state: parseOverlay(listing),
+      underlayMtu: link?.mtu ?? 0,
+    };
   }
 
   async #change(present: OverlayState, node: NodeNetworks, underlayMtu: number): Promise<Repairs> {
@@ -110,7 +126,7 @@ export class OverlayReconciler {
     const encryption = await this.#encryption.apply(node);
     await this.#execute(batches);
     await this.#encryption.removeOutdated();
-    this.#known = { state: desired, underlayMtu };
+    this.#known = { underlayAddress: node.underlay.address, state: desired, underlayMtu };
     return [...encryption, ...batches.links, ...batches.forwarding, ...batches.neighbours];
   }
 

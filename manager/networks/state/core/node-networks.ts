@@ -15,6 +15,7 @@ import {
 } from "../../../../shared/model/network.js";
 import type { NetworkKey } from "../../../../shared/model/network-key.js";
 import {
+  hasNetworkFault,
   hasNetworkPlugin,
   isDown,
   type Node,
@@ -107,7 +108,7 @@ export class NodeNetworksIndex {
         return;
       case "node":
         this.#observeNode(event.before, event.after);
-        if (isDown(event.before) !== isDown(event.after)) this.#markTasksOf(event, view);
+        if (changesReachability(event.before, event.after)) this.#markTasksOf(event, view);
         return;
       case "attachment":
         this.#markAttachment(event.before, event.after);
@@ -335,6 +336,10 @@ function isSameNetwork(before: OverlayNetwork, after: OverlayNetwork | undefined
 function hasSameDataPath(before: Cluster | undefined, after: Cluster | undefined): boolean {
   const hasSameKeys = before?.networkKeys === after?.networkKeys;
   return hasSameKeys && dataPathOf(before).port === dataPathOf(after).port;
+}
+
+function changesReachability(before: Node | undefined, after: Node | undefined): boolean {
+  return isDown(before) !== isDown(after) || hasNetworkFault(before) !== hasNetworkFault(after);
 }
 
 function hasOverlays(node: Node | undefined): boolean {

@@ -26,7 +26,7 @@ import {
   type NetworkAddresses,
   overlayTargets,
 } from "../../../../shared/model/network.js";
-import { isDown, nodeHostname } from "../../../../shared/model/node.js";
+import { hasNetworkFault, isDown, nodeHostname } from "../../../../shared/model/node.js";
 import type {
   Endpoint,
   IngressPort,
@@ -68,7 +68,8 @@ export const NO_ENDPOINTS: ServiceEndpoints = { networks: new Map(), ports: [] }
 /** Tasks are sorted by id; ports are in the service's order. */
 export function endpointsOfService(view: StoreView, serviceId: ServiceId): ServiceEndpoints {
   const tasks = view.tasksOfService(serviceId).filter(hasActiveEndpoint);
-  const placed = tasks.map(toPlacedTask(view, tasks.some(isServing) ? isServing : waitsForHold));
+  const serves = tasks.some(isServing) ? isServing : waitsForHold;
+  const placed = avoidNetworkFaults(view, serviceId, tasks.map(toPlacedTask(view, serves)));
   const networkIds = new Set([
     ...placed.flatMap(({ task }) => (task.addresses ?? []).map(({ networkId }) => networkId)),
     ...specNetworks(view, serviceId),
@@ -126,7 +127,10 @@ export function isServing(task: Task): boolean {
 
 /** Whether the event may take connections from an endpoint that had them. */
 export function removesEndpoints({ after, before, type }: StoreEvent): boolean {
-  if (type === "node") return !isDown(before) && isDown(after);
+  if (type === "node")
+    return (
+      (!isDown(before) && isDown(after)) || (!hasNetworkFault(before) && hasNetworkFault(after))
+    );
   if (type !== "task" || before === undefined || !hasEndpoints(before) || !isServing(before))
     return false;
   return after === undefined || !isServing(after) || after.status.role !== before.status.role;
@@ -169,6 +173,27 @@ function toPlacedTask(
     const names = [taskName(view, task), containerId, hostname];
     return { task, names: names.filter((name) => name !== undefined), state };
   };
+}
+
+/**
+ * A task on a node with a network fault gets no new connections if another task can take them.
+ * Otherwise it keeps them, because its host may still work with the state that it applied last.
+ */
+function avoidNetworkFaults(
+  view: StoreView,
+  serviceId: ServiceId,
+  placed: readonly PlacedTask[],
+): readonly PlacedTask[] {
+  const service = view.service(serviceId);
+  const isAffected = ({ task }: PlacedTask): boolean => hasNetworkFault(view.node(task.nodeId));
+  if (service === undefined || !placed.some(isAffected)) return placed;
+  const poolOf = ({ task }: PlacedTask): string => (isCanary(service, task) ? "canary" : "main");
+  const substitutes = placed.filter((one) => one.state === "serving" && !isAffected(one));
+  const servedPools = new Set(substitutes.map(poolOf));
+  return placed.map((one) => {
+    const hasSubstitute = servedPools.has(poolOf(one)) && one.task.status.role?.claim !== "primary";
+    return isAffected(one) && hasSubstitute ? { ...one, state: "silent" } : one;
+  });
 }
 
 /** The host name that the service's spec gives the task's container, as its engine expands it. */

@@ -6,6 +6,7 @@ import { isJob } from "../../../../shared/model/service.js";
 import { isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { isTerminal, type ObservedState } from "../../../../shared/model/task-state.js";
 import type { Action } from "../../orchestrator/core/action.js";
+import { waitsForNetwork } from "../../orchestrator/core/node-eligibility.js";
 import { startDelayMs } from "../../orchestrator/core/restart.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import {
@@ -103,6 +104,7 @@ function evictionReason(task: Task, context: ServiceContext): string | undefined
     case "lost":
       return node === undefined ? `node ${name} was removed` : `${name} is down`;
     case "leaving":
+      if (waitsForNetwork(task, node)) return `the network of ${name} does not work`;
       return node !== undefined && nodeAvailability(node) === "drain"
         ? `${name} is drained`
         : `${name} no longer satisfies its constraints`;

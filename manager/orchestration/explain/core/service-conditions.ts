@@ -11,6 +11,7 @@ import {
   type Node,
   nodeAvailability,
   nodeHostname,
+  shownNetworkFault,
 } from "../../../../shared/model/node.js";
 import { keepsMessage } from "../../../../shared/model/rollback.js";
 import { isUpdatePaused } from "../../../../shared/model/service.js";
@@ -84,10 +85,16 @@ function describeNodes(context: ServiceContext): string[] {
   }
   return [...ids].flatMap((id) => {
     const node = view.node(id);
-    return node === undefined
-      ? []
-      : describeNode(node, time.atMs, livenessLimits(view.cluster()?.spec.Dispatcher));
+    if (node === undefined) return [];
+    const limits = livenessLimits(view.cluster()?.spec.Dispatcher);
+    return [...describeNode(node, time.atMs, limits), ...describeNetworkFault(node)];
   });
+}
+
+function describeNetworkFault(node: Node): string[] {
+  const fault = shownNetworkFault(node.description);
+  if (fault === undefined || node.status.state !== "ready") return [];
+  return [`${nodeHostname(node)} ${fault.Cause}. ${fault.Remedy}`];
 }
 
 function describeNode(node: Node, atMs: number, { closedMs }: LivenessLimits): string[] {

@@ -12,6 +12,7 @@ import {
 } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { waitsForNetwork } from "../../orchestrator/core/node-eligibility.js";
 
 export function simulateReports(view: StoreView, serviceId: ServiceId, atMs: number): Change[] {
   return view.tasksOfService(serviceId).flatMap((task) => simulateReport(view, task, atMs));
@@ -29,6 +30,7 @@ function simulateReport(view: StoreView, task: Task, atMs: number): Change[] {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (node?.status.state !== "ready" || !isPlaced(task) || waitsForHold(task)) return [];
   if (task.status.notReady?.isOverdue === true && shouldRun(task.desired)) return [];
+  if (waitsForNetwork(task, node) && shouldRun(task.desired)) return [];
   const state = nextReportedState(task);
   if (state === undefined || !mayFollow(state, task.status.state)) return [];
   const { error: _, notReady: _passed, ...status } = task.status;

@@ -6,6 +6,7 @@ import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
+import { waitsForNetwork } from "../../orchestrator/core/node-eligibility.js";
 import { orphanedAfterMs } from "../../orchestrator/core/orchestration-settings.js";
 import { isOccupied } from "../../orchestrator/core/repair-slot.js";
 import { describeBackOff, startDelayMs } from "../../orchestrator/core/restart.js";
@@ -37,6 +38,8 @@ export function summarizeTask(
   if (absence !== undefined) return `last reported ${state}; ${absence}`;
   if (node.status.state !== "ready")
     return `last reported ${state}; ${nodeHostname(node)} is ${node.status.state}${statusMessage(node)}`;
+  if (waitsForNetwork(task, node))
+    return `${state}; the network of ${nodeHostname(node)} does not work`;
   if (task.desired === "ready") return `${state}; ${startCondition(task, context)}`;
   const isNeeded = context.availability?.canSpare([task]) === false;
   const deadlineInMs = isNeeded ? undefined : context.drainDeadlineInMs(task);

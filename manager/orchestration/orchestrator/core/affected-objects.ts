@@ -11,7 +11,7 @@ import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { servicesOnShare } from "../../../volumes/core/distributed.js";
 import { VolumeIndex } from "../../../volumes/core/volume-index.js";
-import { affectsEligibility } from "./node-eligibility.js";
+import { affectsEligibility, waitsForNetwork } from "./node-eligibility.js";
 import { isRefused, slotKey, tasksOfSlot } from "./slot.js";
 import { holdsOfTasks } from "./volume-stops.js";
 
@@ -144,5 +144,6 @@ function wasRefused(before: Task, after: Task, view: StoreView): boolean {
 function placedOnUnavailable(before: Task | undefined, after: Task, view: StoreView): boolean {
   if (!isPlaced(after) || (before !== undefined && isPlaced(before))) return false;
   const node = after.nodeId && view.node(after.nodeId);
+  if (waitsForNetwork(after, node)) return true;
   return !node || node.status.state !== "ready" || nodeAvailability(node) !== "active";
 }

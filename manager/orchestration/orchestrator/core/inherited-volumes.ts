@@ -1,6 +1,6 @@
 /**
  * The anonymous volumes that a new task takes over from its slot. They may hold a database or only a
- * cache, so the task goes to their node while that accepts it, and never waits for it.
+ * cache, so the task goes to their node while that accepts it, and waits only for its network.
  */
 import {
   compareUse,
@@ -80,7 +80,9 @@ function preferredNode(view: StoreView, service: Service, task: UnplacedTask): N
   const destinations = new Destinations(view, service.id, task.revision, isIgnored);
   // A node that has yet to connect, as after an election, is soon either ready or down.
   const connected: Node = { ...node, status: { ...node.status, state: "ready" } };
-  return destinations.accepts(connected) ? node.id : undefined;
+  // A fault of the network may be on all hosts, and is no reason to leave the data behind.
+  const repaired: Node = { ...connected, description: { ...node.description, Network: {} } };
+  return destinations.accepts(repaired) ? node.id : undefined;
 }
 
 function canInherit(view: StoreView, service: Service, revision: number): boolean {

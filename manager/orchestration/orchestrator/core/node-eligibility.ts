@@ -6,7 +6,12 @@ import type { Constraint } from "../../../../shared/model/constraint.js";
 import { matchesNode } from "../../../../shared/model/constraint.js";
 import { genericCapacity } from "../../../../shared/model/generic-resources.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
-import { isUnconfirmed, type Node, nodeAvailability } from "../../../../shared/model/node.js";
+import {
+  hasNetworkFault,
+  isUnconfirmed,
+  type Node,
+  nodeAvailability,
+} from "../../../../shared/model/node.js";
 import {
   fits,
   holdsResources,
@@ -42,6 +47,12 @@ export function nodeEligibility(
     case "active":
       return matchesNode(constraints, node) ? "eligible" : "leaving";
   }
+}
+
+/** Whether the task cannot get its container, because its node cannot set up its networks. */
+export function waitsForNetwork({ addresses, status }: Task, node: Node | undefined): boolean {
+  if (addresses === undefined || !hasNetworkFault(node)) return false;
+  return ["assigned", "accepted", "preparing"].includes(status.state);
 }
 
 /** Such a task does not count as running: its state is only the last one that was reported. */

@@ -28,10 +28,15 @@ import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Goal } from "./action.js";
 import { Availability } from "./availability.js";
-import { type NodeEligibility, nodeEligibility } from "./node-eligibility.js";
+import { type NodeEligibility, nodeEligibility, waitsForNetwork } from "./node-eligibility.js";
 import { backOffSettings } from "./orchestration-settings.js";
-import { decideRestart, type RestartBackOff, type RestartDecision } from "./restart.js";
-import type { Slot } from "./slot.js";
+import {
+  decideRestart,
+  neverRestarts,
+  type RestartBackOff,
+  type RestartDecision,
+} from "./restart.js";
+import { type Slot, slotKey } from "./slot.js";
 import { staysOnNode, usesWrongCopy } from "./volume-node.js";
 import { holdsOfTasks } from "./volume-stops.js";
 
@@ -183,6 +188,8 @@ export class ServiceContext {
     const eligibility = nodeEligibility(task, node, constraints);
     if (eligibility === "eligible" && hasVolumes && usesWrongCopy(this.view, task))
       return "leaving";
+    if (eligibility === "eligible" && waitsForNetwork(task, node) && this.#canStartElsewhere(task))
+      return "leaving";
     if (eligibility === "leaving" && isBackupHelper(this.service.frame)) return "eligible";
     // No other node has its volumes, and its container may well be alive.
     return eligibility === "lost" && staysOnNode(this.view, task) ? "eligible" : eligibility;
@@ -239,6 +246,12 @@ export class ServiceContext {
 
   updateConfig(): UpdateConfig {
     return this.service.frame.UpdateConfig ?? {};
+  }
+
+  /** Whether the task would get a successor that has the same data on another node. */
+  #canStartElsewhere(task: Task): boolean {
+    if (typeof slotKey(task) !== "number" || neverRestarts(this.policyOf(task))) return false;
+    return task.inheritedVolumes === undefined && !staysOnNode(this.view, task);
   }
 
   #differenceOf(number: number): RevisionDifference {

@@ -21,6 +21,7 @@ export const FILTER_NAMES = [
   "release",
   "container options",
   "network plugins",
+  "network fault",
   "encryption",
   "constraints",
   "resources",

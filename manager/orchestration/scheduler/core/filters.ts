@@ -6,6 +6,7 @@ import { matchesNode } from "../../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import {
   encryptionObstacle,
+  hasNetworkFault,
   hasNetworkPlugin,
   nodeAvailability,
   readableFormat,
@@ -143,6 +144,18 @@ const plugins: Filter = {
   },
 };
 
+/** It rejects only the tasks that could not start on the node, so it is safe when all nodes have a fault. */
+const networkFault: Filter = {
+  name: "network fault",
+  accepts: ({ node }, { networkPlugins }) => networkPlugins.length === 0 || !hasNetworkFault(node),
+  explain: (refused) => `network does not work on ${nodes(refused)}`,
+  failure: ({ node }) => ({
+    filter: "network fault",
+    reason: node.description?.Network?.Fault?.Cause ?? "",
+    shortfall: COMPLETE,
+  }),
+};
+
 /** Tasks on an encrypted network need a node whose kernel can encrypt. */
 const encryption: Filter = {
   name: "encryption",
@@ -222,6 +235,7 @@ const CLASS_FILTERS: readonly Filter[] = [
   platform,
   release,
   plugins,
+  networkFault,
   encryption,
   classConstraints,
   containerOptions,

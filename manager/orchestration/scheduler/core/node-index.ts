@@ -151,6 +151,7 @@ function classKey({ status, spec, description }: Node): string {
     description?.Platform,
     description?.Release?.StateFormat,
     description?.Disk?.Full,
+    description?.Network?.Fault !== undefined,
     description?.ContainerOptions,
     description?.Engine?.Labels,
     description?.Engine?.Plugins,

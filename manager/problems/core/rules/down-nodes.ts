@@ -27,13 +27,14 @@ export function findDownNodes({ absentManagers, view }: RuleInput): Finding[] {
     .filter((node) => node.status.state !== "ready" || absentManagers.has(node.id));
   if (absent.length === 0) return [];
   const argumentOf = nodeArguments(view);
+  const managers = view.nodes().filter((node) => node.manager !== undefined);
   return absent.map((node) => ({
     kind: "node.down",
     subject: { Type: "node", Name: nodeHostname(node) },
     severity: "warning",
     ...(absentManagers.get(node.id) === "locked"
       ? describeLocked(node)
-      : describeAbsent(node, argumentOf(node))),
+      : describeAbsent(node, argumentOf(node), managers)),
     opensAfterMs: expectedAbsenceMs(view, node),
     causedBy: node.status.state === "ready" ? [findingKey("node.network", nodeHostname(node))] : [],
   }));
@@ -80,7 +81,11 @@ function describeLocked(node: Node): Pick<Finding, "cause" | "remedy"> {
   };
 }
 
-function describeAbsent(node: Node, argument: string): Pick<Finding, "cause" | "remedy"> {
+function describeAbsent(
+  node: Node,
+  argument: string,
+  managers: readonly Node[],
+): Pick<Finding, "cause" | "remedy"> {
   const name = nodeHostname(node);
   const { message, state } = node.status;
   if (state === "ready")
@@ -96,8 +101,15 @@ function describeAbsent(node: Node, argument: string): Pick<Finding, "cause" | "
     };
   return {
     cause: `Host ${name} is ${state === "down" ? state : "not ready"}: ${message || "it has not connected"}`,
-    remedy: `Start the host, or check its network and \`systemctl status skepd docker\` there. If it is gone for good, ${removal}.`,
+    remedy: `Start the host, or check its network and \`systemctl status skepd docker\` there.${adviseManagerAddress(node, managers)} If it is gone for good, ${removal}.`,
   };
+}
+
+/** A worker learns a manager's new address only from another manager. */
+function adviseManagerAddress(node: Node, managers: readonly Node[]): string {
+  const address = managers[0]?.manager?.address;
+  if (managers.length > 1 || node.manager !== undefined || !address) return "";
+  return ` If the manager's address ${address} is new, follow ${docsCommand("lost-host a-host-has-a-new-address")}.`;
 }
 
 /** After a removal, the services of the host's volumes may start empty. So the user must decide first. */

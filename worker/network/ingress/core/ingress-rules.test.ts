@@ -89,9 +89,13 @@ test("only UDP flows to removed backends are lost", () => {
 });
 
 test.each([
-  [["10.240.1.0/24"], "open", []],
+  [["10.240.1.0/24"], "open", [`ip saddr { 10.240.1.0/24 } oifname != "skep4097" masquerade`]],
   [["fd00::/64"], "open", []],
-  [["10.240.1.0/24", "fd00::/64"], "open", []],
+  [
+    ["10.240.1.0/24", "fd00::/64"],
+    "open",
+    [`ip saddr { 10.240.1.0/24 } oifname != "skep4097" masquerade`],
+  ],
   [
     ["10.240.1.0/24", "10.240.2.0/24"],
     "open",
@@ -106,8 +110,8 @@ test.each([
     return network.vni === 4097 ? { ...network, exit, subnets } : network;
   });
   const { chains } = hostTable({ ...state, networks }, HOST1.nodeId);
-  const all = chains.get("postrouting")?.rules ?? [];
-  expect(all.filter((rule) => rule.includes("saddr {"))).toEqual(rules);
+  const all = chains.get("outbound")?.rules ?? [];
+  expect(all.filter((rule) => rule.includes("skep4097"))).toEqual(rules);
 });
 
 test("packets of encrypted networks are dropped if they are not encrypted", () => {

@@ -45,6 +45,8 @@ const ISOLATION = [
 
 /** This comes before Docker's DNAT chain at -100. */
 const DNAT_HOOKS = "priority -110; policy accept;";
+/** This follows the source NAT of Docker and of the user at 100, which takes precedence. */
+const OUTBOUND_HOOK = "type nat hook postrouting priority 110; policy accept;";
 const DNS_PORT = 53;
 /** The lowest VNI of a cluster that was created with release 0.1.0. */
 const VNI_MIN = 4096;
@@ -82,9 +84,10 @@ export function hostTable(
         "postrouting",
         {
           hook: "type nat hook postrouting priority 90; policy accept;",
-          rules: [...MASQUERADE, ...node.networks.flatMap(masqueradeRules)],
+          rules: MASQUERADE,
         },
       ],
+      ["outbound", { hook: OUTBOUND_HOOK, rules: node.networks.flatMap(masqueradeRules) }],
       [
         "guard",
         {
@@ -216,10 +219,10 @@ function sameBridge(network: OverlayNetwork): string {
   return `${bridgeName(network)} . ${bridgeName(network)}`;
 }
 
-/** Docker masquerades only the first subnet of a network. */
+/** Docker masquerades only the first subnet of a network, and nothing once its rules are lost. */
 function masqueradeRules(network: OverlayNetwork): string[] {
   const cidrs = cidrsOf(network);
-  if (network.exit === "closed" || cidrs.length <= 1) return [];
+  if (network.exit === "closed" || cidrs.length === 0) return [];
   return [`ip saddr { ${cidrs.join(", ")} } oifname != "${bridgeName(network)}" masquerade`];
 }
 

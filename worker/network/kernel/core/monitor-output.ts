@@ -17,6 +17,8 @@ const OF_CONTAINER = /^\[LINK\](?:Deleted )?\d+: veth|^\[NEIGH\].*\bdev veth|eve
 /** IPv4 only, as in the node's description: every container brings link-local IPv6 routes. */
 const HOST_ROUTE = /^\[ROUTE\](?=.*\d\.\d)(?!.* table local\b)(?!.*\b(?:skep|skvx)\d)/m;
 const HOST_ADDRESS = /^\[ADDR\](?=.* scope global\b)(?!.*\b(?:skep|skvx)\d)/m;
+/** It may be the address of the tunnels. */
+const LOST_ADDRESS = /^\[ADDR\]Deleted .* scope global\b/m;
 
 /** @param lines of `ip monitor label` */
 export function hintsAtHostRoutes(lines: string): boolean {
@@ -28,6 +30,7 @@ export function hintsAtHostRoutes(lines: string): boolean {
  * @param wanted if undefined, every line about our devices is a hint
  */
 export function hintsAtLinks(lines: string, wanted: OverlayState | undefined): boolean {
+  if (LOST_ADDRESS.test(lines)) return true;
   if (wanted === undefined || !OURS.test(lines)) return OURS.test(lines);
   return lines.split("\n").some((line) => {
     if (!OURS.test(line) || OF_CONTAINER.test(line)) return false;

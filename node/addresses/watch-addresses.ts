@@ -1,0 +1,38 @@
+/** Notices that this host has a new address while skepd runs. */
+import { pause } from "../../shared/async/signals.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { NodeAddresses } from "../data-folder/node-settings.js";
+import { interfaceAddresses } from "./addresses.js";
+import { movedAddresses } from "./follow-addresses.js";
+
+/** A check runs no program. The period is below the time after which a missing address is a fault. */
+const CHECK_PERIOD_MS = 5_000;
+
+export interface AddressWatchOptions {
+  readonly clock: Clock;
+  readonly addresses: () => NodeAddresses;
+  /** It is called at each check until the node has followed. */
+  readonly onMoved: () => void;
+}
+
+export async function watchAddresses(
+  { addresses, clock, onMoved }: AddressWatchOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  for (;;) {
+    await pause(clock, CHECK_PERIOD_MS, signal);
+    if (signal.aborted) return;
+    if (hasMoved(addresses())) onMoved();
+  }
+}
+
+function hasMoved(addresses: NodeAddresses): boolean {
+  if (addresses.origins === undefined) return false;
+  try {
+    return movedAddresses(addresses, interfaceAddresses()).size > 0;
+  } catch (error) {
+    // Listing the interfaces needs a file descriptor, which an overloaded daemon may lack.
+    if ((error as NodeJS.ErrnoException).code === "ERR_SYSTEM_ERROR") return false;
+    throw error;
+  }
+}
