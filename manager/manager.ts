@@ -19,7 +19,7 @@ import { type Backup, createBackup } from "./consensus/force-new-cluster.js";
 import type { ManagerAddress, ManagerReachability } from "./consensus/membership/manager-list.js";
 import type { JoinRaftRequest, JoinRaftResponse } from "./consensus/membership/membership-rpc.js";
 import { MembershipService } from "./consensus/membership/membership-service.js";
-import { publishAddress } from "./consensus/membership/publish-address.js";
+import { correctReplayedAddress, publishAddress } from "./consensus/membership/publish-address.js";
 import { replacementObstacle } from "./consensus/node-replacement/node-replacer.js";
 import { raftReport } from "./consensus/raft-report.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
@@ -220,6 +220,7 @@ export class Manager implements ApiManager {
     };
     const published = publishAddress(publishOptions, this.#closing.signal);
     published.catch(this.#options.onFatal);
+    correctReplayedAddress(publishOptions, this.#closing.signal, this.#options.onFatal);
     if (this.#leader === "here") await published;
     else if (isNew) await this.#consensus.waitUntilVoter(this.#closing.signal);
   }

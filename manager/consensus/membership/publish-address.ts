@@ -2,7 +2,7 @@
  * Publishes the address of this manager in the replicated state, after a start at another address
  * too.
  */
-import { pause } from "../../../shared/async/signals.js";
+import { onAbort, pause } from "../../../shared/async/signals.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -10,11 +10,11 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import { formatHostPort, type HostPort } from "../../../shared/rpc/host-port.js";
 import type { LeaderClient } from "../../forward/leader-client.js";
 import type { MemberId } from "../../raft/core/member-id.js";
-import type { StoreReader } from "../../store/store-access.js";
+import type { StoreReader, StoreWatcher } from "../../store/store-access.js";
 import { JOIN_RAFT, type JoinRaftRequest, type JoinRaftResponse } from "./membership-rpc.js";
 
 export interface PublishAddressOptions {
-  readonly store: StoreReader;
+  readonly store: StoreReader & StoreWatcher;
   readonly link: LeaderClient;
   readonly nodeId: NodeId;
   readonly memberId: MemberId;
@@ -49,4 +49,29 @@ export async function publishAddress(
     }
     await pause(clock, RETRY_MS, signal);
   }
+}
+
+/**
+ * The state at the start may be behind the log. A manager that has returned to a former address then
+ * finds it published, until the entry with its address in between is applied.
+ */
+export function correctReplayedAddress(
+  options: PublishAddressOptions,
+  signal: AbortSignal,
+  onFatal: (error: unknown) => void,
+): void {
+  const watch = options.store.watch(({ events }) => {
+    const hasChanged = events.some(({ after, before, type }) => {
+      if (type !== "node" || after?.id !== options.nodeId) return false;
+      if (before?.manager?.memberId !== options.memberId || after.manager === undefined)
+        return false;
+      return after.manager.address !== before.manager.address;
+    });
+    if (!hasChanged) return;
+    // The write must not begin while the store applies a command.
+    Promise.resolve()
+      .then(() => publishAddress(options, signal))
+      .catch(onFatal);
+  });
+  onAbort(signal, () => watch.close());
 }
