@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
+import { SleepingClock } from "../../test/setup/sleeping-clock.js";
 import { ServiceNotifier } from "./service-notifier.js";
 
 let folder: string;
@@ -52,4 +53,20 @@ test("without a watchdog only the start is reported, and without systemd nothing
   expect(await sent({ PATH: folder, NOTIFY_SOCKET: messages }, [true])).toEqual(["READY=1"]);
   writeFileSync(messages, "");
   expect(await sent({ PATH: folder }, [true])).toEqual([]);
+});
+
+test("a check that has timed out is repeated before the watchdog's minute ends", async () => {
+  const env = { PATH: folder, NOTIFY_SOCKET: messages, WATCHDOG_USEC: "60000000" };
+  const clock = new SleepingClock();
+  const stop = new AbortController();
+  const checksMs: number[] = [];
+  const isAlive = async (limitMs: number): Promise<boolean> => {
+    checksMs.push(clock.nowMs());
+    if (checksMs.length === 3) stop.abort();
+    if (checksMs.length !== 2) return true;
+    await clock.advance(limitMs);
+    return false;
+  };
+  await new ServiceNotifier({ env, clock, logger: silentLogger }).run(isAlive, stop.signal);
+  expect(checksMs).toEqual([0, 20_000, 42_000]);
 });

@@ -21,6 +21,8 @@ export interface ServiceNotifierOptions {
 const US_PER_MS = 1000;
 /** Messages per watchdog period: one may be late. */
 const MESSAGES_PER_PERIOD = 3;
+/** After a check that has timed out, only a third of the watchdog period is left for the next ones. */
+const RETRIES_PER_PERIOD = 30;
 
 export class ServiceNotifier {
   readonly #clock: Clock;
@@ -51,9 +53,13 @@ export class ServiceNotifier {
     if (this.#watchdogMs === 0) return;
     const periodMs = this.#watchdogMs / MESSAGES_PER_PERIOD;
     while (!signal.aborted) {
-      if (await isAlive(periodMs)) await this.#send("WATCHDOG=1");
-      else this.#logger.warn({}, "skepd does not respond to itself; no message to the watchdog");
-      await pause(this.#clock, periodMs, signal);
+      if (await isAlive(periodMs)) {
+        await this.#send("WATCHDOG=1");
+        await pause(this.#clock, periodMs, signal);
+      } else {
+        this.#logger.warn({}, "skepd does not respond to itself; no message to the watchdog");
+        await pause(this.#clock, this.#watchdogMs / RETRIES_PER_PERIOD, signal);
+      }
     }
   }
 
