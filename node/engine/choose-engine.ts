@@ -1,10 +1,10 @@
 /** Chooses the engine that runs this host's tasks. */
-import { EngineClient } from "../../shared/engine/engine-client.js";
+import { EngineClient, EngineTimeoutError } from "../../shared/engine/engine-client.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
 
-/** Values of `--engine`. `auto` uses Docker where it responds, else plain processes. */
+/** Values of `--engine`. `auto` uses Docker where it listens, else plain processes. */
 export const ENGINE_CHOICES = ["auto", "docker", "process"] as const;
 export type EngineChoice = (typeof ENGINE_CHOICES)[number];
 
@@ -21,11 +21,11 @@ export async function chooseEngine(
 ): Promise<EngineKind> {
   if (choice === "process") return "process";
   try {
-    const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
-    await new EngineClient(() => socketPath, clock).negotiate(signal);
+    await new EngineClient(() => socketPath, clock).versions(PROBE_TIMEOUT_MS);
     return "docker";
   } catch (cause) {
-    if (choice === "auto") return "process";
+    // A node keeps its engine, so a busy host must not be taken for one without Docker.
+    if (choice === "auto") return cause instanceof EngineTimeoutError ? "docker" : "process";
     throw new FailedPreconditionError(
       `no Docker engine answers at ${socketPath}: start it, use another with --engine-socket, or run tasks as plain processes with --engine process`,
       { cause },
