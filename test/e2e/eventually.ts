@@ -40,8 +40,11 @@ export async function eventually<T>(
 }
 
 /** As `eventually`, for an assertion. After the timeout its own error is thrown. */
-export async function eventuallyPasses(assertion: () => Promise<unknown>): Promise<void> {
-  const untilMs = performance.now() + WAIT_TIMEOUT_MS;
+export async function eventuallyPasses(
+  assertion: () => Promise<unknown>,
+  withinMs = WAIT_TIMEOUT_MS,
+): Promise<void> {
+  const untilMs = performance.now() + withinMs;
   for (;;) {
     const startedMs = performance.now();
     try {

@@ -1,6 +1,7 @@
 /**
  * A Debian system with systemd as its first process, for tests of packages and units. It has this
- * machine's files; its changes stay in memory. All its processes and mounts end with it.
+ * machine's files, and its changes stay in memory, unless it boots a disk. All its processes and
+ * mounts end with it.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -23,49 +24,73 @@ import { eventually } from "./eventually.js";
 
 const SYSTEMD = "/lib/systemd/systemd";
 
-/** Arguments: an empty folder, the path of `cgroup.procs` of a new group, a folder to show at /mnt. */
-const BOOT = `
-set -e
-folder=$1 share=$3
-echo $$ > "$2"
-exec unshare --mount --pid --net --uts --ipc --cgroup --fork --kill-child sh -ec '
-  folder=$1 share=$2
-  mount --make-rprivate /
-  mount -t tmpfs tmpfs "$folder"
-  mkdir "$folder/changes" "$folder/work" "$folder/root"
-  mount -t overlay overlay \\
-    -o "lowerdir=/,upperdir=$folder/changes,workdir=$folder/work" "$folder/root"
-  cd "$folder/root"
-  mount --bind "$share" mnt
-  mount -t proc proc proc
-  mount -t sysfs -o ro sysfs sys
-  mount -t tmpfs tmpfs sys/fs/cgroup
-  mount -t cgroup2 cgroup2 sys/fs/cgroup
-  mount -t tmpfs -o mode=755 tmpfs dev
-  for name in null zero full random urandom tty; do
-    touch "dev/$name"
-    mount --bind "/dev/$name" "dev/$name"
-  done
-  mkdir dev/pts dev/shm
-  mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
-  mount -t tmpfs tmpfs dev/shm
-  ln -s pts/ptmx dev/ptmx
-  ln -s /proc/self/fd dev/fd
-  mount -t tmpfs -o mode=755 tmpfs run
-  mount -t tmpfs tmpfs tmp
-  # Not the services of this machine: only what its own units need.
-  rm -f usr/sbin/policy-rc.d var/lib/man-db/auto-update
-  echo private > etc/hostname
-  echo "[Unit]" > etc/systemd/system/private.target
-  ip link set lo up
-  mkdir run/old run/changes
-  mount --bind "$folder/changes" run/changes
-  pivot_root . run/old
-  umount --lazy /run/old
-  exec env -i container=private PATH=/usr/sbin:/usr/bin:/sbin:/bin \\
-    ${SYSTEMD} --unit=private.target --log-target=console --show-status=no
-' sh "$folder" "$share"
-`;
+/** Arguments: the path of `cgroup.procs` of a new group, and a command. */
+const IN_NAMESPACES = `echo $$ >"$1"
+shift
+exec setpriv --pdeathsig KILL unshare --mount --pid --net --uts --ipc --cgroup --fork --kill-child "$@"`;
+
+const MOUNT_KERNEL_FILES = `mount -t proc proc proc
+mount -t sysfs -o ro sysfs sys
+mount -t tmpfs tmpfs sys/fs/cgroup
+mount -t cgroup2 cgroup2 sys/fs/cgroup
+mount -t tmpfs -o mode=755 tmpfs dev
+for name in null zero full random urandom tty; do
+  touch "dev/$name"
+  mount --bind "/dev/$name" "dev/$name"
+done
+mkdir dev/pts dev/shm
+mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
+mount -t tmpfs tmpfs dev/shm
+ln -s pts/ptmx dev/ptmx
+ln -s /proc/self/fd dev/fd
+mount -t tmpfs -o mode=755 tmpfs run`;
+
+const CHANGE_ROOT = `mkdir run/old
+pivot_root . run/old
+hash -r
+umount --lazy /run/old`;
+
+/** Arguments: an empty folder, a folder to show at /mnt. */
+const BOOT_OWN_FILES = `folder=$1 share=$2
+mount --make-rprivate /
+mount -t tmpfs tmpfs "$folder"
+mkdir "$folder/changes" "$folder/work" "$folder/root"
+mount -t overlay overlay \\
+  -o "lowerdir=/,upperdir=$folder/changes,workdir=$folder/work" "$folder/root"
+cd "$folder/root"
+mount --bind "$share" mnt
+${MOUNT_KERNEL_FILES}
+mount -t tmpfs tmpfs tmp
+# Not the services of this machine: only what its own units need.
+rm -f usr/sbin/policy-rc.d var/lib/man-db/auto-update
+echo private > etc/hostname
+echo "[Unit]" > etc/systemd/system/private.target
+ip link set lo up
+mkdir run/changes
+mount --bind "$folder/changes" run/changes
+${CHANGE_ROOT}
+exec env -i container=private PATH=/usr/sbin:/usr/bin:/sbin:/bin \\
+  ${SYSTEMD} --unit=private.target --log-target=console --show-status=no`;
+
+/**
+ * Arguments: an empty folder, a folder to show at /mnt, the disk. All units of the disk start, so
+ * the clock, the modules and the kernel's settings outside of the network are protected from them.
+ */
+const BOOT_DISK = `folder=$1 share=$2 disk=$3
+mount --make-rprivate /
+mount -o loop "$disk" "$folder"
+cd "$folder"
+mount --bind "$share" mnt
+${MOUNT_KERNEL_FILES}
+mount --bind proc/sys/net proc/sys/net
+mount --rbind proc/sys proc/sys
+mount -o remount,bind,ro proc/sys
+cat /proc/sys/kernel/random/uuid >run/boot_id
+mount --bind run/boot_id proc/sys/kernel/random/boot_id
+${CHANGE_ROOT}
+mount --make-rshared /
+exec env -i container=private /usr/bin/setpriv \\
+  --bounding-set -sys_time,-sys_module,-sys_rawio,-syslog,-audit_control,-audit_read /sbin/init`;
 
 /** Its data is on a tmpfs, because overlays cannot be nested, and it reaches no registry. */
 const PREPARE_DOCKER = `
@@ -81,10 +106,10 @@ printf '[Service]\\nEnvironment=HTTPS_PROXY=http://127.0.0.1:9\\n' \\
 systemctl daemon-reload
 `;
 
-/** Argument: the first process of the system to connect. */
+/** Arguments: the first process of the system to connect, and its MAC address or nothing. */
 const PLUG_IN = `set -e
 ip link show br0 || ip link add br0 up type bridge
-ip link add "port$1" up master br0 type veth peer name eth0 netns "$1"`;
+ip link add "port$1" up master br0 type veth peer name eth0 \${2:+address "$2"} netns "$1"`;
 const CONFIGURE = `set -e
 ip address add "$1/24" dev eth0
 ip link set eth0 up
@@ -110,9 +135,12 @@ export class PrivateSystem implements AsyncDisposable {
     return existsSync("/lib/systemd/system/docker.service") ? undefined : "no docker.service";
   }
 
-  /** Resolves once its systemd takes commands. */
-  static async boot(): Promise<PrivateSystem> {
-    const system = new PrivateSystem();
+  /**
+   * Resolves once its systemd takes commands.
+   * @param disk the image of a file system with a whole Debian
+   */
+  static async boot(disk?: string): Promise<PrivateSystem> {
+    const system = new PrivateSystem(disk);
     try {
       await eventually("systemd responds", async () => {
         if (system.#process.exitCode !== null) return "ended";
@@ -127,15 +155,24 @@ export class PrivateSystem implements AsyncDisposable {
     }
   }
 
-  private constructor() {
+  private constructor(disk: string | undefined) {
     this.#cgroup = join(cgroupRoot() ?? "", basename(this.#folder));
     mkdirSync(this.#cgroup);
     const procs = join(this.#cgroup, "cgroup.procs");
-    this.#process = spawn("sh", ["-c", BOOT, "sh", this.#folder, procs, this.share], {
+    const script = disk === undefined ? BOOT_OWN_FILES : BOOT_DISK;
+    const boot = ["sh", "-ec", script, "sh", this.#folder, this.share, disk ?? ""];
+    this.#process = spawn("sh", ["-ec", IN_NAMESPACES, "sh", procs, ...boot], {
       stdio: ["ignore", "pipe", "pipe"],
     });
     for (const stream of [this.#process.stdout, this.#process.stderr])
       stream?.setEncoding("utf8").on("data", (text: string) => (this.#log += text));
+  }
+
+  /** A reboot ends the system, and the kernel reports that as SIGHUP (reboot(2)). */
+  onReboot(listener: () => void): void {
+    this.#process.on("exit", (_code, signal) => {
+      if (signal === "SIGHUP") listener();
+    });
   }
 
   /** Files and folders that this machine does not have, or has with another content. */
@@ -169,9 +206,14 @@ export class PrivateSystem implements AsyncDisposable {
   }
 
   /** Connects it as `eth0` to a bridge in `hub`, which it creates there if need be. */
-  async connect(hub: PrivateSystem, address: string): Promise<void> {
+  async plugInto(hub: PrivateSystem, macAddress = ""): Promise<void> {
     const inHub = commandLine(["nsenter", "--target", hub.#init, "--net", "sh"], process.env);
-    await inHub.output(["-c", PLUG_IN, "sh", this.#init]);
+    await inHub.output(["-c", PLUG_IN, "sh", this.#init, macAddress]);
+  }
+
+  /** As `plugInto`, with a static address. */
+  async connect(hub: PrivateSystem, address: string): Promise<void> {
+    await this.plugInto(hub);
     await this.program("sh").output(["-c", CONFIGURE, "sh", address]);
   }
 

@@ -12,11 +12,13 @@ import type { CommandLine, CommandResult } from "../setup/command-line.js";
 import { PrivateSystem } from "./private-system.js";
 
 export const SSH_PASSWORD = "open 'sesame' $1";
-const SUBNET = "192.0.2";
+export const SUBNET = "192.0.2";
 
 /** Its `ssh` notes each command line. */
 const PREPARE_LAPTOP = `set -e
 ip link show br0 || ip link add br0 up type bridge
+# A bridge would otherwise change its MAC address when a host is plugged in or out.
+ip link set br0 address 52:54:00:00:00:fe
 ip address add ${SUBNET}.254/24 dev br0
 mkdir -p /root/.ssh /run/bin
 mount -t tmpfs -o mode=700 tmpfs /root/.ssh

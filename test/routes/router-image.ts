@@ -16,7 +16,7 @@ export async function provideCaddy(): Promise<string> {
 }
 
 /** For `docker import`. Some builds need the C library, and all are started by the dynamic linker. */
-async function provideRouterArchive(): Promise<string> {
+export async function provideRouterArchive(): Promise<string> {
   const program = await provideCaddy();
   const [version] = (await runProgram([program, "version"])).split(/\s/);
   const folder = await provideCached(`router-image-${version}`, async (scratch) => {

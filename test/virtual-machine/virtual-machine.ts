@@ -49,6 +49,17 @@ export async function runInMachine(program: string): Promise<unknown> {
   }
 }
 
+/** @returns the command for QEMU's arguments to follow */
+export async function provideQemu(): Promise<readonly [string, ...string[]]> {
+  return qemuCommand(await provideDebianPackages(PACKAGES));
+}
+
+function qemuCommand(root: string): readonly [string, ...string[]] {
+  const modules = `QEMU_MODULE_DIR=${join(root, "usr/lib/x86_64-linux-gnu/qemu")}`;
+  const firmware = ["-L", join(root, "usr/share/seabios"), "-L", join(root, "usr/share/qemu")];
+  return ["env", modules, ...commandIn(root, "usr/bin/qemu-system-x86_64"), ...firmware];
+}
+
 async function bundle(program: string): Promise<string> {
   const transform = { target: "node20" };
   const build = await rolldown({ input: program, platform: "node", transform, external: "koffi" });
@@ -59,21 +70,17 @@ async function bundle(program: string): Promise<string> {
 
 /** @returns what the machine wrote to its console until it ended */
 function boot(root: string, initramfs: string): Promise<string> {
-  const [loader, ...options] = commandIn(root, "usr/bin/qemu-system-x86_64");
-  const firmware = ["usr/share/seabios", "usr/share/qemu"].flatMap((path) => [
-    "-L",
-    join(root, path),
-  ]);
+  const [program, ...options] = qemuCommand(root);
   const hardware = ["-machine", "pc", "-cpu", "max", "-smp", "2", "-m", "1536", "-no-reboot"];
   const console = ["-nodefaults", "-display", "none", "-serial", "stdio"];
   const kernel = ["-kernel", join(root, "boot", `vmlinuz-${kernelVersion(root)}`)];
   const system = ["-initrd", initramfs, "-append", "console=ttyS0 quiet panic=-1 mitigations=off"];
   const emulation = ["-accel", "tcg,thread=multi"];
-  const args = [...firmware, ...hardware, ...emulation, ...console, ...kernel, ...system];
-  const env = { ...process.env, QEMU_MODULE_DIR: join(root, "usr/lib/x86_64-linux-gnu/qemu") };
-  const child = spawn(loader, [...options, ...args], {
-    ...{ env, stdio: ["ignore", "pipe", "pipe"] },
-    ...{ timeout: TIME_LIMIT_MS, killSignal: "SIGKILL" },
+  const args = [...hardware, ...emulation, ...console, ...kernel, ...system];
+  const child = spawn(program, [...options, ...args], {
+    stdio: ["ignore", "pipe", "pipe"],
+    timeout: TIME_LIMIT_MS,
+    killSignal: "SIGKILL",
   });
   let output = "";
   for (const stream of [child.stdout, child.stderr])

@@ -1,0 +1,196 @@
+// The life of a site on hosts that boot Debian 13. Each test goes on from the one before.
+import { appendFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+
+import { READ_BOOT_ID } from "../../../cli/cluster/host-scripts.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
+import { DebianHosts, HOST_LIMIT_MS, IS_EMULATED } from "../../e2e/debian-hosts/debian-hosts.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { CADDY } from "../../routes/router-image.js";
+import { condaObstacle } from "../../setup/conda.mjs";
+import { describeIf } from "../../setup/requirements.js";
+import { IMAGE, NAMES, Site } from "./site.js";
+
+const LONG = { timeout: 8 * HOST_LIMIT_MS };
+
+/** logind cleans up 10 s after a user's last logout, and each further login begins that time again. */
+const LOGOUT_MS = 15 * SECOND_MS;
+
+/** Cleans as if the files were weeks old. The rules of packages still make their exceptions. */
+const CLEAN_TEMPORARY_FILES = `touch /tmp/bait /var/tmp/bait
+mkdir -p /run/tmpfiles.d
+printf 'q /tmp 1777 root root 1s\\nq /var/tmp 1777 root root 1s\\n' >/run/tmpfiles.d/tmp.conf
+sleep 2
+systemd-tmpfiles --clean
+rm /run/tmpfiles.d/tmp.conf
+test ! -e /tmp/bait
+test ! -e /var/tmp/bait`;
+
+/** A container can still read a file that was deleted on its host, but the engine cannot mount it again. */
+const FIND_MOUNTED_FILES = `docker inspect --format '{{range .Mounts}}{{println .Source}}{{end}}' $(docker ps --quiet) |
+xargs stat`;
+
+/** needrestart then restarts the services that use replaced files, as it does by default on Ubuntu. */
+const REINSTALL = `export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
+apt-get --yes --reinstall install docker.io containerd runc iptables nftables`;
+
+/** The scripts of tasks without limits, and commands that succeed once a host has felt them. */
+const HOGS = [
+  {
+    name: "memory",
+    script: `for i in $(seq 80); do dd if=/dev/zero bs=15M | sleep 1000 & sleep 0.3; done; wait`,
+    evidence:
+      "grep '^oom_kill [1-9]' /proc/vmstat || journalctl -u skepd | grep 'killed processes'",
+  },
+  {
+    name: "processor",
+    script: "for i in $(seq 50); do while :; do :; done & done; wait",
+    evidence: "awk '/^procs_running/ { exit $2 < 50 }' /proc/stat",
+  },
+  {
+    name: "processes",
+    script: "exec 2>/dev/null; grow() { while :; do grow & done; }; grow & exec sleep 1000",
+    evidence: "dmesg | grep 'fork rejected by pids controller'",
+  },
+];
+/** This is longer than the watchdog's minute and than the limits of failure detection. */
+const HOG_MS = 90 * SECOND_MS;
+
+let hosts: DebianHosts;
+let site: Site;
+
+function onAll(script: string): Promise<string[]> {
+  return Promise.all(NAMES.map((name) => hosts.on(name, script)));
+}
+
+async function tasksAndDaemons(): Promise<unknown> {
+  const daemons = await onAll("systemctl show -p Id,MainPID skepd docker containerd");
+  return { daemons, tasks: await site.tasks() };
+}
+
+describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY), () => {
+  beforeAll(async () => {
+    hosts = await DebianHosts.start(NAMES);
+    site = new Site(hosts);
+  }, LONG.timeout);
+
+  afterEach(async ({ task }) => {
+    if (task.result?.state === "fail")
+      console.log(
+        (await onAll("journalctl -n 60 -u skepd; journalctl -n 20 -p warning")).join("\n\n"),
+      );
+  });
+
+  afterAll(() => hosts[Symbol.asyncDispose]());
+
+  test("cluster up installs Docker and Skep", LONG, async () => {
+    const logins = NAMES.map((name) => `admin@${name}`);
+    const output = await site.skep("cluster", "up", "--node=own", "--managers=1", ...logins);
+    expect(output.match(/Debian GNU\/Linux 13.*: install Docker, install Skep/g)).toHaveLength(2);
+    const cgroups = await onAll("docker info --format '{{.CgroupDriver}} {{.CgroupVersion}}'");
+    expect(cgroups).toEqual(["systemd 2", "systemd 2"]);
+  });
+
+  test("a site has a route, a published port, an overlay and a way out", LONG, async () => {
+    await site.deploy();
+    await site.untilItAnswers();
+  });
+
+  test("a secret survives a logout and the cleaning of temporary files", LONG, async () => {
+    const before = await tasksAndDaemons();
+    await onAll(`${CLEAN_TEMPORARY_FILES}\ninstall -o admin /dev/null /dev/shm/bait`);
+    let pauseMs = 0;
+    await eventuallyPasses(async () => {
+      pauseMs += LOGOUT_MS;
+      await sleep(pauseMs);
+      await onAll("test ! -e /dev/shm/bait");
+    }, HOST_LIMIT_MS);
+    await onAll(FIND_MOUNTED_FILES);
+    await site.expectAnswers();
+    expect(await tasksAndDaemons()).toEqual(before);
+  });
+
+  if (IS_EMULATED) describe("a service without limits", hogTests);
+
+  test("networks work after nftables.service has flushed the firewall", LONG, async () => {
+    await onAll("nft add table inet bait; systemctl start nftables; ! nft list table inet bait");
+    await site.untilItAnswers();
+  });
+
+  test("an upgrade of Skep replaces no task", LONG, async () => {
+    const before = await site.tasks();
+    appendFileSync(join(hosts.ssh.laptop.share, "bundle/node/main.js"), "\n// Another build.\n");
+    const output = await site.skep("cluster", "upgrade", "--node=own");
+    expect(output.match(/: upgrade from /g)).toHaveLength(2);
+    await site.expectAnswers();
+    expect(await site.tasks()).toEqual(before);
+  });
+
+  test("the site works after an upgrade of the engine's packages", LONG, async () => {
+    await onAll(REINSTALL);
+    await site.untilItAnswers();
+  });
+
+  test("the site returns after cluster reboot", LONG, async () => {
+    const before = await onAll(READ_BOOT_ID);
+    await site.skep("cluster", "reboot");
+    for (const bootId of await onAll(READ_BOOT_ID)) expect(before).not.toContain(bootId);
+    await site.untilItAnswers();
+  });
+
+  test("the site returns after a power cut, with the last acknowledged write", LONG, async () => {
+    await onAll("journalctl --sync");
+    await site.skep("node", "update", "--label-add", "written=last", "host2");
+    await hosts.cutPower();
+    await hosts.switchOn(NAMES);
+    await site.untilItAnswers();
+    expect(await site.skep("node", "inspect", "--format={{.Spec.Labels.written}}", "host2")).toBe(
+      "last",
+    );
+  });
+
+  if (IS_EMULATED)
+    test("the limits of all tasks are in force again", LONG, async () => {
+      for (const limits of await onAll(
+        "cd /sys/fs/cgroup/skep.slice; cat memory.max pids.max; ls -d docker-*",
+      ))
+        expect(limits).toMatch(/^\d+\n\d+\ndocker-/);
+    });
+
+  test("no problem remains, and skepd has never failed", LONG, async () => {
+    await eventuallyPasses(async () => {
+      const status: unknown = JSON.parse(await site.skep("status", "--format=json"));
+      expect(status).toMatchObject({ Problems: [], Pending: [] });
+    }, HOST_LIMIT_MS);
+    await site.skep("cluster", "check");
+    for (const journal of await onAll("journalctl --unit skepd --output cat")) {
+      expect(journal).toContain("engine selected");
+      expect(journal.match(/^.*("bug":true|Failed with result).*$/gm)).toBeNull();
+    }
+  });
+});
+
+/** Only a host with a kernel of its own keeps these tasks from harming this machine. */
+function hogTests(): void {
+  afterEach(async () => {
+    await site.skep("service", "rm", "hog");
+    await eventuallyPasses(async () => {
+      expect(await onAll("docker ps --quiet --filter name=hog")).toEqual(["", ""]);
+    }, HOST_LIMIT_MS);
+  }, LONG.timeout);
+
+  test.for(HOGS)("that exhausts the $name ends no daemon and no other task", LONG, async (hog) => {
+    const before = await tasksAndDaemons();
+    const flags = ["--detach", "--mode=global", "--no-resolve-image", "--stop-signal=SIGKILL"];
+    await site.skep("service", "create", "--name=hog", ...flags, IMAGE, "sh", "-c", hog.script);
+    await eventuallyPasses(() => onAll(hog.evidence), HOST_LIMIT_MS);
+    await sleep(HOG_MS);
+    expect(await tasksAndDaemons()).toEqual(before);
+    await site.untilItAnswers();
+    if (hog.name === "memory")
+      expect(await site.skep("problem", "ls", "--format=json")).toContain("node.memory");
+  });
+}
