@@ -124,6 +124,8 @@ const ADDED_FLAGS = [
   ...["create", "update"].flatMap((verb) => [`service ${verb} --plan`, `service ${verb} --format`]),
   "service rollback --allow-outdated-volumes",
   "service rollback --to",
+  "service logs --grep",
+  "service logs --until",
   "node rm --yes",
   "swarm leave --yes",
   ...["node rm", "service rollback", "service scale", "service update"].map(

@@ -4,7 +4,7 @@
  * writers (`manager/raft/`).
  */
 import { constants } from "node:fs";
-import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
+import { mkdir, open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 import type { Logger } from "./ports/logger.js";
@@ -21,7 +21,7 @@ const FOLDER_MODE = 0o700;
  */
 export async function replaceFile(
   path: string,
-  text: string,
+  content: string | readonly Uint8Array[],
   safety: "durable" | "soon",
 ): Promise<void> {
   const folder = dirname(path);
@@ -34,7 +34,7 @@ export async function replaceFile(
     return await open(temporary, "w", FILE_MODE);
   });
   try {
-    await file.writeFile(text);
+    await writeFile(file, content);
     if (safety === "durable") await file.sync();
   } finally {
     await file.close();

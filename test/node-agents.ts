@@ -15,6 +15,7 @@ import { EngineClient } from "../shared/engine/engine-client.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";
 import type { NodeId } from "../shared/model/ids.js";
 import { seededRandom } from "../shared/ports/random.js";
+import { PUBLISH_LOGS } from "../shared/rpc/logs-rpc.js";
 import { RpcClient } from "../shared/rpc/rpc-client.js";
 import { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { StreamTarget } from "../shared/rpc/stream-target.js";
@@ -26,7 +27,7 @@ import { DockerRequests } from "../worker/container-api/docker-requests.js";
 import { TunnelConnector } from "../worker/container-api/tunnel-connector.js";
 import type { LogSource } from "../worker/engine/engine.js";
 import { Isolator } from "../worker/isolation/isolator.js";
-import { LogPublisher } from "../worker/logs/log-publisher.js";
+import { LogPublisher, type LogPublisherOptions } from "../worker/logs/log-publisher.js";
 import { VolumeServer, type VolumeServerOptions } from "../worker/volumes/volume-server.js";
 import { type SharedCluster, sharedCluster } from "./identities.js";
 import { testLogger } from "./setup/bug-watch.js";
@@ -44,6 +45,13 @@ interface Agent {
 }
 
 const PORTS = { clock: patientClock, logger: testLogger };
+
+const NO_ARCHIVE: LogPublisherOptions["archive"] = {
+  logs: () => Promise.resolve(new Map()),
+  read: () => {
+    throw new Error("the archive is empty");
+  },
+};
 
 export class NodeAgents implements AsyncDisposable {
   readonly logStreams: LogStreams;
@@ -106,11 +114,20 @@ export class NodeAgents implements AsyncDisposable {
     };
   }
 
-  serveLogs(nodeId: NodeId, source: LogSource): Promise<void> {
+  serveLogs(nodeId: NodeId, source: LogSource, archive = NO_ARCHIVE): Promise<void> {
     return this.#startAgent(
       nodeId,
-      (identity) => new LogPublisher({ ...PORTS, source, trust: { kind: "member", identity } }),
+      (identity) =>
+        new LogPublisher({ ...PORTS, archive, source, trust: { kind: "member", identity } }),
     );
+  }
+
+  /** As an agent of 0.4.0, it knows neither searches nor filters. */
+  serveLogsWithoutSearch(nodeId: NodeId, source: LogSource): Promise<void> {
+    return this.#startAgent(nodeId, (identity) => ({
+      connect: (target) => void publishUnfiltered(identity, target, source).catch(() => undefined),
+      run: () => Promise.resolve(),
+    }));
   }
 
   serveVolumes(
@@ -173,6 +190,31 @@ export class NodeAgents implements AsyncDisposable {
     const stopping = new AbortController();
     void connector.run(stopping.signal);
     this.#agents.set(nodeId, { connector, stopping });
+  }
+}
+
+async function publishUnfiltered(
+  identity: IdentitySource,
+  { address, streamId }: StreamTarget,
+  source: LogSource,
+): Promise<void> {
+  const client = new RpcClient({
+    address,
+    clock: patientClock,
+    trust: { kind: "member", identity },
+  });
+  try {
+    const stream = client.open(PUBLISH_LOGS);
+    stream.send({ kind: "hello", streamId, canSearch: false });
+    for await (const request of stream.messages) {
+      if ("search" in request) continue;
+      const { taskId } = request;
+      for await (const lines of source.readLog(taskId, request, stream.ended))
+        stream.send({ kind: "lines", taskId, ...lines });
+      stream.send({ kind: "end", taskId });
+    }
+  } finally {
+    client.close();
   }
 }
 

@@ -1,7 +1,9 @@
 /** `skep logs`: prints the logs of the project in this folder. */
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
+import { shortName } from "../../shared/model/stack.js";
 import { ANY_ARGUMENTS, defineCommand } from "../command.js";
+import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { UsageError } from "../errors.js";
 import { PROJECT_SERVICES } from "../flags/completion-sources.js";
@@ -10,18 +12,29 @@ import { toggle } from "../flags/numbers.js";
 import { cut } from "../flags/parse-line.js";
 import { createNameResolver } from "../output/name-resolver.js";
 import { shortTaskName } from "../output/short-task-name.js";
-import { type DeployedStack, deployedStack, requireNamed } from "../stack/deployed-services.js";
+import {
+  type DeployedStack,
+  deployedStack,
+  findNamed,
+  requireNamed,
+} from "../stack/deployed-services.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
-import { LOG_FLAGS, logTargetOf, printLogs } from "./service/logs.js";
+import { scopedName } from "../stack/specs/stack-names.js";
+import {
+  findForgotten,
+  LOG_FLAGS,
+  type LogTarget,
+  logTargetOf,
+  printLogs,
+} from "./service/logs.js";
 import { printEachLog } from "./stack/logs.js";
 import { INDEX_FLAG, replicasOf } from "./task-reference.js";
 
-const { details, follow, since, tail, timestamps } = LOG_FLAGS;
+const { details, follow, grep, since, tail, timestamps, until } = LOG_FLAGS;
 
 const STARTED_STATES = ["starting", "complete", "failed", "shutdown"];
 
-/** A service, or only one of its tasks. */
-type LogSource = Service & { readonly task?: Task };
+type NamedTarget = LogTarget & { readonly name: string };
 
 export const logsCommand = defineCommand({
   name: "logs",
@@ -33,31 +46,36 @@ export const logsCommand = defineCommand({
     ...PROJECT_FLAGS,
     details,
     follow,
+    grep,
     index: INDEX_FLAG,
     "no-color": toggle("Produce monochrome output, which is the only kind"),
     "no-log-prefix": toggle("Do not begin lines with their task and node"),
     since,
     tail,
     timestamps,
+    until,
   },
   async run(context, { flags, args }) {
     const { index } = flags;
     if (index !== undefined && (args.length !== 1 || args.some(isTaskName)))
       throw new UsageError("--index needs one service");
-    const { client } = context;
     const stack = await deployedStack(context, flags);
-    const sources = await findSources(client, stack, args);
-    await printEachLog(context, sources, flags, async (source) => {
-      const [task] = index === undefined ? [source.task] : await replicasOf(client, source, index);
-      const target = {
-        ...logTargetOf(source),
-        ...(task && ({ kind: "task", id: task.ID } as const)),
-        stack: stack.name,
-      };
+    const names =
+      args.length > 0 ? args : stack.services.map(({ Spec }) => shortName(stack.name, Spec.Name));
+    const targets = new Map<string, NamedTarget>();
+    for (const name of names) {
+      const target = await findTarget(context, stack, name, index);
+      targets.set(target.id, { ...target, stack: stack.name });
+    }
+    const logs = [...targets.values()].map((target) => {
       // The output of a terminal has no lines that could get a prefix.
       const raw = flags["no-log-prefix"] === true || target.hasTerminal;
-      await printLogs(context, target, { ...flags, "no-task-ids": true, raw });
+      return {
+        name: target.name,
+        print: () => printLogs(context, target, { ...flags, "no-task-ids": true, raw }),
+      };
     });
+    await printEachLog(context, logs, flags);
   },
 });
 
@@ -66,23 +84,32 @@ function isTaskName(name: string): boolean {
   return name.includes(".");
 }
 
-async function findSources(
-  client: Client,
+async function findTarget(
+  context: CommandContext,
   { name: stack, oneOffs, services }: DeployedStack,
-  names: readonly string[],
-): Promise<readonly LogSource[]> {
-  if (names.length === 0) return services;
-  const sources = new Set<LogSource>();
-  for (const name of new Set(names)) {
-    const [serviceName] = cut(name, ".");
-    const service = requireNamed(stack, [...services, ...oneOffs], serviceName);
-    if (isTaskName(name)) sources.add({ ...service, task: await findTask(client, service, name) });
-    else sources.add(service);
+  name: string,
+  index: number | undefined,
+): Promise<NamedTarget> {
+  const all = [...services, ...oneOffs];
+  const isWholeService = index === undefined && !isTaskName(name);
+  if (isWholeService && findNamed(stack, all, name) === undefined) {
+    // An earlier release may have had the service.
+    const removed = await findForgotten(context, scopedName(stack, name));
+    if (removed !== undefined) return { ...removed, name: removed.id };
   }
-  return [...sources];
+  const [serviceName] = cut(name, ".");
+  const service = requireNamed(stack, all, serviceName);
+  const target = { ...logTargetOf(service), name: service.Spec.Name ?? "" };
+  if (isWholeService) return target;
+  const { client } = context;
+  const [task] =
+    index === undefined
+      ? [await findTask(client, service, name)]
+      : await replicasOf(client, service, index);
+  return { ...target, ...(task && { kind: "replica", id: task.ID }) };
 }
 
-/** While a replica restarts, the log of its last container says why. @throws UsageError */
+/** A manager of 0.4.0 shows only this task of the replica, so it is the last that started. @throws UsageError */
 async function findTask(client: Client, { ID }: Service, name: string): Promise<Task> {
   const [service] = cut(name, ".");
   const resolver = { ...createNameResolver(client), service: () => Promise.resolve(service) };

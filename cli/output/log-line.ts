@@ -1,9 +1,11 @@
 /** Formats log lines as Docker does: `web.1.x4rlbiqfxbso@host1    | text`. */
+import { EARLIER_DETAILS } from "../../shared/docker-api/log-search.js";
+import { shortName } from "../../shared/model/stack.js";
 import { printable } from "../../shared/printable-text.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 import { shortId } from "./human.js";
-import type { NameResolver } from "./name-resolver.js";
+import { IDS_AS_NAMES, type NameResolver } from "./name-resolver.js";
 import { replicaNumber } from "./short-task-name.js";
 
 export interface LogLineOptions {
@@ -15,8 +17,9 @@ export interface LogLineOptions {
   readonly taskIds: "none" | "short" | "full";
   /** Digits of the highest slot, for alignment. */
   readonly slotWidth: number;
-  /** The tasks of a job have the numbers that `skep ps` shows. */
-  readonly isInProject: boolean;
+  /** In a project, services have their short names, and the tasks of a job the numbers of `skep ps`. */
+  readonly stack: string | undefined;
+  readonly isReplicatedJob: boolean;
 }
 
 const CONTEXT_KEYS = ["node", "service", "task"].map((kind) => `com.docker.swarm.${kind}.id`);
@@ -47,29 +50,43 @@ export class LogLineFormatter {
     const [nodeId = "", serviceId = "", taskId = ""] = CONTEXT_KEYS.map((key) =>
       attributes.get(key),
     );
-    for (const key of CONTEXT_KEYS) attributes.delete(key);
-    const { names } = this.#options;
-    const [service, node] = await Promise.all([names.service(serviceId), names.node(nodeId)]);
-    const suffix = await this.#taskSuffix(taskId, node);
+    // The manager warns about a node.
+    if (taskId === "") return "";
+    const { names, stack } = this.#options;
+    const earlierName =
+      names === IDS_AS_NAMES ? undefined : attributes.get(EARLIER_DETAILS.serviceName);
+    const earlierSlot = attributes.get(EARLIER_DETAILS.slot);
+    for (const key of [...CONTEXT_KEYS, ...Object.values(EARLIER_DETAILS)]) attributes.delete(key);
+    const fullName = earlierName ?? (await names.service(serviceId));
+    const service = stack === undefined ? fullName : shortName(stack, fullName);
+    const slot =
+      earlierSlot === undefined
+        ? await slotOf(this.#options, taskId)
+        : shownSlot(this.#options, Number(earlierSlot));
+    const suffix = this.#taskSuffix(taskId, String(slot), await names.node(nodeId));
     const source = `${printable(`${service}${suffix}`)}    | `;
     if (!this.#options.details) return source;
     const pairs = [...attributes].map(([key, value]) => `${key}=${value}`);
     return `${source}${printable(pairs.sort().join(","))} `;
   }
 
-  async #taskSuffix(taskId: string, node: string): Promise<string> {
+  #taskSuffix(taskId: string, slot: string, node: string): string {
     const { slotWidth, taskIds } = this.#options;
     const id = taskIds === "none" ? "" : `.${taskIds === "full" ? taskId : shortId(taskId)}`;
-    const slot = String(await slotOf(this.#options, taskId));
     return `.${slot}${id}@${node}${" ".repeat(Math.max(0, slotWidth - slot.length))}`;
   }
 }
 
+/** Hosts count all slots from 1, but Docker's API counts those of a job from 0. */
+function shownSlot({ isReplicatedJob, stack }: LogLineOptions, slot: number): number {
+  return isReplicatedJob && stack === undefined ? Math.max(0, slot - 1) : slot;
+}
+
 /** 0, as of a global service, if the task was removed meanwhile. */
-async function slotOf({ client, isInProject }: LogLineOptions, taskId: string): Promise<number> {
+async function slotOf({ client, stack }: LogLineOptions, taskId: string): Promise<number> {
   try {
     const task = await client.request("GET /tasks/:id", { id: taskId });
-    return (isInProject ? replicaNumber(task) : task.Slot) ?? 0;
+    return (stack === undefined ? task.Slot : replicaNumber(task)) ?? 0;
   } catch (error) {
     if (error instanceof DaemonResponseError && error.code === "not-found") return 0;
     throw error;

@@ -28,11 +28,17 @@
 # Name of this host in the cluster; default: that of the system.
 #hostname: host1
 
-# Remove unused images of tasks when the disk is this full, in percent; 100: never.
+# Remove kept logs and unused images of tasks when the disk is this full, in percent; 100: never.
 #clean-disk-above: 85
 
 # Take no new tasks while the disk is this full, in percent; 100: never.
 #disk-full-above: 95
+
+# Space for the logs of ended tasks, which stay for 7 days, in GiB; 0: keep none.
+#task-log-limit: 1
+
+# Number of ended tasks whose logs are kept.
+#task-log-files: 5000
 
 # A manager refuses a push if the cluster's images would exceed this size, in GiB.
 #image-store-limit: 20

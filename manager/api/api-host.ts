@@ -145,7 +145,7 @@ export interface ApiManager {
   /** The writer for `access/client-writer.ts`, through which all routes write. */
   readonly writer: StoreWriter;
   /** Reads the logs of tasks on all nodes. */
-  readonly logs: Pick<LogReader, "lastLines" | "read">;
+  readonly logs: Pick<LogReader, "isKept" | "lastLines" | "read">;
   /** Connections to the containers of all nodes. */
   readonly tunnels: Pick<Tunnels, "open">;
   readonly images: Pick<ImageStore, "holds" | "nodes" | "registry">;

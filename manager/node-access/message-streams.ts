@@ -10,6 +10,8 @@ import {
 
 /** The messages of an agent's stream, for one user. */
 export interface MessageStream<Up, Down> {
+  /** The message that identified the stream. */
+  readonly first: Up;
   send(message: Down): void;
   /** Resolves once the agent has taken most of what was sent. */
   drained(): Promise<void>;
@@ -32,8 +34,9 @@ export class MessageStreams<Up, Down> {
 
   /** @throws as `AgentStreams` */
   async open(nodeId: NodeId, signal: AbortSignal): Promise<MessageStream<Up, Down>> {
-    const { close, messages, stream } = await this.#agents.open(nodeId, signal);
+    const { close, first, messages, stream } = await this.#agents.open(nodeId, signal);
     return {
+      first,
       send: (message) => stream.send(message),
       drained: () => stream.drained(),
       next: async (until) => {

@@ -8,7 +8,7 @@ import type { Logger } from "../../shared/ports/logger.js";
 import { FIND_NAMED_IMAGES } from "../../shared/rpc/images-rpc.js";
 import { BuiltImages } from "../../worker/disk/built-images.js";
 import { DEFAULT_DISK_LIMITS, type DiskLimits } from "../../worker/disk/core/disk-space.js";
-import { DiskMonitor } from "../../worker/disk/disk-monitor.js";
+import { type DiskCleaner, DiskMonitor } from "../../worker/disk/disk-monitor.js";
 import { hostDisks } from "../../worker/disk/disks.js";
 import { ImageCleaner } from "../../worker/disk/image-cleaner.js";
 import { RebootMonitor } from "../../worker/disk/reboot-monitor.js";
@@ -20,6 +20,8 @@ import type { HostEngine } from "./create-engine.js";
 
 export interface DiskMonitorContext {
   readonly host: HostEngine;
+  /** The logs of ended tasks, which are removed first. */
+  readonly logs: DiskCleaner;
   readonly dataDir: string;
   readonly engineSocket: string;
   readonly diskLimits?: DiskLimits;
@@ -74,7 +76,7 @@ export function createDiskMonitor(context: DiskMonitorContext): DiskParts {
     dataDir,
     disks: hostDisks,
     limits: diskLimits,
-    cleaners: [images].filter((cleaner) => cleaner !== undefined),
+    cleaners: [context.logs, images].filter((cleaner) => cleaner !== undefined),
     states: new StoredMap(join(dataDir, "worker", "disks.json"), logger),
     onChange,
     clock,

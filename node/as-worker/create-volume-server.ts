@@ -4,7 +4,10 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { Agent } from "../../worker/agent/agent.js";
+import { taskOf } from "../../worker/engine/docker/container-labels.js";
+import type { LogKeeper } from "../../worker/logs/log-keeper.js";
 import { hostVolumes } from "../../worker/volumes/host-volumes.js";
+import type { KeepLog } from "../../worker/volumes/volume-engine.js";
 import type { VolumeHolds } from "../../worker/volumes/volume-holds.js";
 import { VolumeServer } from "../../worker/volumes/volume-server.js";
 import type { NodeIdentity } from "../identity/identity.js";
@@ -15,13 +18,14 @@ interface Options {
   readonly engineSocket: string;
   readonly hostname: string;
   readonly identity: NodeIdentity;
+  readonly logs: LogKeeper;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
 }
 
 export function createVolumeServer(
-  { clock, dataDir, engineSocket, hostname, identity, logger, random }: Options,
+  { clock, dataDir, engineSocket, hostname, identity, logger, logs, random }: Options,
   { confiner, volumes: list }: HostEngine,
   holds: VolumeHolds,
   isShutDown: Agent["isShutDown"],
@@ -31,10 +35,14 @@ export function createVolumeServer(
   const client = new EngineClient(() => engineSocket, clock);
   const shared = { holds, clock, logger, random: random.fork("volumes") };
   const host = { client, dataDir, identity: { clusterId, nodeId, hostname }, isShutDown, list };
+  const keepLog: KeepLog = async (labels) => {
+    const taskId = taskOf(labels, identity.node);
+    if (taskId !== undefined) await logs.flush(taskId);
+  };
   const trust = { kind: "member", identity } as const;
   return new VolumeServer({
     ...shared,
-    ...hostVolumes({ ...shared, ...host, confiner }),
+    ...hostVolumes({ ...shared, ...host, confiner, keepLog }),
     trust,
   });
 }

@@ -9,6 +9,7 @@ import type { Random } from "../../shared/ports/random.js";
 import type { AgentStorage } from "../../worker/agent/agent-storage.js";
 import type { DiskLimits } from "../../worker/disk/core/disk-space.js";
 import type { PrivilegedTasks } from "../../worker/engine/docker/engine-description.js";
+import type { ArchiveLimits } from "../../worker/logs/core/retention.js";
 import type { NetworkCapability } from "../../worker/network/core/network-capability.js";
 import type { ProtectionSettings } from "../../worker/protection/host-protection.js";
 import type { EngineKind } from "../data-folder/node-settings.js";
@@ -27,6 +28,8 @@ export interface WorkerOptions {
   readonly engineSocket: string;
   /** The limits from `--clean-disk-above` and `--disk-full-above`. */
   readonly diskLimits?: DiskLimits;
+  /** The limits from `--task-log-limit` and `--task-log-files`. */
+  readonly logLimits?: ArchiveLimits;
   /** Socket of the public API. */
   readonly socketPath: string;
   readonly network: NetworkCapability;

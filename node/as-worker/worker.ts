@@ -24,7 +24,6 @@ import { withKeepalived } from "../../worker/floating/keepalived-engine.js";
 import { ClusterImages } from "../../worker/images/cluster-images.js";
 import { ImageRequests } from "../../worker/images/image-requests.js";
 import { Isolator } from "../../worker/isolation/isolator.js";
-import { LogPublisher } from "../../worker/logs/log-publisher.js";
 import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
 import type { WorkerFigures } from "../../worker/metrics/core/worker-metrics.js";
 import type { HostNetwork } from "../../worker/network/host-network.js";
@@ -40,6 +39,7 @@ import type { NodeIdentity } from "../identity/identity.js";
 import { createAttachments, networkStateHandler } from "./create-attachments.js";
 import { createDiskMonitor, type DiskParts } from "./create-disk-monitor.js";
 import { createEngine, type HostEngine } from "./create-engine.js";
+import { createLogs, type LogParts } from "./create-logs.js";
 import { createNetwork } from "./create-network.js";
 import { createProtection } from "./create-protection.js";
 import { createVolumeServer } from "./create-volume-server.js";
@@ -72,7 +72,7 @@ export class Worker {
   readonly #isolator: Isolator;
   readonly #protection: HostProtection;
   readonly #agent: Agent;
-  readonly #logs: LogPublisher;
+  readonly #logs: LogParts;
   readonly #tunnels: TunnelConnector;
   /** Absent for tasks that are processes, which have none. */
   readonly #volumes: VolumeServer | undefined;
@@ -120,8 +120,10 @@ export class Worker {
     });
     const { apiSocket, attachedContainers, engine } = host;
     this.#apiSocket = apiSocket;
+    this.#logs = createLogs(options, host, () => this.engineHealth);
     this.#disk = createDiskMonitor({
       ...options,
+      logs: this.#logs.archive,
       host,
       onChange: () => this.#agent.hostChanged(),
     });
@@ -135,8 +137,6 @@ export class Worker {
       random: options.random.fork("attachments"),
       logger,
     });
-    const trust = { kind: "member", identity } as const;
-    this.#logs = new LogPublisher({ source: engine, trust, clock, logger });
     const containerApi = this.#createContainerApi(options, host, clusterImages);
     this.#tunnels = new TunnelConnector({
       identity,
@@ -144,7 +144,9 @@ export class Worker {
       accept: (socket) => containerApi.accept(socket),
     });
     const holds = new VolumeHolds({ clock });
-    this.#volumes = createVolumeServer(options, host, holds, (id) => this.#agent.isShutDown(id));
+    this.#volumes = createVolumeServer({ ...options, logs: this.#logs.keeper }, host, holds, (id) =>
+      this.#agent.isShutDown(id),
+    );
     this.#agent = this.#createAgent(options, host, holds);
   }
 
@@ -223,7 +225,8 @@ export class Worker {
       (until) => this.#agent.run({ signal: until }),
       async (until) => await this.#network?.run(until),
       async (until) => await this.attachments?.run(until),
-      (until) => this.#logs.run(until),
+      (until) => this.#logs.publisher.run(until),
+      (until) => this.#logs.keeper.run(until),
       (until) => this.#tunnels.run(until),
       (until) => this.#isolator.run(until),
       async (until) => await this.#volumes?.run(until),
@@ -355,7 +358,8 @@ export class Worker {
       },
       onRole,
       onRoots,
-      onConnectLogs: (target) => this.#logs.connect(target),
+      logs: this.#logs.keeper,
+      onConnectLogs: (target) => this.#logs.publisher.connect(target),
       onConnectTunnel: (target) => this.#tunnels.connect(target),
       ...(this.#volumes && { onConnectVolume: (target) => this.#volumes?.connect(target) }),
       ...(this.#network && {

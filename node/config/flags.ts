@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 
 import { Command, InvalidArgumentError as InvalidOptionError, Option } from "commander";
 
+import { GIB } from "../../shared/core/bytes.js";
 import { NODE_ROLES, type NodeRole } from "../../shared/model/node.js";
 import { IMAGE_STORE_GIB } from "../../shared/model/stored-image.js";
 import { LOG_LEVELS, type LogLevel } from "../../shared/ports/pino-logger.js";
@@ -13,6 +14,7 @@ import {
   PRIVILEGED_TASKS,
   type PrivilegedTasks,
 } from "../../worker/engine/docker/engine-description.js";
+import { DEFAULT_ARCHIVE_LIMITS } from "../../worker/logs/core/retention.js";
 import {
   completeRemoteAddress,
   DEFAULT_LISTEN_ADDRESS,
@@ -49,6 +51,8 @@ export interface Flags {
   readonly cleanDiskAbove: number;
   readonly diskFullAbove: number;
   readonly imageStoreLimit: number;
+  readonly taskLogLimit: number;
+  readonly taskLogFiles: number;
   readonly logLevel: LogLevel;
   readonly metricsAddr?: HostPort;
   readonly api?: HostPort;
@@ -105,7 +109,7 @@ export function flagParser(): Command {
     .option("--hostname <name>", "name of this host in the cluster", hostname())
     .option(
       "--clean-disk-above <percent>",
-      "remove unused images of tasks when the disk is this full; 100: never",
+      "remove kept logs and unused images of tasks when the disk is this full; 100: never",
       readPercentage,
       DEFAULT_DISK_LIMITS.cleanAbove,
     )
@@ -137,6 +141,18 @@ export function flagParser(): Command {
 /** Adds the flags for what this host offers to tasks. */
 function withTaskFlags(program: Command): Command {
   return program
+    .option(
+      "--task-log-limit <GiB>",
+      "space for the logs of ended tasks, which stay for 7 days; 0: keep none",
+      readGibibytes,
+      DEFAULT_ARCHIVE_LIMITS.bytes / GIB,
+    )
+    .option(
+      "--task-log-files <number>",
+      "number of ended tasks whose logs are kept",
+      readCount,
+      DEFAULT_ARCHIVE_LIMITS.files,
+    )
     .option(
       "--generic-resource <kind=name|kind=number>",
       "user-defined resource of this host, such as gpu=UUID1 or ssd=4; repeatable",
@@ -226,6 +242,11 @@ function readPercentage(text: string): number {
   const value = Number(text.replace(/%$/, ""));
   if (/^\d+%?$/.test(text) && value >= 1 && value <= 100) return value;
   throw new InvalidOptionError("It must be a whole number from 1 to 100.");
+}
+
+function readCount(text: string): number {
+  if (/^\d+$/.test(text)) return Number(text);
+  throw new InvalidOptionError("It must be a whole number, such as 5000.");
 }
 
 function readGibibytes(text: string): number {

@@ -29,6 +29,7 @@ import { canonicalText } from "../../shared/model/stable-hash.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Engine } from "../engine/engine.js";
+import type { LogKeeper } from "../logs/log-keeper.js";
 import type { VolumeHolds } from "../volumes/volume-holds.js";
 import type { AgentStorage } from "./agent-storage.js";
 import { AssignmentHandler, type NetworkReconciler } from "./assignment-handler.js";
@@ -70,6 +71,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
   readonly networks?: NetworkReconciler;
   /** Absent where the host has no volumes. They end with `run`. */
   readonly holds?: VolumeHolds;
+  /** Absent: logs are removed with their tasks. */
+  readonly logs?: LogKeeper;
   /** Owned by this agent; no other process may use it. */
   readonly storage: AgentStorage;
 }
@@ -163,13 +166,13 @@ export class Agent {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     assert(this.#activity === "idle", "the agent is already running or leaving");
     this.#activity = "running";
-    const { engine, clock, holds, random, storage } = this.#options;
+    const { engine, clock, holds, logs, random, storage } = this.#options;
     const reporter = new StatusReporter(() => {
       storage.saveStatuses(() => reporter.toStored());
       this.#sessions.sendStatuses(reporter);
     });
     const runners = new RunnerSet(
-      { engine, clock, random, holds, host: () => this.#description, logger: this.#logger },
+      { engine, clock, random, holds, logs, host: () => this.#description, logger: this.#logger },
       reporter,
     );
     const monitor = this.#monitorEngine(runners);

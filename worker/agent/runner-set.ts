@@ -20,7 +20,7 @@ import { type RunnerPorts, TaskRunner } from "./task-runner.js";
 
 export interface SharedRunnerPorts extends Pick<
   RunnerPorts,
-  "engine" | "clock" | "random" | "logger"
+  "engine" | "clock" | "random" | "logger" | "logs"
 > {
   readonly holds?: VolumeHolds | undefined;
   /** It fills the placeholders in the names of volumes. */

@@ -20,7 +20,9 @@ import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { TaskObservation } from "../engine/core/observation.js";
 import type { Engine, StopOptions, TaskRun } from "../engine/engine.js";
+import type { LogKeeper } from "../logs/log-keeper.js";
 import type { Assignment } from "./core/apply-assignments.js";
+import { endedTask } from "./core/ended-task.js";
 import { withTaskEnvironment } from "./core/task-environment.js";
 import {
   type DesiredTaskState,
@@ -40,6 +42,8 @@ const DEFAULT_GRACE_MS = 10_000;
 /** What all runners of an agent share. */
 export interface RunnerPorts {
   readonly engine: Engine;
+  /** Absent: logs are removed with their tasks. */
+  readonly logs?: Pick<LogKeeper, "flush" | "taskEnded"> | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -56,6 +60,8 @@ export class TaskRunner {
   readonly #ports: RunnerPorts;
   /** Absent for a leftover container without an assignment. */
   #assignment: Assignment | undefined;
+  /** It is remembered, because the assignments of a removed service have its id for a name. */
+  #serviceName: string | undefined;
   #desired: DesiredTaskState;
   #stopWithinMs: number | undefined;
   #observed: TaskObservation | undefined;
@@ -94,6 +100,7 @@ export class TaskRunner {
   /** @param withinMs upper limit for stopping the task, set if it already runs on another node */
   assign(assignment: Assignment, withinMs?: number): void {
     this.#assignment = assignment;
+    this.#serviceName ??= assignment.template?.serviceName;
     if (!shouldRun(assignment.task.desired)) this.#stopWithinMs = withinMs;
     this.#setDesired(assignment.task.desired);
   }
@@ -213,7 +220,7 @@ export class TaskRunner {
     step: Exclude<Step, { kind: "wait" | "forget" }>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { engine } = this.#ports;
+    const { engine, logs } = this.#ports;
     switch (step.kind) {
       case "report":
         await this.#reportEnd(step.change);
@@ -230,6 +237,9 @@ export class TaskRunner {
         if (this.#observed.kind === "exited") this.#eventsSeen = this.#events;
         return;
       case "remove":
+        this.#keepLog();
+        if (logs !== undefined && !(await logs.flush(this.taskId)))
+          throw new EngineUnavailableError("the task's log is not copied yet");
         await engine.remove(this.taskId, signal);
         this.#observed = undefined;
         return;
@@ -276,7 +286,16 @@ export class TaskRunner {
 
   async #reportEnd(change: StatusChange): Promise<void> {
     this.#report(change);
+    if (this.#observed?.kind === "exited") this.#keepLog();
     await this.#ports.engine.release?.(this.taskId);
+  }
+
+  #keepLog(): void {
+    const { clock, logs, status } = this.#ports;
+    if (logs === undefined || this.#assignment === undefined) return;
+    const task = endedTask(this.#assignment, status(this.taskId), clock.wallMs());
+    if (task !== undefined)
+      logs.taskEnded({ ...task, serviceName: this.#serviceName ?? task.serviceName });
   }
 
   #report(change: StatusChange): void {

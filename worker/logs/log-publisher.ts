@@ -7,20 +7,29 @@ import { setMaxListeners } from "node:events";
 import { pause, whenAborted } from "../../shared/async/signals.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
+import type { TaskId } from "../../shared/model/ids.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { ClientTrust } from "../../shared/rpc/credentials.js";
-import { type LogMessage, PUBLISH_LOGS, type ReadLogRequest } from "../../shared/rpc/logs-rpc.js";
+import {
+  type AgentLogRequest,
+  type LogMessage,
+  PUBLISH_LOGS,
+  type ReadLogRequest,
+  type SearchLogsRequest,
+} from "../../shared/rpc/logs-rpc.js";
 import { RpcClient } from "../../shared/rpc/rpc-client.js";
 import type { RpcStream } from "../../shared/rpc/rpc-stream.js";
 import type { StreamTarget } from "../../shared/rpc/stream-target.js";
-import type { LogSource } from "../engine/engine.js";
+import { HostLogs, type HostLogsOptions } from "./host-logs.js";
+import { LineMatcher } from "./line-matcher.js";
 
 /** Before a followed log is read again while the engine restarts. */
 const ENGINE_RETRY_MS = 1_000;
 
-export interface LogPublisherOptions {
-  readonly source: LogSource;
+type ManagerStream = RpcStream<AgentLogRequest, LogMessage> & { end(): void };
+
+export interface LogPublisherOptions extends Pick<HostLogsOptions, "archive" | "source"> {
   readonly trust: ClientTrust;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -29,9 +38,11 @@ export interface LogPublisherOptions {
 export class LogPublisher {
   readonly #options: LogPublisherOptions;
   readonly #closing = new AbortController();
+  readonly #matcher: LineMatcher;
 
   constructor(options: LogPublisherOptions) {
     this.#options = options;
+    this.#matcher = new LineMatcher(options.clock);
     // Streams and their tasks have listeners; Node.js warns of a leak above ten.
     setMaxListeners(0, this.#closing.signal);
   }
@@ -56,27 +67,59 @@ export class LogPublisher {
   async run(signal: AbortSignal): Promise<void> {
     await whenAborted(signal);
     this.#closing.abort(signal.reason);
+    await this.#matcher.close();
   }
 
   async #serve(client: RpcClient, streamId: string): Promise<void> {
     const stream = client.open(PUBLISH_LOGS, { signal: this.#closing.signal });
     setMaxListeners(0, stream.ended);
-    stream.send({ kind: "hello", streamId });
-    for await (const request of stream.messages) void this.#publish(request, stream);
+    stream.send({ kind: "hello", streamId, canSearch: true });
+    const logs = new HostLogs({
+      ...this.#options,
+      matcher: this.#matcher,
+      signal: stream.ended,
+      onFailed: (taskId, error) => this.#reportFailure(taskId, error, stream),
+    });
+    for await (const request of stream.messages) {
+      if ("search" in request) void this.#search(logs, request, stream);
+      else void this.#publish(logs, request, stream);
+    }
+  }
+
+  async #search(logs: HostLogs, request: SearchLogsRequest, stream: ManagerStream): Promise<void> {
+    try {
+      const { batches, earlierCount } = await logs.search(request);
+      for await (const groups of batches) {
+        await stream.drained();
+        stream.send({ kind: "found", groups });
+      }
+      stream.send({ kind: "searched", earlierCount });
+    } catch (error) {
+      if (stream.ended.aborted) return;
+      this.#options.logger.error({ error }, "searching logs failed");
+      stream.end();
+    }
+  }
+
+  #reportFailure(taskId: TaskId, error: unknown, stream: ManagerStream): void {
+    if (!(error instanceof ClusterError))
+      this.#options.logger.error({ taskId, error }, "reading a log failed");
+    stream.send({ kind: "end", taskId, error: (error as Error).message });
   }
 
   async #publish(
+    logs: HostLogs,
     { taskId, ...request }: ReadLogRequest,
-    stream: RpcStream<ReadLogRequest, LogMessage>,
+    stream: ManagerStream,
   ): Promise<void> {
-    const { clock, logger, source } = this.#options;
+    const { clock } = this.#options;
     const { ended } = stream;
     let options = request;
     for (;;) {
       try {
-        for await (const lines of source.readLog(taskId, options, ended)) {
+        for await (const lines of logs.read(taskId, options)) {
           await stream.drained();
-          stream.send({ kind: "lines", taskId, ...lines });
+          if (lines.lines.length > 0) stream.send({ kind: "lines", taskId, ...lines });
           options = { ...options, cursor: lines.cursor };
         }
         stream.send({ kind: "end", taskId });
@@ -84,9 +127,7 @@ export class LogPublisher {
       } catch (error) {
         if (ended.aborted) return;
         if (!(error instanceof EngineUnavailableError) || !options.follow) {
-          if (!(error instanceof ClusterError))
-            logger.error({ taskId, error }, "reading a log failed");
-          stream.send({ kind: "end", taskId, error: (error as Error).message });
+          this.#reportFailure(taskId, error, stream);
           return;
         }
       }

@@ -9,7 +9,7 @@ import type { EngineIdentity } from "../engine/engine.js";
 import { Copier } from "./copier.js";
 import { VolumeContent, type VolumeContentOptions } from "./volume-content.js";
 import { VolumeCopies } from "./volume-copies.js";
-import { VolumeEngine } from "./volume-engine.js";
+import { type KeepLog, VolumeEngine } from "./volume-engine.js";
 import type { VolumeHolds } from "./volume-holds.js";
 import { VolumeUsers } from "./volume-users.js";
 
@@ -17,6 +17,7 @@ interface HostVolumesOptions extends Pick<VolumeContentOptions, "isShutDown" | "
   readonly client: EngineClient;
   readonly identity: EngineIdentity;
   readonly holds: VolumeHolds;
+  readonly keepLog?: KeepLog;
   readonly dataDir: string;
   readonly confiner?: Confiner | undefined;
   readonly clock: Clock;
@@ -29,7 +30,7 @@ export function hostVolumes(options: HostVolumesOptions): {
 } {
   const { client, clock, dataDir } = options;
   const { clusterId, hostname, nodeId } = options.identity;
-  const engine = new VolumeEngine(client, nodeId, options.confiner);
+  const engine = new VolumeEngine(client, nodeId, options.confiner, options.keepLog);
   const copier = new Copier({ engine, hostname, directory: join(dataDir, "worker", "copies") });
   const users = new VolumeUsers({ engine, clusterId, clock });
   return {

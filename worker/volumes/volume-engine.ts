@@ -28,15 +28,20 @@ export function uncancelled(): AbortSignal {
   return new AbortController().signal;
 }
 
+/** Saves the log of a task's container before the container is removed. */
+export type KeepLog = (labels: EngineContainer["Labels"]) => Promise<void>;
+
 export class VolumeEngine {
   readonly client: EngineClient;
   readonly #nodeId: NodeId;
   readonly #confiner: Confiner | undefined;
+  readonly #keepLog: KeepLog | undefined;
 
-  constructor(client: EngineClient, nodeId: NodeId, confiner?: Confiner) {
+  constructor(client: EngineClient, nodeId: NodeId, confiner?: Confiner, keepLog?: KeepLog) {
     this.client = client;
     this.#nodeId = nodeId;
     this.#confiner = confiner;
+    this.#keepLog = keepLog;
   }
 
   inspect(name: string, signal: AbortSignal): Promise<EngineVolume | undefined> {
@@ -102,6 +107,7 @@ export class VolumeEngine {
    */
   async removeContainer(id: string, labels?: EngineContainer["Labels"]): Promise<void> {
     const container = dockerodeOf(this.client, uncancelled()).getContainer(id);
+    await this.#keepLog?.(labels);
     const keepsVolumes = tracksAnonymousVolumes(labels ?? {});
     try {
       await container.remove({ force: true, v: !keepsVolumes }).catch(undefinedIfMissing);

@@ -21,6 +21,7 @@ let taskId: TaskId;
 beforeAll(async () => {
   nodes = await NodeAgents.start();
   api = await ApiFixture.start({ logStreams: nodes.logStreams });
+  for (const { id } of api.store.committed.nodes()) await nodes.serveLogs(id, new ScriptedLogs());
   nodeId = await api.addNode("host1");
   logs = new ScriptedLogs();
   await nodes.serveLogs(nodeId, logs);

@@ -1,22 +1,25 @@
 /** `skep service logs`: prints the logs of a service's tasks, or of one task, from all nodes. */
+import { LOG_SEARCH_HEADER } from "../../../shared/docker-api/log-search.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { logFrames } from "../../../shared/docker-api/stream-frame.js";
-import { shortName } from "../../../shared/model/stack.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { type CommandContext, isStillRead } from "../../context.js";
+import { type CommandContext, isStillRead, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError, forSkep, PartialFailureError, UsageError } from "../../errors.js";
 import { SERVICE_OR_TASK } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { unixTime } from "../../flags/unix-time.js";
+import { unless } from "../../optional-answer.js";
 import { LogLineFormatter } from "../../output/log-line.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
 
-interface LogTarget {
-  readonly kind: "service" | "task";
+export interface LogTarget {
+  /** `replica`: all tasks in the slot of the task with this id. */
+  readonly kind: "replica" | "service" | "task";
   readonly id: string;
   readonly hasTerminal: boolean;
+  readonly isReplicatedJob?: boolean;
   /** The highest slot. */
   readonly lastSlot: number;
   /** Its services are shown by their short names. */
@@ -26,6 +29,9 @@ interface LogTarget {
 export const LOG_FLAGS = {
   details: toggle("Show extra details provided to logs"),
   follow: toggle("Follow log output", { short: "f" }),
+  grep: text(
+    'Show only lines that match this regular expression; "(?i)" at its start ignores case',
+  ),
   "no-resolve": toggle("Do not map IDs to Names in output"),
   "no-task-ids": toggle("Do not include task IDs in output"),
   "no-trunc": toggle("Do not truncate output"),
@@ -33,6 +39,7 @@ export const LOG_FLAGS = {
   since: text('Show logs since timestamp (e.g. "2026-01-02T13:23:37Z") or relative (e.g. "42m")'),
   tail: text('Number of lines to show from the end of the logs (default "all")', { short: "n" }),
   timestamps: toggle("Show timestamps", { short: "t" }),
+  until: text('Show logs up to a timestamp (e.g. "2026-01-02T13:23:37Z") or relative (e.g. "42m")'),
 } satisfies FlagSet;
 
 export const logsCommand = defineCommand({
@@ -43,28 +50,25 @@ export const logsCommand = defineCommand({
   completion: SERVICE_OR_TASK,
   flags: LOG_FLAGS,
   async run(context, { flags, args: [reference = ""] }) {
-    await printLogs(context, await findTarget(context.client, reference), flags);
+    // The full name of a task ends with its id.
+    const id = /\.(\w{12,})$/.exec(reference)?.[1] ?? reference;
+    const target =
+      (await findTarget(context.client, reference)) ?? (await findForgotten(context, id));
+    if (target === undefined) throw new UsageError(`no such task or service: ${reference}`);
+    await printLogs(context, target, flags);
   },
 });
 
 export async function printLogs(
-  { client, clock, stdout, stderr }: CommandContext,
-  { kind, id, hasTerminal, lastSlot, stack }: LogTarget,
+  context: CommandContext,
+  target: LogTarget,
   flags: FlagValues<typeof LOG_FLAGS>,
 ): Promise<void> {
-  const { details = false, follow, raw = false, since, tail, timestamps = false } = flags;
+  const { client, stdout, stderr } = context;
+  const { hasTerminal, isReplicatedJob = false, lastSlot, stack } = target;
+  const { details = false, raw = false, timestamps = false } = flags;
   if (hasTerminal && !raw) throw new UsageError("tty service logs only supported with --raw");
-  const query = {
-    stdout: true,
-    stderr: true,
-    follow,
-    timestamps,
-    tail,
-    since: since === undefined ? undefined : unixTime("since", since, clock.wallMs()),
-    // The formatted output takes the names from them.
-    details: details || !raw,
-  };
-  const { content } = await client.download(`GET /${kind}s/:id/logs`, { id, query });
+  const content = await requestLogs(context, target, flags);
   if (hasTerminal) {
     for await (const chunk of content) {
       stdout.write(chunk);
@@ -75,15 +79,13 @@ export async function printLogs(
   const names = flags["no-resolve"] === true ? IDS_AS_NAMES : createNameResolver(client);
   const formatter = new LogLineFormatter({
     client,
-    names:
-      stack === undefined
-        ? names
-        : { ...names, service: async (one) => shortName(stack, await names.service(one)) },
+    names,
     timestamps,
     details,
     taskIds: flags["no-task-ids"] === true ? "none" : flags["no-trunc"] === true ? "full" : "short",
     slotWidth: String(lastSlot).length,
-    isInProject: stack !== undefined,
+    stack,
+    isReplicatedJob,
   });
   for await (const { stream, text: line } of logFrames(content)) {
     if (stream === "error")
@@ -96,17 +98,68 @@ export async function printLogs(
   }
 }
 
+async function requestLogs(
+  { client, clock }: CommandContext,
+  { id, kind }: LogTarget,
+  flags: FlagValues<typeof LOG_FLAGS>,
+): Promise<AsyncIterable<Buffer>> {
+  const { details = false, follow, grep, raw = false, since, tail, timestamps, until } = flags;
+  const query = {
+    stdout: true,
+    stderr: true,
+    earlier: kind !== "task",
+    follow,
+    timestamps,
+    tail,
+    grep,
+    since: since === undefined ? undefined : unixTime("since", since, clock.wallMs()),
+    until: until === undefined ? undefined : unixTime("until", until, clock.wallMs()),
+    // The formatted output takes the names from them.
+    details: details || !raw,
+  };
+  const route = kind === "service" ? "GET /services/:id/logs" : "GET /tasks/:id/logs";
+  const request = new AbortController();
+  const { content, headers } = await client.download(route, { id, query, signal: request.signal });
+  if (LOG_SEARCH_HEADER in headers || (grep === undefined && until === undefined)) return content;
+  request.abort();
+  throw new UsageError(
+    "this manager's release of Skep has neither --grep nor --until, so upgrade it",
+  );
+}
+
+/** Finds a service or a task that exists no more, if a host has kept a log of it. */
+export async function findForgotten(
+  { client, stderr }: CommandContext,
+  id: string,
+): Promise<LogTarget | undefined> {
+  const query = { stdout: true, earlier: true, tail: "0" };
+  const target = { kind: "service", id, hasTerminal: false, lastSlot: 0 } as const;
+  const found = await unless(
+    "missing",
+    client.check("GET /services/:id/logs", { id, query }).then(() => target),
+  );
+  if (found !== undefined) return found;
+  for (const { Description, ID, Status } of await client.request("GET /nodes")) {
+    if (Status.State === "ready") continue;
+    printLine(
+      stderr,
+      `warning: node ${Description.Hostname ?? ID} is not available, so its logs were not searched`,
+    );
+  }
+  return undefined;
+}
+
 export function logTargetOf({ ID: id, Spec: spec }: Service): LogTarget {
   return {
     kind: "service",
     id,
     hasTerminal: spec.TaskTemplate?.ContainerSpec?.TTY === true,
+    isReplicatedJob: spec.Mode?.ReplicatedJob !== undefined,
     lastSlot: spec.Mode?.Replicated?.Replicas ?? 0,
   };
 }
 
-/** @throws UsageError neither a service nor a task has this name */
-async function findTarget(client: Client, reference: string): Promise<LogTarget> {
+async function findTarget(client: Client, reference: string): Promise<LogTarget | undefined> {
   const service = await ifFound(client.request("GET /services/:id", { id: reference }));
   if (service !== undefined) return { ...logTargetOf(service), id: reference };
   // Only this route knows the names of slots, such as `web.2`.
@@ -115,7 +168,7 @@ async function findTarget(client: Client, reference: string): Promise<LogTarget>
     : undefined;
   const id = inSlot?.ID ?? reference;
   const task = await ifFound(client.request("GET /tasks/:id", { id }));
-  if (task === undefined) throw new UsageError(`no such task or service: ${reference}`);
+  if (task === undefined) return undefined;
   return {
     kind: "task",
     id,

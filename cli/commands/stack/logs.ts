@@ -1,13 +1,14 @@
 /** `skep stack logs`: prints the logs of all services of a stack, or of some. */
-import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { PartialFailureError } from "../../errors.js";
+import { DaemonResponseError, PartialFailureError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { selectNamed } from "../../stack/deployed-services.js";
 import { ofStack } from "../../stack/stack-objects.js";
 import { LOG_FLAGS, logTargetOf, printLogs } from "../service/logs.js";
+
+const HTTP_BAD_REQUEST = 400;
 
 export const logsCommand = defineCommand({
   name: "logs",
@@ -19,31 +20,40 @@ export const logsCommand = defineCommand({
   async run(context, { flags, args: [stack = "", ...names] }) {
     const all = await context.client.request("GET /services", ofStack(stack));
     if (all.length === 0) throw new PartialFailureError([`nothing found in stack: ${stack}`]);
-    await printEachLog(context, selectNamed(stack, all, names), flags, (service) =>
-      printLogs(context, logTargetOf(service), flags),
-    );
+    const logs = selectNamed(stack, all, names).map((service) => ({
+      name: service.Spec.Name ?? "",
+      print: () => printLogs(context, logTargetOf(service), flags),
+    }));
+    await printEachLog(context, logs, flags);
   },
 });
 
+interface ServiceLog {
+  readonly name: string;
+  readonly print: () => Promise<void>;
+}
+
 /** @throws PartialFailureError after the other logs have ended */
-export async function printEachLog<S extends Service>(
+export async function printEachLog(
   context: CommandContext,
-  services: readonly S[],
+  logs: readonly ServiceLog[],
   flags: { readonly follow?: boolean },
-  printLog: (service: S) => Promise<void>,
 ): Promise<void> {
   const failed: string[] = [];
-  const print = async (service: S): Promise<void> => {
+  const print = async (log: ServiceLog): Promise<void> => {
     try {
-      await printLog(service);
+      await log.print();
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
+      // A wrong flag is wrong for every service.
+      if (error instanceof DaemonResponseError && error.httpStatus === HTTP_BAD_REQUEST)
+        throw error;
       // The error is printed at once, because the other logs may be followed for ever.
-      printLine(context.stderr, `${service.Spec.Name ?? ""}: ${error.message}`);
-      failed.push(service.Spec.Name ?? "");
+      printLine(context.stderr, `${log.name}: ${error.message}`);
+      failed.push(log.name);
     }
   };
-  if (flags.follow === true) await Promise.all(services.map(print));
-  else for (const service of services) await print(service);
+  if (flags.follow === true) await Promise.all(logs.map(print));
+  else for (const log of logs) await print(log);
   if (failed.length > 0) throw new PartialFailureError([`incomplete logs: ${failed.join(", ")}`]);
 }

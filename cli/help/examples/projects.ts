@@ -12,6 +12,10 @@ export const PROJECT_EXAMPLES = [
   ["Include the ended tasks of one service", "skep ps --all web"],
   ["Follow the logs of all services", "skep logs --follow"],
   ["Show the last ten minutes of one service", "skep logs --since 10m web"],
+  [
+    "Search last night, also in tasks that are gone",
+    "skep logs --since 12h --until 4h --grep timeout",
+  ],
   ["Open a shell in a running container", "skep exec web sh"],
   ["Send a file to the input of a command", "skep exec -T db psql -U shop < dump.sql"],
   [

@@ -2,6 +2,7 @@
  * Formats log lines as Docker does: one frame per line (stream, length, text), or plain text for a
  * task with a terminal.
  */
+import { EARLIER_DETAILS } from "../../../shared/docker-api/log-search.js";
 import { frameHeader } from "../../../shared/docker-api/stream-frame.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { LogLine } from "../../../shared/model/task-log.js";
@@ -22,11 +23,16 @@ export function formatLines(
   lines: readonly LogLine[],
   { serviceId, framing, timestamps, details }: LogFormat,
 ): Buffer {
+  const { earlier } = origin;
   const context = [
     `${CONTEXT}.node.id=${origin.nodeId}`,
-    `${CONTEXT}.service.id=${serviceId}`,
+    `${CONTEXT}.service.id=${earlier?.serviceId ?? serviceId}`,
     `${CONTEXT}.task.id=${origin.taskId}`,
   ];
+  if (earlier !== undefined) {
+    context.push(`${EARLIER_DETAILS.serviceName}=${encodeURIComponent(earlier.serviceName)}`);
+    context.push(`${EARLIER_DETAILS.slot}=${earlier.slot}`);
+  }
   const parts = lines.flatMap(({ stream, time, attributes, text }) => {
     const prefix = Buffer.from(
       `${timestamps ? `${time} ` : ""}${details ? `${detailsOf(context, attributes)} ` : ""}`,

@@ -1,8 +1,12 @@
-/** `GET /services/{id}/logs` and `GET /tasks/{id}/logs`. */
+/**
+ * `GET /services/{id}/logs` and `GET /tasks/{id}/logs`. Tasks that the store has forgotten are included
+ * only with `earlier`, because Docker's client fails at a line whose task it cannot inspect.
+ */
 import type { FastifyInstance } from "fastify";
 
 import { splitVersion } from "../../../shared/docker-api/core/versioned-path.js";
-import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import { LOG_SEARCH_HEADER } from "../../../shared/docker-api/log-search.js";
+import { ClusterError, NotFoundError } from "../../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { LogSelection } from "../../node-access/logs/core/log-selection.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -27,20 +31,36 @@ interface SelectedLogs {
 
 export function serveLogs(app: FastifyInstance, context: ApiContext): void {
   serve(app, "GET /services/:id/logs", async (request, reply) => {
-    await answer(context, request, reply, (view, reference) => {
-      const { id: serviceId, revision } = findService(view, reference);
-      const selection = { kind: "service", serviceId } as const;
-      return { selection, serviceId, hasTerminal: hasTerminal(view, serviceId, revision) };
-    });
+    await answer(context, request, reply, selectService);
   });
 
   serve(app, "GET /tasks/:id/logs", async (request, reply) => {
-    await answer(context, request, reply, (view, reference) => {
-      const { id: taskId, revision, serviceId } = findTask(view, reference);
-      const selection = { kind: "task", taskId } as const;
-      return { selection, serviceId, hasTerminal: hasTerminal(view, serviceId, revision) };
-    });
+    await answer(context, request, reply, selectTask);
   });
+}
+
+function selectService(view: StoreView, request: RequestWithId): SelectedLogs {
+  const reference = pathId(request);
+  const includesEarlier = queryFlag(request, "earlier");
+  try {
+    const { id: serviceId, revision } = findService(view, reference);
+    const selection = { kind: "service", serviceId, includesEarlier } as const;
+    return { selection, serviceId, hasTerminal: hasTerminal(view, serviceId, revision) };
+  } catch (error) {
+    if (!includesEarlier || !(error instanceof NotFoundError)) throw error;
+    const selection = { kind: "forgotten", reference } as const;
+    return { selection, serviceId: "" as ServiceId, hasTerminal: false };
+  }
+}
+
+/** With `earlier`, the task stands for all tasks of its replica. */
+function selectTask(view: StoreView, request: RequestWithId): SelectedLogs {
+  const task = findTask(view, pathId(request));
+  const { revision, serviceId } = task;
+  const selection: LogSelection = queryFlag(request, "earlier")
+    ? { kind: "service", serviceId, replica: task, includesEarlier: true }
+    : { kind: "task", taskId: task.id };
+  return { selection, serviceId, hasTerminal: hasTerminal(view, serviceId, revision) };
 }
 
 function hasTerminal(view: StoreView, serviceId: ServiceId, revision: number): boolean {
@@ -51,7 +71,7 @@ async function answer(
   context: ApiContext,
   request: RequestWithId,
   reply: RouteReply,
-  select: (view: StoreView, reference: string) => SelectedLogs,
+  select: (view: StoreView, request: RequestWithId) => SelectedLogs,
 ): Promise<void> {
   const options = logOptions({
     stdout: queryFlag(request, "stdout"),
@@ -59,20 +79,25 @@ async function answer(
     follow: queryFlag(request, "follow"),
     tail: queryText(request, "tail"),
     since: queryText(request, "since"),
+    until: queryText(request, "until"),
+    grep: queryText(request, "grep"),
   });
   const selected = await readCommitted(context, (view, manager) => ({
-    ...select(view, pathId(request)),
+    ...select(view, request),
     logs: manager.logs,
   }));
   const { hasTerminal: isRaw, logs, selection, serviceId } = selected;
+  const closed = new AbortController();
+  if (selection.kind === "forgotten" && !(await logs.isKept(selection.reference, closed.signal)))
+    throw new NotFoundError("service", selection.reference);
   const { version } = splitVersion(request.originalUrl);
   const hasOwnType = !isRaw && hasVersion(version, MULTIPLEXED_SINCE);
   reply.hijack();
   const response = reply.raw;
   if (response.destroyed) return;
+  const headers = { "content-type": hasOwnType ? MULTIPLEXED : RAW, [LOG_SEARCH_HEADER]: "1" };
   // The client waits for the headers, also if no line follows for long.
-  response.writeHead(200, { "content-type": hasOwnType ? MULTIPLEXED : RAW }).flushHeaders();
-  const closed = new AbortController();
+  response.writeHead(200, headers).flushHeaders();
   const disconnected = (): void => closed.abort(new Error("the client has disconnected"));
   response.once("close", disconnected);
   // Half-open connections are allowed, but one who follows and has ended its side is gone, as for Docker.

@@ -1,14 +1,15 @@
 /**
- * Reads the logs of a service or a task from all nodes that have them, in order within each task. A
- * reader that follows a service also gets the tasks that start later.
+ * Reads the logs of a service or a task from all nodes that have them, merged by time. A reader that
+ * follows gets the ended tasks in that way, and then the lines of running and later tasks as they arrive.
  */
 import { setMaxListeners } from "node:events";
 
 import { abortable } from "../../../shared/async/signals.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
+import { mergeLogs } from "../../../shared/merge-logs.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
-import type { LogOptions } from "../../../shared/model/task-log.js";
+import type { FilteredLogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../../store/store-access.js";
@@ -17,10 +18,11 @@ import {
   isComplete,
   isSelected,
   type LogSelection,
-  selectedTasks,
+  planReading,
 } from "./core/log-selection.js";
 import type { LogStreams } from "./log-streams.js";
-import { type LogOutput, NodeLogReader } from "./node-log-reader.js";
+import { type LogOutput, NodeLogReader, type NodeLogReaderOptions } from "./node-log-reader.js";
+import { NodeLogSearch } from "./node-log-search.js";
 
 export interface LogReaderOptions {
   readonly store: StoreReader & StoreWatcher;
@@ -30,9 +32,20 @@ export interface LogReaderOptions {
 
 export interface LogRequest {
   readonly selection: LogSelection;
-  readonly options: LogOptions;
+  readonly options: FilteredLogOptions;
   readonly output: LogOutput;
 }
+
+interface ReadResult {
+  /** How many logs the nodes have of selected tasks that the store has forgotten. */
+  readonly earlierCount: number;
+}
+
+const NO_OUTPUT: LogOutput = {
+  write: () => Promise.resolve(),
+  reportMissing: () => Promise.resolve(),
+  reportUnsearched: () => Promise.resolve(),
+};
 
 export class LogReader {
   readonly #options: LogReaderOptions;
@@ -46,14 +59,14 @@ export class LogReader {
    * Resolves once everything is written to the output; with `follow`, once no further line can come.
    * @throws the signal's reason; UnavailableError this manager is stopping
    */
-  async read(request: LogRequest, signal: AbortSignal): Promise<void> {
+  async read(request: LogRequest, signal: AbortSignal): Promise<ReadResult> {
     const ending = new AbortController();
     const until = AbortSignal.any([signal, this.#closing.signal, ending.signal]);
     // Every node has listeners; Node.js warns of a leak above ten.
     setMaxListeners(0, until);
     const reading = new Reading(this.#options, request, until);
     try {
-      await abortable(reading.run(), until);
+      return await abortable(reading.run(), until);
     } finally {
       reading.close();
       ending.abort(new Error("the logs are read"));
@@ -67,16 +80,28 @@ export class LogReader {
   async lastLines(taskId: TaskId, count: number, signal: AbortSignal): Promise<string[]> {
     const texts: Uint8Array[] = [];
     const output: LogOutput = {
+      ...NO_OUTPUT,
       write(_origin, lines) {
         texts.push(...lines.map(({ text }) => text));
         return Promise.resolve();
       },
-      reportMissing: () => Promise.resolve(),
     };
-    const options: LogOptions = { follow: false, streams: ["stdout", "stderr"], tail: count };
+    const options: FilteredLogOptions = {
+      follow: false,
+      streams: ["stdout", "stderr"],
+      tail: count,
+    };
     await this.read({ selection: { kind: "task", taskId }, options, output }, signal);
     const lines = Buffer.concat(texts).toString().split(/\r?\n/);
     return lines.at(-1) === "" ? lines.slice(0, -1) : lines;
+  }
+
+  /** Whether an available node has a log of this forgotten service or task. @throws as `read` */
+  async isKept(reference: string, signal: AbortSignal): Promise<boolean> {
+    const selection = { kind: "forgotten", reference } as const;
+    const options: FilteredLogOptions = { follow: false, streams: ["stdout"], tail: 0 };
+    const { earlierCount } = await this.read({ selection, options, output: NO_OUTPUT }, signal);
+    return earlierCount > 0;
   }
 
   /** Ends all readings. */
@@ -92,6 +117,9 @@ class Reading {
   readonly #nodes = new Map<NodeId, NodeLogReader>();
   /** The tasks whose logs were requested from their nodes. */
   readonly #requested = new Set<TaskId>();
+  /** The followed tasks, until the search has ended. It may find them too, if they end meanwhile. */
+  #followedDuringSearch: Set<TaskId> | undefined = new Set();
+  #searched: Promise<unknown> = Promise.resolve();
   #watch: Watch | undefined;
   #resolve: () => void = () => undefined;
   #reject: (error: unknown) => void = () => undefined;
@@ -102,7 +130,7 @@ class Reading {
     this.#signal = signal;
   }
 
-  async run(): Promise<void> {
+  async run(): Promise<ReadResult> {
     const { store } = this.#options;
     const { options, output, selection } = this.#request;
     const finished = new Promise<void>((resolve, reject) => {
@@ -110,19 +138,38 @@ class Reading {
       this.#reject = reject;
     });
     if (options.follow) this.#watch = store.watch(({ events }) => this.#observe(events));
-    const tasks = selectedTasks(store.committed, selection);
-    for (const task of tasks) if (hasLog(task)) this.#read(task, options);
-    if (selection.kind === "task" && !options.follow && this.#requested.size === 0) {
+    const { followed, searches } = planReading(store.committed, selection, options);
+    if (selection.kind === "task" && !options.follow && searches.size === 0) {
       const { taskId } = selection;
-      const [{ nodeId = "" as NodeId } = {}] = tasks;
+      const nodeId = store.committed.task(taskId)?.nodeId ?? ("" as NodeId);
       await output.reportMissing({ taskId, nodeId }, `task ${taskId} has not started`);
     }
+    const nodes: NodeLogSearch[] = [];
+    for (const [nodeId, search] of searches) {
+      for (const taskId of search.taskIds) this.#requested.add(taskId);
+      const request = { ...options, follow: false, search };
+      nodes.push(new NodeLogSearch({ ...this.#options, nodeId, output }, request));
+    }
+    this.#searched = this.#search(nodes);
+    for (const task of followed) this.#follow(task, options);
     this.#finishIfComplete();
-    await finished;
+    await Promise.all([this.#searched, finished]);
+    return { earlierCount: nodes.reduce((sum, node) => sum + node.earlierCount, 0) };
   }
 
   close(): void {
     this.#watch?.close();
+  }
+
+  async #search(nodes: readonly NodeLogSearch[]): Promise<void> {
+    const logs = nodes.map((node) => ({ groups: node.groups(this.#signal) }));
+    for await (const batch of mergeLogs(logs)) {
+      for (const { lines, ...origin } of batch) {
+        if (this.#followedDuringSearch?.has(origin.taskId) === true) continue;
+        await this.#request.output.write(origin, lines);
+      }
+    }
+    this.#followedDuringSearch = undefined;
   }
 
   #observe(events: readonly StoreEvent[]): void {
@@ -134,14 +181,15 @@ class Reading {
       if (after === undefined || !isSelected(after, selection) || !hasLog(after)) continue;
       // The log is read from its first line, because the reader was there before the task.
       const { tail: _tail, since: _since, ...whole } = options;
-      if (!this.#requested.has(after.id)) this.#read(after, whole);
+      if (!this.#requested.has(after.id)) this.#follow(after, whole);
     }
     this.#finishIfComplete();
   }
 
-  #read({ id, nodeId }: Task, options: LogOptions): void {
+  #follow({ id, nodeId }: Task, options: FilteredLogOptions): void {
     if (nodeId === undefined) return;
     this.#requested.add(id);
+    this.#followedDuringSearch?.add(id);
     const node = this.#nodes.get(nodeId) ?? this.#createNode(nodeId);
     this.#nodes.set(nodeId, node);
     node.read({ ...options, taskId: id });
@@ -149,7 +197,13 @@ class Reading {
 
   #createNode(nodeId: NodeId): NodeLogReader {
     const callbacks = { onIdle: () => this.#finishIfComplete(), onFailed: this.#reject };
-    const { output } = this.#request;
+    const output: NodeLogReaderOptions["output"] = {
+      write: async (origin, lines) => {
+        await this.#searched;
+        await this.#request.output.write(origin, lines);
+      },
+      reportMissing: (origin, reason) => this.#request.output.reportMissing(origin, reason),
+    };
     return new NodeLogReader({ ...this.#options, nodeId, output, ...callbacks }, this.#signal);
   }
 

@@ -1,19 +1,26 @@
 /**
- * Reads the logs of one node's tasks for one reader. After a lost connection it continues after the
+ * Follows the logs of one node's tasks for one reader. After a lost connection it continues after the
  * last line that the reader has received.
  */
 import { ClusterError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import { nodeHostname } from "../../../shared/model/node.js";
-import type { LogLine } from "../../../shared/model/task-log.js";
+import type { EarlierTask, LogLine } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { LogMessage, ReadLogRequest } from "../../../shared/rpc/logs-rpc.js";
 import type { StoreReader } from "../../store/store-access.js";
-import type { LogStreams, NodeLogStream } from "./log-streams.js";
+import {
+  checkFilters,
+  type LogStreams,
+  type NodeLogStream,
+  OUTAGE_LIMIT_MS,
+  RETRY_DELAY_MS,
+} from "./log-streams.js";
 
 export interface LogOrigin {
   readonly taskId: TaskId;
   readonly nodeId: NodeId;
+  readonly earlier?: EarlierTask;
 }
 
 /** Receives the lines of one reader's request. */
@@ -22,6 +29,8 @@ export interface LogOutput {
   write(origin: LogOrigin, lines: readonly LogLine[]): Promise<void>;
   /** The log of this task, and possibly of others on its node, cannot be read. */
   reportMissing(origin: LogOrigin, reason: string): Promise<void>;
+  /** A node that has none of the stored tasks cannot be asked for earlier ones. */
+  reportUnsearched(nodeId: NodeId, reason: string): Promise<void>;
 }
 
 export interface NodeLogReaderOptions {
@@ -29,7 +38,7 @@ export interface NodeLogReaderOptions {
   readonly store: StoreReader;
   readonly streams: Pick<LogStreams, "open">;
   readonly clock: Clock;
-  readonly output: LogOutput;
+  readonly output: Pick<LogOutput, "reportMissing" | "write">;
   /** Called when all requested logs are read. */
   readonly onIdle: () => void;
   /** @param error the signal's reason, or a bug */
@@ -40,11 +49,6 @@ interface Outage {
   readonly sinceMs: number;
   readonly isReported: boolean;
 }
-
-/** The pause between attempts to reach the node's agent. */
-const RETRY_DELAY_MS = 1_000;
-/** A restarted agent is back within this time, and one whose leader has changed. */
-const OUTAGE_LIMIT_MS = 5_000;
 
 export class NodeLogReader {
   readonly #options: NodeLogReaderOptions;
@@ -94,7 +98,10 @@ export class NodeLogReader {
     const { nodeId, streams } = this.#options;
     const stream = await streams.open(nodeId, this.#signal);
     try {
-      for (const request of this.#requests.values()) stream.send(request);
+      for (const request of this.#requests.values()) {
+        checkFilters(stream, request);
+        stream.send(request);
+      }
       this.#stream = stream;
       while (this.#requests.size > 0) {
         const message = await stream.next(this.#signal);
@@ -110,7 +117,7 @@ export class NodeLogReader {
 
   async #receive(message: LogMessage): Promise<void> {
     const { nodeId, output } = this.#options;
-    if (message.kind === "hello") return;
+    if (message.kind !== "lines" && message.kind !== "end") return;
     const { taskId } = message;
     const request = this.#requests.get(taskId);
     if (request === undefined) return;
@@ -137,7 +144,6 @@ export class NodeLogReader {
     const isShort = clock.nowMs() - sinceMs < OUTAGE_LIMIT_MS;
     if (isShort && !isDown && error.code !== "failed-precondition") return;
     this.#outage = { sinceMs, isReported: true };
-    if (!request.follow) this.#requests.clear();
     const reason = isDown ? "it is down" : error.message;
     if (!isReported)
       await output.reportMissing(

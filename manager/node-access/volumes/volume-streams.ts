@@ -20,7 +20,7 @@ export const VOLUME_STREAMS: AgentStreamProtocol<VolumeReply, VolumeOrder> = {
 };
 
 /** One order for a volume of one node, with its answer. */
-export type VolumeStream = MessageStream<VolumeReply, VolumeOrder>;
+export type VolumeStream = Omit<MessageStream<VolumeReply, VolumeOrder>, "first">;
 
 export type VolumeStreams = MessageStreams<VolumeReply, VolumeOrder>;
 

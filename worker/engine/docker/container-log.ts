@@ -1,20 +1,15 @@
 /** Reads the log of a container through the engine's API. */
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
-import type { LogLine, LogLines, LogOptions } from "../../../shared/model/task-log.js";
+import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { groupLines } from "../log-groups.js";
+import { advance, formatCursor, parseCursor, type Position, unreadAfter } from "../log-position.js";
 import type { ContainerInspect } from "./container-state.js";
 import { FrameParser, TerminalParser } from "./log-entries.js";
 
 /** Before the log of a running container is requested again. */
 const REOPEN_DELAY_MS = 500;
-
-/** The number of lines with the same time that were already read. */
-interface Position {
-  readonly time: string;
-  readonly count: number;
-}
 
 export async function* readContainerLog(
   { client, clock }: { readonly client: EngineClient; readonly clock: Clock },
@@ -33,10 +28,7 @@ export async function* readContainerLog(
     const requestedMs = clock.wallMs();
     const chunks = await client.bytes({ method: "GET", path, query }, signal);
     const parser = isTerminal ? new TerminalParser() : new FrameParser();
-    const known = position;
-    let skipped = 0;
-    const isNew = ({ time }: LogLine): boolean =>
-      known === undefined || time !== known.time || ++skipped > known.count;
+    const isNew = unreadAfter(position);
     for await (const chunk of chunks) {
       for (const lines of groupLines(parser.push(chunk).filter(isNew))) {
         position = advance(position, lines);
@@ -66,24 +58,6 @@ function queryOf(
       : { since: unixSeconds(position.time) };
   const [stdout, stderr] = [streams.includes("stdout"), streams.includes("stderr")];
   return { stdout, stderr, follow, timestamps: true, details: true, ...begin };
-}
-
-function advance(position: Position | undefined, lines: readonly LogLine[]): Position {
-  let { time, count } = position ?? { time: "", count: 0 };
-  for (const line of lines) {
-    count = line.time === time ? count + 1 : 1;
-    time = line.time;
-  }
-  return { time, count };
-}
-
-function formatCursor({ time, count }: Position): string {
-  return `${time}+${count}`;
-}
-
-function parseCursor(cursor: string): Position {
-  const [time = "", count] = cursor.split("+");
-  return { time, count: Number(count) };
 }
 
 /** @param time RFC 3339 with nine decimals, which a `Date` would cut to three */
