@@ -77,6 +77,13 @@ test.each([
   expect(await skep(line)).toEqual({ status: 0, stdout, stderr: "" });
 });
 
+test("--tail counts the matches in a long log", async () => {
+  const lines = Array.from({ length: 300 }, (_, index) => `${"x".repeat(1_000)}${index}`);
+  for (const line of lines) logs.write(running, line);
+  const { stdout } = await skep(`service logs --raw --grep 0$ --tail 20 ${running}`);
+  expect(stdout.trim().split("\n")).toEqual(lines.slice(100).filter((line) => line.endsWith("0")));
+});
+
 test("Docker's clients get only the tasks that they can inspect", async () => {
   const frames = await readLogs(api.socketPath, "/services/shop_web/logs?stdout=1&tail=1");
   expect(frames.map(({ text }) => text)).toEqual(["ok6\n", "ok9\n"]);

@@ -1,5 +1,5 @@
 /** Applies `until` and `grep` to a log, so that only the matching lines leave the host. */
-import { MIB } from "../../shared/core/bytes.js";
+import { KIB, MIB } from "../../shared/core/bytes.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import {
   type FilteredLogOptions,
@@ -16,6 +16,8 @@ import type { LineMatcher } from "./line-matcher.js";
 const TAIL_BYTES_MAX = 8 * MIB;
 /** An estimate of the memory that a line takes besides its text. */
 const LINE_OVERHEAD_BYTES = 256;
+/** Each group costs a round trip to the matcher's thread. */
+const MATCHED_GROUP_BYTES = 64 * KIB;
 const LINE_FEED = Buffer.from("\n");
 
 export interface UnfilteredLog {
@@ -44,7 +46,8 @@ async function* matches(
   { grep, until, ...options }: FilteredLogOptions,
 ): AsyncIterable<LogLines> {
   const untilTime = until === undefined ? undefined : lineTime(until);
-  for await (const group of read(options)) {
+  const log = grep === undefined || options.follow ? read(options) : inLargeGroups(read(options));
+  for await (const group of log) {
     signal.throwIfAborted();
     let { lines } = group;
     if (untilTime !== undefined) {
@@ -54,6 +57,22 @@ async function* matches(
     if (grep !== undefined) lines = (await matcher.filter(grep, lines, signal)).map(asWholeLine);
     yield { lines, cursor: group.cursor };
   }
+}
+
+async function* inLargeGroups(log: AsyncIterable<LogLines>): AsyncIterable<LogLines> {
+  let lines: LogLine[] = [];
+  let bytes = 0;
+  let cursor = "";
+  for await (const group of log) {
+    lines.push(...group.lines);
+    bytes += textBytes(group.lines);
+    cursor = group.cursor;
+    if (bytes < MATCHED_GROUP_BYTES) continue;
+    yield { lines, cursor };
+    lines = [];
+    bytes = 0;
+  }
+  if (lines.length > 0) yield { lines, cursor };
 }
 
 /** A part of a long line needs a line feed. The copy also frees the buffer with the lines that do not match. */

@@ -11,7 +11,7 @@ import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { type LogLine, parseLogPattern } from "../../shared/model/task-log.js";
 import type { Clock } from "../../shared/ports/clock.js";
 
-/** The limit for a group of a few KiB. It leaves room for a host that is overloaded. */
+/** The limit for one group of lines. It leaves room for a host that is overloaded. */
 const MATCH_LIMIT_MS = 2 * SECOND_MS;
 const IDLE_MS = 10 * SECOND_MS;
 
