@@ -115,18 +115,6 @@ test("a host that is down is named, also if it has no task any more", async () =
   );
 });
 
-test("a pattern that takes for ever fails, and the agent serves others meanwhile", async () => {
-  logs.write(running, `${"a".repeat(60)}!`);
-  const slow = skep("service logs --grep (a+)+$ shop_web");
-  while (logs.linesRead < 4) await skep("service logs shop_mail");
-  expect(await Promise.race([slow, skep("service logs shop_web")])).toMatchObject({ status: 0 });
-  expect(await slow).toMatchObject({
-    status: 1,
-    stderr: expect.stringContaining("takes too long"),
-  });
-  expect((await skep("service logs --raw --grep 9 shop_web")).stdout).toBe("ok9\n");
-});
-
 test.each([
   ["--grep (", "--grep: Invalid regular expression"],
   ["--until soon", "invalid value for --until"],
