@@ -86,7 +86,9 @@ function sourceOf<T>(
     const response = await fetch(url, { method, cache: "no-store", signal, ...content });
     if (response.ok) return await parse(response);
     const answer = (await response.json().catch(() => ({}))) as Partial<ErrorResponse>;
-    throw new Error(answer.message ?? `status ${response.status}`);
+    // The prefix is there for the clients of Docker.
+    const message = answer.message?.replace(/^rpc error: code = \w+ desc = /, "");
+    throw new Error(message ?? `status ${response.status}`);
   };
   return { url, read };
 }

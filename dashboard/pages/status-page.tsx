@@ -20,7 +20,7 @@ import { Status } from "../parts/status.js";
 import { UsagePlots } from "../parts/usage-plots.js";
 import { Verdicts } from "../parts/verdicts.js";
 import { Volumes } from "../parts/volume-list.js";
-import type { ClusterProps } from "../state/cluster.js";
+import { byName, type ClusterProps } from "../state/cluster.js";
 import { hasEnded, nodeHealth, taskHealth } from "../state/health.js";
 import { linkTo } from "../state/route.js";
 import { Problems, type StatusProps } from "./problem-list.js";
@@ -36,6 +36,7 @@ export function StatusPage({ cluster, isOutdated }: StatusProps): VNode {
     <>
       <h1>Cluster</h1>
       <Problems cluster={cluster} isOutdated={isOutdated} />
+      <h2>{isOutdated ? "Hosts, as last known" : "Hosts"}</h2>
       <Hosts cluster={cluster} />
       <Stacks />
       <Backups />
@@ -79,7 +80,6 @@ function Hosts({ cluster }: ClusterProps): VNode {
   const unplaced = cluster.tasksOf("");
   return (
     <>
-      <h2>Hosts</h2>
       <div class="map" aria-busy={!cluster.isComplete}>
         {nodes.map((node) => (
           <NodeCard
@@ -97,7 +97,7 @@ function Hosts({ cluster }: ClusterProps): VNode {
           </section>
         )}
       </div>
-      {hostRemarks(hosts).map((remark) => (
+      {hostRemarks(hosts.toSorted(byName)).map((remark) => (
         <p class="muted">
           <Message text={remark} />
         </p>

@@ -9,7 +9,7 @@ import type { ClusterProps } from "../state/cluster.js";
 import { formatTime } from "./format.js";
 import { Message } from "./message.js";
 import { stackLink } from "./service-list.js";
-import { ErrorNotice, Status } from "./status.js";
+import { Status } from "./status.js";
 import { Table } from "./table.js";
 
 const PERIOD_MS = 10_000;
@@ -27,6 +27,8 @@ export function Verdicts({
   const rows = value?.Stacks.filter(({ Name }) => Name === (stack ?? Name)).sort(worstFirst) ?? [];
   const [first] = rows;
   if (value === undefined || first === undefined) return null;
+  // The last prediction may be from before the loss that has caused the error.
+  if (error !== undefined) return null;
   return (
     <section class="verdicts">
       <h2>If {down.length === 0 ? "a" : "another"} host is lost</h2>
@@ -36,7 +38,6 @@ export function Verdicts({
           one more host would do.
         </p>
       )}
-      <ErrorNotice text={error} />
       {stack === undefined ? (
         <Table
           label="verdicts"
