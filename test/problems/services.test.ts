@@ -177,6 +177,25 @@ test("an update that has paused is only a warning while the former tasks serve",
   await expectRemedy(problem, "service rollback");
 });
 
+test("a lost host does not explain a task that would not fit on it", async () => {
+  await create("--name huge --reserve-memory 9000G app");
+  await project.swarm.report("n1", {}, "down");
+  expect(await after(MINUTE_MS)).toMatchObject([
+    { Kind: "service.replicas" },
+    { Kind: "node.down", Effects: [] },
+  ]);
+});
+
+test("a service that has recovered with its host gets no further time when it fails by itself", async () => {
+  await create("--name db --constraint node.hostname==n1 --ready-port 5432 app");
+  await project.swarm.report("n1", {}, "down");
+  await theProblem();
+  await project.swarm.report("n1", {}, "ready");
+  await after(10_000);
+  for (const { id } of project.state.tasks()) project.swarm.hosts.probes.closed.add(id);
+  expect(await theProblem()).toMatchObject({ Kind: "service.replicas" });
+});
+
 test("the remedy removes a lost host only if it has no volumes", async () => {
   await project.swarm.report("n1", {}, "down");
   await expectRemedy(await theProblem(), "node rm");

@@ -45,6 +45,7 @@ export class Damping {
   /** A condition that comes and goes keeps its progress through a short absence. */
   observe(groups: Iterable<FindingGroup>, openKeys: ReadonlySet<string>, nowMs: number): void {
     for (const { effects, root } of groups) {
+      this.#forgetEndedEffect(keyOf(root));
       this.#observations.set(keyOf(root), this.#extended(root, nowMs));
       for (const effect of effects)
         this.#observations.set(keyOf(effect), {
@@ -74,6 +75,13 @@ export class Damping {
 
   absentForMs(key: string): number {
     return this.#nowMs - (this.#observations.get(key)?.lastSeenMs ?? this.#beganMs);
+  }
+
+  /** An effect that has ended, and returns without its cause, is a new condition. */
+  #forgetEndedEffect(key: string): void {
+    const before = this.#observations.get(key);
+    if (before === undefined || before.lastSeenMs === this.#nowMs) return;
+    if (before.lastSeenMs - before.lastExplainedMs < RECOVERY_MS) this.#observations.delete(key);
   }
 
   #extended(finding: Finding, nowMs: number): Observation {

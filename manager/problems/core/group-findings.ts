@@ -1,6 +1,5 @@
 /** Groups findings by their root cause, because one cause is one problem. */
 import type { Problem } from "../../../shared/docker-api/problem.js";
-import { printable } from "../../../shared/printable-text.js";
 import { type Finding, keyOf } from "./finding.js";
 
 /** The error of a task has no limit of length. */
@@ -70,5 +69,8 @@ function isCritical({ severity }: Finding): boolean {
 }
 
 function causeOf({ cause }: Finding): string {
-  return printable(cause.replaceAll(/\s+/g, " ").trim()).replace(TOO_LONG, "$1…");
+  return cause
+    .replaceAll(/[\s\p{Cc}]+/gu, " ")
+    .trim()
+    .replace(TOO_LONG, "$1…");
 }

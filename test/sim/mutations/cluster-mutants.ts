@@ -247,7 +247,7 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "a paused update resumes by itself",
-    "manager/orchestration/orchestrator/core/updater/update-settings.ts",
+    "shared/model/service.ts",
     'return update?.state === "paused" || update?.state === "rollback_paused";',
     "return update?.startedAtMs === -1;",
   ],

@@ -9,9 +9,7 @@ import {
   SHUTS_DOWN,
 } from "../../../../shared/model/node.js";
 import { majorityOf } from "../../../../shared/model/quorum.js";
-import { REBOOT_KEY } from "../../../../shared/records/reboot.js";
-import { findRecord } from "../../../records/core/read-records.js";
-import type { StoreView } from "../../../store/core/view.js";
+import { listRecords } from "../../../records/core/read-records.js";
 import { DAMPING_MS } from "../damping.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 import { nodeArguments } from "./node-arguments.js";
@@ -26,6 +24,7 @@ export function findDownNodes({ absentManagers, view }: RuleInput): Finding[] {
     .nodes()
     .filter((node) => node.status.state !== "ready" || absentManagers.has(node.id));
   if (absent.length === 0) return [];
+  const [reboot] = listRecords(view, "reboot");
   const argumentOf = nodeArguments(view);
   const managers = view.nodes().filter((node) => node.manager !== undefined);
   return absent.map((node) => ({
@@ -35,7 +34,7 @@ export function findDownNodes({ absentManagers, view }: RuleInput): Finding[] {
     ...(absentManagers.get(node.id) === "locked"
       ? describeLocked(node)
       : describeAbsent(node, argumentOf(node), managers)),
-    opensAfterMs: expectedAbsenceMs(view, node),
+    opensAfterMs: expectedAbsenceMs(node, reboot?.facts.progress.Turn?.NodeID),
     causedBy: node.status.state === "ready" ? [findingKey("node.network", nodeHostname(node))] : [],
   }));
 }
@@ -68,9 +67,8 @@ export function findWeakQuorum({ absentManagers, view }: RuleInput): Finding[] {
   ];
 }
 
-function expectedAbsenceMs(view: StoreView, node: Node): number {
-  const rebooting = findRecord(view, "reboot", REBOOT_KEY)?.facts.progress.Turn?.NodeID;
-  if (rebooting === node.id || nodeAvailability(node) === "drain") return MAINTENANCE_MS;
+function expectedAbsenceMs(node: Node, rebootingId: string | undefined): number {
+  if (rebootingId === node.id || nodeAvailability(node) === "drain") return MAINTENANCE_MS;
   return node.status.message === SHUTS_DOWN ? REBOOT_MS : DAMPING_MS;
 }
 

@@ -2,6 +2,7 @@
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { hasPrimaryCheck } from "../../../../shared/model/primary.js";
+import { fits, offeredResources, reservationOf } from "../../../../shared/model/resources.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -23,15 +24,18 @@ export function taskCauses(name: string): string[] {
   return [findingKey("service.crashing", name), findingKey("service.replicas", name)];
 }
 
-/** The task's node, or else the nodes that its constraints allow. */
+/** The task's node, or else the nodes that its constraints allow and that are large enough. */
 export function possibleNodes(view: StoreView, task: Task): Node[] {
   if (task.nodeId !== undefined) {
     const node = view.node(task.nodeId);
     return node === undefined ? [] : [node];
   }
-  const placement = view.revision(task.serviceId, task.revision)?.template.Placement;
-  const constraints = parseConstraints(placement?.Constraints ?? []);
-  return view.nodes().filter((node) => matchesNode(constraints, node));
+  const template = view.revision(task.serviceId, task.revision)?.template ?? {};
+  const constraints = parseConstraints(template.Placement?.Constraints ?? []);
+  const reserved = reservationOf(template);
+  return view
+    .nodes()
+    .filter((node) => matchesNode(constraints, node) && fits(reserved, offeredResources(node)));
 }
 
 export function hostCauses(node: Node): string[] {
