@@ -88,11 +88,13 @@ export class Damping {
     const { opensAfterMs = DAMPING_MS } = finding;
     const before = this.#observations.get(keyOf(finding));
     const heldMs = before?.lastSeenMs === this.#nowMs ? nowMs - this.#nowMs : 0;
+    // A new leader cannot know whether a cause has just ended.
+    const mayBeRecovering = finding.outlastsCause === true && this.#nowMs === this.#beganMs;
     return {
       firstSeenMs: before?.firstSeenMs ?? nowMs,
       lastSeenMs: nowMs,
       progress: opensAfterMs === 0 ? 1 : (before?.progress ?? 0) + heldMs / opensAfterMs,
-      lastExplainedMs: before?.lastExplainedMs ?? -Infinity,
+      lastExplainedMs: before?.lastExplainedMs ?? (mayBeRecovering ? nowMs : -Infinity),
     };
   }
 }

@@ -48,6 +48,8 @@ export interface Finding {
   readonly closesAfterMs?: number;
   /** Keys of `findingKey`. If such a finding exists, this one is listed as an effect of the first. */
   readonly causedBy?: readonly string[];
+  /** The finding is a stored verdict that ends only some time after its cause. */
+  readonly outlastsCause?: boolean;
   /** The task whose last lines of output show the cause. */
   readonly failedTaskId?: TaskId;
 }

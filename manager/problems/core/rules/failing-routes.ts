@@ -31,6 +31,7 @@ export function findFailingRoutes({ view }: RuleInput): Finding[] {
       severity: "critical",
       cause: `${routes}: ${failure.problem}`,
       ...diagnose(view, service, failure),
+      outlastsCause: failure.cause === "errors",
       opensAfterMs: changeGraceMs(view, service) > 0 ? VERDICT_MS : 0,
     });
   }

@@ -52,7 +52,7 @@ export function describeFailingTasks(
   const severity = working > 0 ? "warning" : "critical";
   const nodes = possibleNodes(view, fault.task);
   const inactive =
-    fault.kind === "not-placed"
+    fault.kind === "not-placed" || fault.kind === "on-down-node"
       ? nodes.find((node) => nodeAvailability(node) !== "active")
       : undefined;
   const hasRun = ["crashing", "not-restarted", "not-ready"].includes(fault.kind);

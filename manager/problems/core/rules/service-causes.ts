@@ -50,17 +50,26 @@ export function hostCauses(node: Node): string[] {
 export function dependencyCauses(view: StoreView, service: Service): string[] {
   const stack = service.frame.Labels?.[STACK_LABEL];
   if (stack === undefined) return [];
-  const declared = releasesOf(view, stack)
-    .at(-1)
-    ?.Source?.Services.find(({ Name }) => Name === service.frame.Name);
+  const needed = dependenciesOf(view, stack, serviceName(service.frame));
   const causes: string[] = [];
   for (const other of servicesOf(view, stack)) {
     const name = serviceName(other.frame);
     const isDatabase = hasPrimaryCheck(view.revision(other.id, other.revision)?.template);
-    const isNeeded = isDatabase || declared?.DependsOn.some(({ Name }) => Name === name) === true;
+    const isNeeded = isDatabase || needed.has(name);
     if (other.id === service.id || !isNeeded) continue;
     causes.push(findingKey("service.primary", name));
     if (view.countTasksOfService(other.id).running === 0) causes.push(...taskCauses(name));
   }
   return causes;
+}
+
+/** A server that waits for a migration also needs the migration's database. The result includes the service itself. */
+function dependenciesOf(view: StoreView, stack: string, service: string): Set<string> {
+  const declared = releasesOf(view, stack).at(-1)?.Source?.Services ?? [];
+  const names = new Set([service]);
+  for (const name of names) {
+    const { DependsOn = [] } = declared.find(({ Name }) => Name === name) ?? {};
+    for (const { Name } of DependsOn) names.add(Name);
+  }
+  return names;
 }
