@@ -9,6 +9,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 
 import { FAULT_SCENARIOS, type FaultScenario, simulationOf } from "./cluster/fault-scenarios.js";
 import { runSimulation } from "./cluster/run-simulation.js";
+import { simulateMonths } from "./month/simulate.js";
 import { type ManagersFlags, simulateManagers } from "./raft/simulate.js";
 import { simulateReleases } from "./releases/simulate.js";
 import { simulateVolumes } from "./volumes/simulate.js";
@@ -16,6 +17,7 @@ import { simulateClusters } from "./whole/simulate.js";
 
 interface Subject {
   readonly cluster?: true;
+  readonly month?: true;
   readonly releases?: true;
   readonly volumes?: true;
 }
@@ -38,9 +40,11 @@ const program = new Command("npm run sim --")
   .option("--cluster", "whole clusters: managers, agents, engines, users and their services")
   .option("--volumes", "clusters with volumes: backups, restores, recoveries and moves")
   .option("--releases", "clusters with a stack: deployments, watches and rollbacks")
-  .action(async ({ cluster, releases, volumes, ...flags }: ManagersFlags & Subject) => {
+  .option("--month", "a month of healthy operation, which must open no problem")
+  .action(async ({ cluster, month, releases, volumes, ...flags }: ManagersFlags & Subject) => {
     if (volumes) process.exitCode = await simulateVolumes(flags);
     else if (releases) process.exitCode = await simulateReleases(flags);
+    else if (month) process.exitCode = await simulateMonths(flags);
     else if (cluster) process.exitCode = await simulateClusters(flags);
     else process.exitCode = await simulateManagers(flags);
   });

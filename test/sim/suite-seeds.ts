@@ -5,6 +5,7 @@
 import { FIRST_DISTRIBUTED_SEED, FIRST_DRAIN_SEED } from "./volumes/workloads.js";
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
 import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
+import { FIRST_PROBLEM_SEED } from "./whole/long-faults.js";
 import { FIRST_MINIMUM_SEED } from "./whole/minimums.js";
 import { FIRST_NETWORK_FAULT_SEED } from "./whole/network-faults.js";
 import { FIRST_SMALL_NETWORK_SEED } from "./whole/networks.js";
@@ -48,6 +49,11 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_MINIMUM_SEED, 20),
     ...seedRange(FIRST_NETWORK_FAULT_SEED, 20),
   ],
+};
+
+export const PROBLEM_SEEDS: SuiteSeeds = {
+  gate: [FIRST_PROBLEM_SEED + 1],
+  release: seedRange(FIRST_PROBLEM_SEED, 15),
 };
 
 export const VOLUME_SEEDS: SuiteSeeds = {

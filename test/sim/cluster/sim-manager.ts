@@ -15,7 +15,7 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { Caller } from "../../../shared/rpc/caller.js";
 import type { AgentMessage, ManagerMessage } from "../../../shared/rpc/dispatcher-messages.js";
-import { LEAVE } from "../../../shared/rpc/dispatcher-rpc.js";
+import { LEAVE, SHUT_DOWN } from "../../../shared/rpc/dispatcher-rpc.js";
 import type { RpcServer, StreamHandler } from "../../../shared/rpc/rpc-server.js";
 import type { PowerCut } from "../simulated-disk.js";
 import type { Item } from "./connection.js";
@@ -25,7 +25,7 @@ import { ProcessClock } from "./process-clock.js";
 
 const SIM_CLUSTER = "cluster" as ClusterId;
 
-type LeaveHandler = (request: object, caller: Caller) => Promise<unknown>;
+type ReportHandler = (request: object, caller: Caller) => Promise<unknown>;
 
 export interface SimManagerOptions {
   readonly name: string;
@@ -69,7 +69,7 @@ export class SimManager implements Listener {
   #process: ProcessClock | undefined;
   #loops: LeaderLoops | undefined;
   #converse: StreamHandler<AgentMessage, ManagerMessage> | undefined;
-  #leave: LeaveHandler | undefined;
+  readonly #reportHandlers = new Map<string, ReportHandler>();
 
   constructor(options: SimManagerOptions) {
     this.#options = options;
@@ -170,7 +170,16 @@ export class SimManager implements Listener {
 
   /** The node of this host reports that it has left the cluster. */
   nodeLeft(host: string): void {
-    this.#leave?.({}, this.#callerOn(host)).catch((error: unknown) => {
+    this.#report(LEAVE, host);
+  }
+
+  hostShutsDown(host: string): void {
+    this.#report(SHUT_DOWN, host);
+  }
+
+  #report({ path }: typeof LEAVE, host: string): void {
+    const handler = this.#reportHandlers.get(path);
+    handler?.({}, this.#callerOn(host)).catch((error: unknown) => {
       if (!(error instanceof ClusterError)) this.#options.onFailed(error);
     });
   }
@@ -205,7 +214,7 @@ export class SimManager implements Listener {
         this.#converse = handler as unknown as StreamHandler<AgentMessage, ManagerMessage>;
       },
       unary: (method, handler) => {
-        if (method.path === LEAVE.path) this.#leave = handler as unknown as LeaveHandler;
+        this.#reportHandlers.set(method.path, handler as unknown as ReportHandler);
       },
     };
   }

@@ -13,6 +13,7 @@ import { MINIMUM_MUTANTS } from "./minimum-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
 import { OPERATION_MUTANTS } from "./operation-mutants.js";
+import { PROBLEM_MUTANTS } from "./problem-mutants.js";
 import { SUCCESSOR_MUTANTS } from "./successor-mutants.js";
 import { VERSION_MUTANTS } from "./version-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";
@@ -36,4 +37,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...WATCH_MUTANTS,
   ...MINIMUM_MUTANTS,
   ...DEPLOYMENT_MUTANTS,
+  ...PROBLEM_MUTANTS,
 ];

@@ -33,10 +33,12 @@ export class Clients {
   readonly versions = new Map<string, Version>();
   readonly running = new Set<string>();
   readonly #context: CheckContext;
+  readonly #timeoutMs: number;
   #count = 0;
 
-  constructor(context: CheckContext) {
+  constructor(context: CheckContext, timeoutMs = TIMEOUT_MS) {
     this.#context = context;
+    this.#timeoutMs = timeoutMs;
   }
 
   /** @returns the id of the operation */
@@ -46,13 +48,13 @@ export class Clients {
     this.#context.log(`${id}: ${JSON.stringify({ ...version, ...fate })}`);
     void this.#run(id, async (deployer) => {
       await this.#acquire(deployer, { Source: sourceOf(version) });
-      await this.#write((tx) => putUpload(tx, leaseOf(tx.view, deployer).key, uploadOf(version)));
+      await this.write((tx) => putUpload(tx, leaseOf(tx.view, deployer).key, uploadOf(version)));
       if (fate.vanishesBeforeStart === true) return;
-      const start = { Wanted: wantedRelease(version), TimeoutMs: TIMEOUT_MS };
-      await this.#write((tx) => startDeployment(tx, deployer, start));
+      const start = { Wanted: wantedRelease(version), TimeoutMs: this.#timeoutMs };
+      await this.write((tx) => startDeployment(tx, deployer, start));
       if (fate.cancelsAfterMs === undefined) return;
       await this.#sleep(fate.cancelsAfterMs);
-      await this.#write((tx) => requestCancellation(tx, id));
+      await this.write((tx) => requestCancellation(tx, id));
     });
     return id;
   }
@@ -60,8 +62,8 @@ export class Clients {
   rollBack(): void {
     void this.#run(`rollback-${++this.#count}`, async (deployer) => {
       await this.#acquire(deployer, { Rollback: {} });
-      await this.#write((tx) =>
-        startDeployment(tx, deployer, { Rollback: {}, TimeoutMs: TIMEOUT_MS }),
+      await this.write((tx) =>
+        startDeployment(tx, deployer, { Rollback: {}, TimeoutMs: this.#timeoutMs }),
       );
     });
   }
@@ -74,19 +76,19 @@ export class Clients {
     } catch (error) {
       if (!(error instanceof ClusterError)) this.#context.cluster.failures.push(error);
       this.#context.log(`${id} is refused: ${String(error)}`);
-      await this.#write((tx) => endDeployment(tx, deployer, { Outcome: "refused" }));
+      await this.write((tx) => endDeployment(tx, deployer, { Outcome: "refused" }));
     }
     this.running.delete(id);
   }
 
   async #acquire(deployer: Deployer, begin: DeploymentBegin): Promise<void> {
     const request = { ...begin, OnlyPrepares: true };
-    while (!(await this.#write((tx) => beginDeployment(tx, deployer, request).IsGranted)))
+    while (!(await this.write((tx) => beginDeployment(tx, deployer, request).IsGranted)))
       await this.#sleep(SECOND_MS);
   }
 
   /** @throws FailedPreconditionError */
-  async #write<T>(write: (tx: Transaction) => T): Promise<T> {
+  async write<T>(write: (tx: Transaction) => T): Promise<T> {
     for (;;) {
       try {
         const written = this.#context.cluster.consensus.update((tx) => ({ value: write(tx) }));

@@ -5,8 +5,8 @@ import { historyOf } from "../../../manager/releases/deployments.js";
 import { claimedRoutes } from "../../../manager/routes/core/claimed-routes.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import { isRouter } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { isReady, type Task } from "../../../shared/model/task.js";
 import type { Check, CheckContext } from "../whole/check-context.js";
 import { currentLease, imageOf, runningTasks } from "./stack-state.js";
@@ -50,7 +50,7 @@ export class StepCheck implements Check {
   }
 
   #checkWrite({ frame, id, revision }: Service): void {
-    if (isRouter(frame)) return;
+    if (frame.Labels?.[STACK_LABEL] !== STACK) return;
     const context = this.#context;
     const name = serviceName(frame);
     const lease = currentLease(context.view);

@@ -28,6 +28,9 @@ import { behaviourOf, FIRST_VERSION, type Version } from "./versions.js";
 
 interface WorldOptions extends Pick<SimClusterOptions, "consensus" | "seed"> {
   readonly print?: ((line: string) => void) | undefined;
+  readonly size?: Pick<SimClusterOptions, "ownWorkers" | "workers">;
+  /** The timeout of each deployment. */
+  readonly timeoutMs?: number;
 }
 
 /** It is enough for three deployments and their undos to reach their timeouts. */
@@ -40,6 +43,7 @@ export class World {
   readonly cluster: SimCluster;
   readonly context: CheckContext;
   readonly clients: Clients;
+  readonly hosts: readonly VolumeHost[];
   readonly ended: Operation[] = [];
 
   /** The first version runs when this returns. */
@@ -50,19 +54,20 @@ export class World {
     return world;
   }
 
-  private constructor({ print, ...options }: WorldOptions) {
+  constructor({ print, size, timeoutMs, ...options }: WorldOptions) {
     this.cluster = new SimCluster({
       ...options,
       managers: 3,
       workers: 3,
       ownWorkers: 1,
+      ...size,
       hasWitnesses: true,
     });
     this.context = new CheckContext(this.cluster, print ?? (() => undefined));
-    this.clients = new Clients(this.context);
+    this.clients = new Clients(this.context, timeoutMs);
     const { consensus, managers, store, workers } = this.cluster;
     for (const manager of managers) manager.moreLoops = (term) => this.#loopsOf(term);
-    for (const worker of workers) this.#setUpHost(worker);
+    this.hosts = workers.map((worker) => this.#setUpHost(worker));
     consensus.onViolation = (property, detail) => this.context.reportViolation(property, detail);
     const check = new StepCheck(this.context, this.clients.versions);
     store.watch(({ events }) => {
@@ -156,7 +161,7 @@ export class World {
     ];
   }
 
-  #setUpHost(worker: SimWorker): void {
+  #setUpHost(worker: SimWorker): VolumeHost {
     const { clock, random } = this.cluster;
     const host = new VolumeHost(worker, {
       clock,
@@ -177,6 +182,7 @@ export class World {
       return behaviourOf(image, seededRandom(run.taskId));
     };
     engine.httpStatusOf = (taskId) => statusOf(this.context, images.get(taskId) ?? "");
+    return host;
   }
 
   #observe(event: StoreEvent): void {

@@ -6,6 +6,7 @@ import { EventEmitter } from "node:events";
 
 import { checkWritesOf } from "../../../manager/api/access/client-writer.js";
 import { drainKeeper } from "../../../manager/drains/drains.js";
+import type { LeaderLoop } from "../../../manager/loops/leader-loops.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
@@ -14,9 +15,10 @@ import { volumeOperationKeeper } from "../../../manager/volume-operations/volume
 import { backupLogOf } from "../../../manager/volumes/core/read-volumes.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
+import type { Term } from "../cluster/sim-manager.js";
 import type { Violation } from "../whole/check-context.js";
 import type { Copy, Happenings } from "./facts.js";
-import { type CallConditions, GOOD_CONDITIONS, NodeCalls } from "./node-calls.js";
+import { type CallConditions, type CallContext, GOOD_CONDITIONS, NodeCalls } from "./node-calls.js";
 import { simulatedNodeVolumes } from "./sim-node-volumes.js";
 import { type SimRepository, SimStorage } from "./sim-storage.js";
 import { VolumeHost } from "./volume-host.js";
@@ -26,6 +28,21 @@ export type WorldOptions = Pick<SimClusterOptions, "consensus" | "managers" | "s
 /** Running tasks write at this interval. */
 const TICK_MS = 500;
 const POLL_MS = 50;
+
+/** The leader's loops of volumes and drains. */
+export function volumeLoops(
+  context: CallContext & { readonly repository: SimRepository },
+  manager: string,
+  term: Term,
+): LeaderLoop[] {
+  const own = { ...term, random: term.random.fork("calls") };
+  const calls = new NodeCalls(context, manager, own);
+  const storage = new SimStorage(context.repository, calls, own);
+  return [
+    volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), storage }),
+    drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkWritesOf }),
+  ];
+}
 
 export class World {
   readonly cluster: SimCluster;
@@ -59,17 +76,8 @@ export class World {
           events: this.events,
         }),
     );
-    for (const manager of managers) {
-      manager.moreLoops = (term) => {
-        const own = { ...term, random: term.random.fork("calls") };
-        const calls = new NodeCalls(this, manager.host, own);
-        const storage = new SimStorage(this.repository, calls, own);
-        return [
-          volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), storage }),
-          drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkWritesOf }),
-        ];
-      };
-    }
+    for (const manager of managers)
+      manager.moreLoops = (term) => volumeLoops(this, manager.host, term);
     consensus.onViolation = (property, detail) => this.report(property, detail);
     store.watch(({ events }) => events.forEach((event) => this.#committed(event)));
     this.#tick();

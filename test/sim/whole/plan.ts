@@ -9,6 +9,7 @@ import { pick } from "../pick.js";
 import { type ConsensusPlan, consensusPlanOf } from "./consensus-plan.js";
 import { ELECTION_FAULTS, FAULTS } from "./faults.js";
 import { FLOATING_REQUESTS, hasFloating } from "./floating-addresses.js";
+import { hasProblems, LONG_EVENTS, LONG_RUN_MS } from "./long-faults.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { hasMinimums, MINIMUM_REQUESTS } from "./minimums.js";
 import { hasNetworkFaults, NETWORK_FAULTS } from "./network-faults.js";
@@ -71,7 +72,7 @@ export function planOf(seed: number): Plan {
     always.push(...Object.keys(PRIMARY_REQUESTS).flatMap((kind) => [kind, kind, kind]));
   if (hasNetworkFaults(seed)) always.push(...Object.keys(NETWORK_FAULTS));
   if (hasRoutes(seed)) always.push(...Object.keys(ROUTE_REQUESTS), ...Object.keys(ROUTE_REQUESTS));
-  return {
+  const plan = {
     seed,
     managers,
     consensus: agreement?.settings,
@@ -81,6 +82,18 @@ export function planOf(seed: number): Plan {
     events: eventsOf(random.fork("happenings"), forMs, faultsFor(agreement), always),
     untilMs: forMs,
   };
+  return hasProblems(seed) ? withLongFaults(plan) : plan;
+}
+
+function withLongFaults(plan: Plan): Plan {
+  const stretched = plan.events.map(({ atMs, kind }) => ({
+    kind,
+    atMs: Math.floor((atMs / plan.untilMs) * LONG_RUN_MS),
+  }));
+  const events = [...stretched, ...LONG_EVENTS]
+    .sort((a, b) => a.atMs - b.atMs)
+    .map((event, number) => ({ ...event, number }));
+  return { ...plan, events, untilMs: LONG_RUN_MS };
 }
 
 /** The same plan without some of its events. */

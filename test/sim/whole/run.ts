@@ -9,6 +9,7 @@ import { seededRandom } from "../../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
 import { newNode, SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
+import { keepProblems } from "../cluster/sim-problems.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
 import { AddressJobCheck, addressJobLoops, hasAddressJob } from "./address-job-check.js";
 import { type Check, CheckContext, TICK_MS, type Violation } from "./check-context.js";
@@ -24,6 +25,7 @@ import {
   hasFloating,
 } from "./floating-addresses.js";
 import { behaviourOf } from "./images.js";
+import { hasProblems, LONG_FAULTS } from "./long-faults.js";
 import { MANAGER_FAULTS } from "./manager-faults.js";
 import { MINIMUM_REQUESTS } from "./minimums.js";
 import { NETWORK_FAULTS } from "./network-faults.js";
@@ -31,6 +33,7 @@ import { networkRequests } from "./networks.js";
 import { oneOffClients } from "./one-off-clients.js";
 import type { Plan, PlannedEvent } from "./plan.js";
 import { hasPrimaries, PRIMARY_REQUESTS, PrimaryCheck } from "./primaries.js";
+import { ProblemCheck } from "./problem-check.js";
 import { RouteHealthCheck, routeMonitor } from "./route-health-check.js";
 import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import {
@@ -74,6 +77,7 @@ export async function runPlan(plan: Plan, print?: (line: string) => void): Promi
       manager.moreLoops = (term) => [...addressJobLoops(term), routeMonitor(term)];
   if (hasFloating(plan.seed))
     for (const manager of cluster.managers) manager.moreLoops = floatingLoops;
+  if (hasProblems(plan.seed)) keepProblems(cluster);
   await cluster.start();
   const run = new Run(plan, cluster, print ?? (() => undefined));
   return await run.run();
@@ -116,6 +120,7 @@ class Run {
       ...ofJob,
       ...(hasFloating(plan.seed) ? [floatingCheck(this.#context)] : []),
       ...(hasPrimaries(plan.seed) ? [new PrimaryCheck(this.#context, plan.seed)] : []),
+      ...(hasProblems(plan.seed) ? [new ProblemCheck(this.#context)] : []),
       ...oneOffClients(this.#context, plan),
     ];
     cluster.store.watch(({ events }) => this.#committed(events));
@@ -251,7 +256,7 @@ class Run {
 
   #runEvent({ kind, number }: PlannedEvent): void {
     const random = seededRandom(`whole ${this.#plan.seed}/happening ${number}`);
-    const fault = FAULTS[kind] ?? MANAGER_FAULTS[kind] ?? NETWORK_FAULTS[kind];
+    const fault = FAULTS[kind] ?? MANAGER_FAULTS[kind] ?? NETWORK_FAULTS[kind] ?? LONG_FAULTS[kind];
     const request =
       USER_REQUESTS[kind] ??
       CANARY_REQUESTS[kind] ??
