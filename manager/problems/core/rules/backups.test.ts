@@ -128,6 +128,14 @@ test("a stuck backup becomes overdue", async () => {
   await expectRemedy("backup ls", "backup cancel", "backup run");
 });
 
+test("a stuck backup needs only its cancellation if the next one is due", async () => {
+  await addService("db", { a: HOURLY });
+  world.ports.hang("upload a");
+  await world.pass(3 * HOUR);
+  expect(findings()[0]?.remedy).not.toContain("backup run");
+  await expectRemedy("backup cancel");
+});
+
 test("a cancellation neither begins nor ends a problem", async () => {
   await addService("db", { a: HOURLY });
   const cancel = async (): Promise<void> => {

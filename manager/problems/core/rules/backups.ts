@@ -1,6 +1,7 @@
 /** Backups of volumes and of the cluster's state that fail, are overdue or unverified, or have no repository. */
 import { HOUR_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import { nextTimeMs } from "../../../../shared/model/cron.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
@@ -52,7 +53,7 @@ export function findBackupProblems({ nowMs, view }: RuleInput): Finding[] {
   return [
     ...brokenRepository(settings.repository, failures),
     ...failures.map((failure) => failedOperation(view, failure, failures)),
-    ...overdue.map((source) => overdueBackup(view, source)),
+    ...overdue.map((source) => overdueBackup(view, source, nowMs)),
   ];
 }
 
@@ -150,7 +151,7 @@ function remedyOf(view: StoreView, failure: Failure): string {
   return `Remove the cause, and run ${run}.`;
 }
 
-function overdueBackup(view: StoreView, source: Source): Finding {
+function overdueBackup(view: StoreView, source: Source, nowMs: number): Finding {
   const { key, log, policy } = source;
   const running = operationOf(view, key);
   const run = `\`skep backup run ${key}\``;
@@ -158,6 +159,10 @@ function overdueBackup(view: StoreView, source: Source): Finding {
     log.lastGoodMs === undefined
       ? "there is no good backup yet"
       : `the last good backup is from ${new Date(log.lastGoodMs).toISOString().replace(/\.\d+/, "")}`;
+  // A user's backup is refused while the schedule's backup runs.
+  const afterwards = isScheduledNow(source, nowMs)
+    ? ". The next backup then begins by itself"
+    : ` and then ${run}`;
   const isCatchingUp = running !== undefined && isOverdue(log, policy, running.startedAtMs);
   return {
     kind: "backup.overdue",
@@ -166,11 +171,16 @@ function overdueBackup(view: StoreView, source: Source): Finding {
     remedy:
       running === undefined
         ? `Run ${run}.`
-        : `A ${operationNoun(running.operation)} is under way, and \`skep backup ls\` shows its step. If it is stuck, run \`skep backup cancel ${key}\` and then ${run}.`,
+        : `A ${operationNoun(running.operation)} is under way, and \`skep backup ls\` shows its step. If it is stuck, run \`skep backup cancel ${key}\`${afterwards}.`,
     causedBy: [findingKey("backup.repository", REPOSITORY.Name), ...dependenciesOf(view, source)],
     // After an outage, or with a new repository, the missed backups begin by themselves.
     ...(isCatchingUp && { opensAfterMs: HOUR_MS }),
   };
+}
+
+function isScheduledNow({ log: { plan }, policy: { schedule } }: Source, nowMs: number): boolean {
+  if (plan === undefined || schedule === undefined) return false;
+  return (nextTimeMs(schedule, plan.backupAfterMs) ?? Infinity) <= nowMs;
 }
 
 /** The keys of the findings that would keep the volume from being read. */
