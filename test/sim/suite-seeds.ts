@@ -52,7 +52,8 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
 };
 
 export const PROBLEM_SEEDS: SuiteSeeds = {
-  gate: [FIRST_PROBLEM_SEED + 1],
+  // This one has an election while a problem is about to close.
+  gate: [FIRST_PROBLEM_SEED + 4],
   release: seedRange(FIRST_PROBLEM_SEED, 15),
 };
 
