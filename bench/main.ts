@@ -26,6 +26,7 @@ import { benchSchedule } from "./schedule.js";
 import { benchStart } from "./start.js";
 import { benchSteady } from "./steady.js";
 import { benchSurvive } from "./survive.js";
+import { benchTrouble } from "./trouble.js";
 import { benchUpdate } from "./update.js";
 import { benchWrites } from "./writes.js";
 
@@ -39,6 +40,7 @@ interface Flags {
   readonly turns?: string;
   readonly nodes?: string;
   readonly mib?: string;
+  readonly kinds?: string;
 }
 
 const WITH_ENCRYPTION = ["converge", "raft"];
@@ -66,6 +68,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   start: benchStart,
   steady: benchSteady,
   survive: benchSurvive,
+  trouble: (progress, _storage, { kinds }) => benchTrouble(progress, kinds?.split(",")),
   update: (progress) => benchUpdate(progress, "installed"),
   "update-newest": (progress) => benchUpdate(progress, "newest"),
   writes: benchWrites,
@@ -76,6 +79,7 @@ const USAGE = `usage: npm run bench -- NAME [--json] [--busy] [--against COMMIT 
        npm run bench -- million[-stacks] --nodes N,…   (multiples of 10)
        npm run bench -- move --mib N          (the size of the volume)
        npm run bench -- redeploy --mib N      (the data of the large image; 0 leaves it out)
+       npm run bench -- trouble --kinds K,…   (such as node.disk,backup)
 NAME: ${Object.keys(BENCHES).join(", ")}`;
 
 try {
@@ -90,7 +94,7 @@ async function run(): Promise<void> {
   const { name, flags } = readArguments();
   const bench = BENCHES[name];
   if (bench === undefined) throw new InvalidArgumentError(`there is no benchmark "${name}"`);
-  const { against: commit, encrypted, mib, nodes, turns = "2" } = flags;
+  const { against: commit, encrypted, kinds, mib, nodes, turns = "2" } = flags;
   if (encrypted === true && !WITH_ENCRYPTION.includes(name))
     throw new InvalidArgumentError(`${name} does not take --encrypted`);
   if (
@@ -100,6 +104,8 @@ async function run(): Promise<void> {
     throw new InvalidArgumentError(`${name} does not take --nodes ${nodes}`);
   if (mib !== undefined && SIZES[name]?.test(mib) !== true)
     throw new InvalidArgumentError(`${name} does not take --mib ${mib}`);
+  if (kinds !== undefined && name !== "trouble")
+    throw new InvalidArgumentError(`${name} does not take --kinds`);
   if (!/^[1-9]\d*$/.test(turns)) throw new InvalidArgumentError(`${turns} is no number of turns`);
   const progress: Progress = (line) => console.error(line);
   using _loops = flags.busy === true ? startBusyLoops() : undefined;
@@ -108,6 +114,7 @@ async function run(): Promise<void> {
     ...(encrypted ? ["--encrypted"] : []),
     ...(nodes ? ["--nodes", nodes] : []),
     ...(mib ? ["--mib", mib] : []),
+    ...(kinds ? ["--kinds", kinds] : []),
   ];
   const report =
     commit === undefined
@@ -126,6 +133,7 @@ function readArguments(): { readonly name: string; readonly flags: Flags } {
     turns: text,
     nodes: text,
     mib: text,
+    kinds: text,
   };
   try {
     const { positionals, values } = parseArgs({ options, allowPositionals: true });

@@ -52,7 +52,7 @@ export function writeShop(folder: string, faults: Faults): void {
 }
 
 /** The clients of routes expect a version in each answer, and a WebSocket that echoes. */
-function server(statusExpression: string): string {
+export function server(statusExpression: string): string {
   return String.raw`
 require("http")
   .createServer((request, response) => response.writeHead(${statusExpression}).end('{"version":"1"}'))

@@ -7,7 +7,7 @@ import { LabError } from "./lab-error.js";
 import type { LabHost } from "./layout.js";
 import { pollUntil, type WaitOptions } from "./poll-until.js";
 
-function apiOf({ skepSocket }: LabHost, signal: AbortSignal): Client {
+export function apiOf({ skepSocket }: LabHost, signal: AbortSignal): Client {
   const endpoint = {
     address: `unix://${skepSocket}`,
     target: { kind: "unix", socketPath: skepSocket },

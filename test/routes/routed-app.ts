@@ -31,7 +31,7 @@ export interface Described {
 }
 
 /** The words of `skep service create`. */
-export function createApp(name: string, flags: readonly string[]): string[] {
+export function createApp(name: string, flags: readonly string[], program = PROGRAM): string[] {
   const mounts = [process.execPath, "/lib", "/lib64"].map(
     (path) => `--mount=type=bind,source=${path},target=${path},readonly`,
   );
@@ -41,6 +41,6 @@ export function createApp(name: string, flags: readonly string[]): string[] {
     "--stop-grace-period=3s",
     "--update-monitor=1s",
   ];
-  const command = ["skep/busybox:1", process.execPath, "-e", PROGRAM];
+  const command = ["skep/busybox:1", process.execPath, "-e", program];
   return ["service", "create", `--name=${name}`, ...mounts, ...options, ...flags, ...command];
 }

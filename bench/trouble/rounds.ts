@@ -1,0 +1,76 @@
+/** The order of the troubles. Those of one round are independent, and run at the same time. */
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
+import { EXPIRING_ROOT, GROWING_DISK, STUCK_BACKUP } from "./ageing.js";
+import {
+  EXPIRING_CLIENT,
+  EXPIRING_ROUTE,
+  FAILING_BACKUP,
+  NO_REPOSITORY,
+  UNVERIFIED_BACKUP,
+} from "./data.js";
+import { BLOCKING_FIREWALL, DUE_REBOOT, NO_SPARE_MANAGER, POWER_CUT, shortageOf } from "./hosts.js";
+import {
+  CRASH_LOOP,
+  FAILING_JOB,
+  FAILING_ROUTE,
+  LEAK,
+  MISSING_REPLICA,
+  NO_PRIMARY,
+  PAUSED_UPDATE,
+  UNDONE_RELEASE,
+} from "./services.js";
+import { nameOf, type Trouble } from "./trial.js";
+
+type Rounds = readonly (readonly Trouble[])[];
+
+const MAIN: Rounds = [
+  [
+    CRASH_LOOP,
+    MISSING_REPLICA,
+    NO_PRIMARY,
+    PAUSED_UPDATE,
+    FAILING_ROUTE,
+    FAILING_JOB,
+    UNDONE_RELEASE,
+    NO_REPOSITORY,
+    EXPIRING_ROUTE,
+    EXPIRING_CLIENT,
+  ],
+  [
+    FAILING_BACKUP,
+    UNVERIFIED_BACKUP,
+    shortageOf("space", "host2"),
+    shortageOf("inodes", "host3"),
+    NO_SPARE_MANAGER,
+  ],
+  [LEAK],
+  [BLOCKING_FIREWALL, DUE_REBOOT],
+  [POWER_CUT],
+];
+const AGEING: Rounds = [[GROWING_DISK], [STUCK_BACKUP], [EXPIRING_ROOT]];
+
+export const NEED_REPOSITORY = [FAILING_BACKUP, UNVERIFIED_BACKUP, STUCK_BACKUP];
+
+/**
+ * @param kinds such as `node`, `node.disk` or `node.disk.inodes`; undefined selects all
+ * @throws InvalidArgumentError
+ */
+export function selectRounds(
+  kinds: readonly string[] | undefined,
+): Record<"main" | "ageing", Rounds> {
+  if (kinds === undefined) return { main: MAIN, ageing: AGEING };
+  const all = [...MAIN, ...AGEING].flat();
+  const unknown = kinds.find((kind) => !all.some((trouble) => isOfKind(trouble, kind)));
+  if (unknown !== undefined)
+    throw new InvalidArgumentError(
+      `there is no kind "${unknown}"; the kinds are ${all.map(nameOf).sort().join(", ")}`,
+    );
+  const isSelected = (trouble: Trouble): boolean => kinds.some((kind) => isOfKind(trouble, kind));
+  const select = (rounds: Rounds): Rounds =>
+    rounds.map((round) => round.filter(isSelected)).filter((round) => round.length > 0);
+  return { main: select(MAIN), ageing: select(AGEING) };
+}
+
+function isOfKind(trouble: Trouble, kind: string): boolean {
+  return `${nameOf(trouble)}.`.startsWith(`${kind}.`);
+}
