@@ -13,7 +13,8 @@ const SCRIPT = fileURLToPath(new URL("make-disk.sh", import.meta.url));
 /** Commands for debugfs, which does what cloud-init would. */
 const PERSONALIZE = `cd /etc
 write hostname hostname
-cd /home/admin/.ssh
+cd /
+cd home/admin/.ssh
 write authorized_keys authorized_keys
 `;
 

@@ -48,7 +48,7 @@ chmod 600 root/etc/netplan/90-default.yaml
 chroot root systemctl --quiet enable systemd-networkd
 
 chroot root useradd --create-home --uid 1000 --shell /bin/bash admin
-chroot root install -d -o admin -m 700 /home/admin/.ssh
+chroot root install -d -o admin -m 700 home/admin/.ssh
 echo 'admin ALL=(ALL) NOPASSWD:ALL' >root/etc/sudoers.d/admin
 chmod 440 root/etc/sudoers.d/admin
 

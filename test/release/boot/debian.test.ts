@@ -24,7 +24,7 @@ const CLEAN_TEMPORARY_FILES = `touch /tmp/bait /var/tmp/bait
 mkdir -p /run/tmpfiles.d
 printf 'q /tmp 1777 root root 1s\\nq /var/tmp 1777 root root 1s\\n' >/run/tmpfiles.d/tmp.conf
 sleep 2
-systemd-tmpfiles --clean
+systemd-tmpfiles --clean --remove
 rm /run/tmpfiles.d/tmp.conf
 test ! -e /tmp/bait
 test ! -e /var/tmp/bait`;
@@ -52,8 +52,9 @@ const HOGS = [
   },
   {
     name: "processes",
-    script: "exec 2>/dev/null; grow() { while :; do grow & done; }; grow & exec sleep 1000",
-    evidence: "dmesg | grep 'fork rejected by pids controller'",
+    // Without `command eval`, a shell ends when it cannot fork.
+    script: "exec 2>/dev/null; grow() { while :; do command eval 'grow &'; done; }; grow",
+    evidence: "test $(cat /sys/fs/cgroup/skep.slice/pids.current) -gt 2000",
   },
 ];
 /** This is longer than the watchdog's minute and than the limits of failure detection. */
@@ -69,6 +70,12 @@ function onAll(script: string): Promise<string[]> {
 async function tasksAndDaemons(): Promise<unknown> {
   const daemons = await onAll("systemctl show -p Id,MainPID skepd docker containerd");
   return { daemons, tasks: await site.tasks() };
+}
+
+function untilProblem(kind: string): Promise<void> {
+  return eventuallyPasses(async () => {
+    expect(await site.skep("problem", "ls", "--format=json")).toContain(kind);
+  }, HOST_LIMIT_MS);
 }
 
 describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY), () => {
@@ -131,10 +138,13 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
 
   test("the site works after an upgrade of the engine's packages", LONG, async () => {
     await onAll(REINSTALL);
+    await onAll("apt-get --yes autoremove; which dockerd nft rsync conntrack");
     await site.untilItAnswers();
   });
 
-  test("the site returns after cluster reboot", LONG, async () => {
+  test("the site returns after cluster reboot, which was overdue", LONG, async () => {
+    await onAll("touch --date '8 days ago' /run/reboot-required");
+    await untilProblem("node.reboot");
     const before = await onAll(READ_BOOT_ID);
     await site.skep("cluster", "reboot");
     for (const bootId of await onAll(READ_BOOT_ID)) expect(before).not.toContain(bootId);
@@ -190,7 +200,6 @@ function hogTests(): void {
     await sleep(HOG_MS);
     expect(await tasksAndDaemons()).toEqual(before);
     await site.untilItAnswers();
-    if (hog.name === "memory")
-      expect(await site.skep("problem", "ls", "--format=json")).toContain("node.memory");
+    if (hog.name === "memory") await untilProblem("node.memory");
   });
 }
