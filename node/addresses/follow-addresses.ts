@@ -85,7 +85,7 @@ function successorOf(
 }
 
 /** A floating address has none. */
-function hasSubnet({ address, cidr }: Pick<InterfaceAddress, "address" | "cidr">): boolean {
+export function hasSubnet({ address, cidr }: Pick<InterfaceAddress, "address" | "cidr">): boolean {
   return cidr !== rangeOfAddress(address);
 }
 

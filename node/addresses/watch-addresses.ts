@@ -3,7 +3,7 @@ import { pause } from "../../shared/async/signals.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { NodeAddresses } from "../data-folder/node-settings.js";
 import { interfaceAddresses } from "./addresses.js";
-import { movedAddresses } from "./follow-addresses.js";
+import { hasSubnet, movedAddresses } from "./follow-addresses.js";
 
 /** A check runs no program. The period is below the time after which a missing address is a fault. */
 const CHECK_PERIOD_MS = 5_000;
@@ -28,8 +28,10 @@ export async function watchAddresses(
 
 function hasMoved(addresses: NodeAddresses): boolean {
   if (addresses.origins === undefined) return false;
+  // A successor without a subnet could be a floating address, so only a restart follows such an address.
+  const origins = addresses.origins.filter(hasSubnet);
   try {
-    return movedAddresses(addresses, interfaceAddresses()).size > 0;
+    return movedAddresses({ ...addresses, origins }, interfaceAddresses()).size > 0;
   } catch (error) {
     // Listing the interfaces needs a file descriptor, which an overloaded daemon may lack.
     if ((error as NodeJS.ErrnoException).code === "ERR_SYSTEM_ERROR") return false;

@@ -235,3 +235,10 @@ test("nothing is removed while no manager answers", async () => {
   await round();
   expect(present.size).toBe(IMAGES.length);
 });
+
+test("images go too if the logs leave the disk just below the limit", async () => {
+  othersUse = 44;
+  logsUse = 2;
+  await round();
+  expect(present.size).toBe(3);
+});

@@ -105,15 +105,20 @@ export class DiskMonitor {
 
   async #clean(signal: AbortSignal): Promise<number> {
     const { cleaners, disks, limits, logger } = this.#options;
+    const percent = async (cleaner: DiskCleaner): Promise<number> => {
+      const usages = await Promise.all(cleaner.folders().map((folder) => disks.measure(folder)));
+      return Math.max(0, ...usages.filter((usage) => usage !== undefined).map(usedPercent));
+    };
+    // The cleaners are chosen first, because one may leave its disk just below the limit, but not clean.
+    const needed: DiskCleaner[] = [];
+    for (const cleaner of cleaners)
+      if (needsCleaning(await percent(cleaner), limits)) needed.push(cleaner);
     let removed = 0;
-    for (const cleaner of cleaners) {
-      const percent = async (): Promise<number> => {
-        const usages = await Promise.all(cleaner.folders().map((folder) => disks.measure(folder)));
-        return Math.max(0, ...usages.filter((usage) => usage !== undefined).map(usedPercent));
-      };
-      if (!needsCleaning(await percent(), limits)) continue;
+    for (const cleaner of needed) {
+      const isEnough = async (): Promise<boolean> => isClean(await percent(cleaner), limits);
+      if (await isEnough()) continue;
       try {
-        removed += await cleaner.clean(async () => isClean(await percent(), limits), signal);
+        removed += await cleaner.clean(isEnough, signal);
       } catch (error) {
         signal.throwIfAborted();
         if (!(error instanceof ClusterError)) throw error;

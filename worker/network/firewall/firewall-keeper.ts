@@ -111,11 +111,11 @@ export class FirewallKeeper {
     const { status, stdout } = await kernel.run([`${program}-save`]);
     if (status !== 0) return;
     const present = parseEngineRules(stdout);
-    if (!isFlushed(present)) {
+    const known = this.#engineRules.get(program);
+    if (!isFlushed(present, known)) {
       this.#engineRules.set(program, present);
       return;
     }
-    const known = this.#engineRules.get(program);
     if (known === undefined) return;
     const input = [...restoreCommands(known, present), ""].join("\n");
     await kernel.runOrThrow([`${program}-restore`, "-w", "--noflush"], { input });

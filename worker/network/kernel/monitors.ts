@@ -75,6 +75,7 @@ export async function watchHost(
         if (hintsAtHostRoute(lines)) onHostRoute();
       };
       const onGap = (): void => {
+        if (subject === "rules") onRules();
         onHint();
         onHostRoute();
       };

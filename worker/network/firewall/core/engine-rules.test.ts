@@ -54,3 +54,9 @@ test.each([
 ])("%s is a flush: %s", (_what, expected, saved) => {
   expect(isFlushed(parseEngineRules(saved))).toBe(expected);
 });
+
+test("a flush of the table for NAT alone is a flush", () => {
+  const present = parseEngineRules("*filter\n-A FORWARD -j DOCKER-USER\n*nat\n:DOCKER - [0:0]");
+  expect(isFlushed(present, SAVED)).toBe(true);
+  expect(isFlushed(present, present)).toBe(false);
+});

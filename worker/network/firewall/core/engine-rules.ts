@@ -40,9 +40,15 @@ export function parseEngineRules(saved: string): EngineRules {
 
 /**
  * Docker empties most of its chains when it restarts, and briefly removes single calls of them. It
- * never removes all calls from `FORWARD`.
+ * never removes all calls from `FORWARD`, or all of its rules for NAT.
  */
-export function isFlushed(tables: EngineRules): boolean {
+export function isFlushed(tables: EngineRules, known?: EngineRules): boolean {
+  if (
+    known !== undefined &&
+    masquerades(known) &&
+    (tables.get("nat") ?? NO_RULES).rules.length === 0
+  )
+    return true;
   const { rules } = tables.get("filter") ?? NO_RULES;
   return !rules.some((rule) => chainOf(rule) === "FORWARD" && rule.includes("-j DOCKER"));
 }
@@ -69,6 +75,10 @@ function tableCommands(known: TableRules, present: TableRules): string[] {
     // Docker, too, puts these before the rules of others.
     ...forward.toReversed().map((rule) => rule.replace(/^-A/, "-I")),
   ];
+}
+
+function masquerades(tables: EngineRules): boolean {
+  return (tables.get("nat") ?? NO_RULES).rules.some((rule) => chainOf(rule) === "POSTROUTING");
 }
 
 function chainOf(rule: string): string {
