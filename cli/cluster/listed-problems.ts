@@ -10,7 +10,7 @@ import { readCertificate } from "./read-certificate.js";
 import type { FoundCluster } from "./running-cluster.js";
 
 /** Scripts rely on the exit status being about hosts and certificates, and not about what is deployed. */
-const NODE_KINDS = ["node.down", "node.disk", "node.network"];
+const NODE_KINDS = ["node.down", "node.network"];
 const CERTIFICATE_KINDS = ["certificate.client", "certificate.root"];
 
 export interface ListedProblems {
@@ -30,7 +30,9 @@ export async function listedProblems(fleet: Fleet, found: FoundCluster): Promise
   if (list === undefined) return await judgeEarlierRelease(fleet, found);
   // The check is about this moment, so it waits for no damping. A silence does not make a host work.
   const present = [...list.Open, ...list.Pending].filter(({ Recovering }) => !Recovering);
-  const nodes = present.filter(({ Kind }) => NODE_KINDS.includes(Kind));
+  const nodes = present.filter(
+    (problem) => NODE_KINDS.includes(problem.Kind) || isFullDisk(problem),
+  );
   const certificates = present.filter(({ Kind }) => CERTIFICATE_KINDS.includes(Kind));
   const others = present.filter(
     (problem) => !nodes.includes(problem) && !certificates.includes(problem),
@@ -42,6 +44,11 @@ export async function listedProblems(fleet: Fleet, found: FoundCluster): Promise
       .filter((problem) => !isSilenced(problem))
       .map(({ Cause }) => `note: ${printable(Cause)} (see \`skep status\`)`),
   };
+}
+
+/** A host whose disk is only nearly full still works. */
+function isFullDisk({ Kind, Severity }: Problem): boolean {
+  return Kind === "node.disk" && Severity === "critical";
 }
 
 function withRemedy({ Cause, Remedy }: Problem): string {

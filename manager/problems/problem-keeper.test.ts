@@ -51,9 +51,9 @@ async function silence(reference: string, body: object): Promise<number> {
   return (await swarm.api.post(`/skep/v1/problems/${reference}/silence`, body)).status;
 }
 
-async function pinService(): Promise<void> {
+async function pinService(name = "db"): Promise<void> {
   await swarm.skep(
-    "service create -d --no-resolve-image --name db --constraint node.hostname==n1 app",
+    `service create -d --no-resolve-image --name ${name} --constraint node.hostname==n1 app`,
   );
   await swarm.clock.advance(MINUTE_MS);
 }
@@ -126,6 +126,21 @@ test("a silenced warning that becomes critical is reported", async () => {
   expect(await silence((await list()).Open[0]!.ID.slice(0, 4), { For: DAY_NS })).toBe(200);
   await pinService();
   expect(notified()).toEqual(["opened", "escalated"]);
+});
+
+test("a silenced critical problem does not hide a further outage", async () => {
+  await pinService();
+  await hostIs("down", MINUTE_MS);
+  await silence("n1", { For: DAY_NS });
+  await pinService("cache");
+  expect((await list()).Open.map(({ Subject }) => Subject.Name)).toEqual(["cache", "n1"]);
+});
+
+test("two nodes with one host name have a problem each", async () => {
+  await hostIs("down", 0);
+  await swarm.report("n2", { Hostname: "n1" }, "down");
+  await swarm.clock.advance(MINUTE_MS);
+  expect(notified()).toEqual(["opened", "opened"]);
 });
 
 test("a silence needs an open problem and a duration within the limit", async () => {

@@ -19,8 +19,7 @@ import type { StoreAccess, Transaction } from "../store/store-access.js";
 import { Damping } from "./core/damping.js";
 import { findProblems } from "./core/find-problems.js";
 import { groupFindings } from "./core/group-findings.js";
-import { isOpen, planProblems, type ProblemChange } from "./core/plan-problems.js";
-import { problemKey } from "./core/read-problems.js";
+import { openByKey, planProblems, type ProblemChange } from "./core/plan-problems.js";
 import { type ManagerStatuses, ruleInput } from "./rule-input.js";
 
 const PERIOD_MS = 5 * SECOND_MS;
@@ -69,11 +68,10 @@ export class ProblemKeeper implements LeaderLoop {
     const { clock, manager, store } = this.#options;
     const input = ruleInput(store.committed, manager, clock.wallMs());
     const records = listRecords(input.view, "problem");
-    const open = records.filter(isOpen).map(({ facts }) => facts);
-    const openKeys = new Set(open.map(({ problem }) => problemKey(problem)));
-    const groups = groupFindings(findProblems(input), openKeys);
-    this.#damping ??= new Damping(open, clock.nowMs());
-    this.#damping.observe(groups.values(), openKeys, clock.nowMs());
+    const open = openByKey(records);
+    const groups = groupFindings(findProblems(input), open);
+    this.#damping ??= new Damping([...open.values()], clock.nowMs());
+    this.#damping.observe(groups.values(), new Set(open.keys()), clock.nowMs());
     return planProblems({ records, groups, damping: this.#damping, nowMs: input.nowMs });
   }
 

@@ -71,6 +71,7 @@ test("a task that crashes every few minutes is a crash loop, until it has settle
     await endTask("worker", 1);
   }
   expect(await theProblem()).toMatchObject({ Kind: "service.crashing" });
+  expect(await theProblem()).toMatchObject({ Severity: "warning" });
   expect(await after(10 * MINUTE_MS)).toEqual([]);
 });
 
@@ -201,6 +202,21 @@ test("the remedy removes a lost host only if it has no volumes", async () => {
   await expectRemedy(await theProblem(), "node rm");
   await project.swarm.report("n2", { Volumes: { data: "db.1" } }, "down");
   expect((await theProblem()).Remedy).not.toContain("node rm");
+});
+
+test("a node that stays drained delays no problem", async () => {
+  await project.output("node update --availability drain manager1");
+  await after(HOUR_MS);
+  await create("--name web --replicas 3 --replicas-max-per-node 1 app");
+  expect((await theProblem()).Remedy).toContain("skep service explain web");
+});
+
+test("no remedy returns to a version that was rolled back", async () => {
+  await create("--name web crash");
+  await project.output("service update --detach --no-resolve-image --image app web");
+  await after(MINUTE_MS);
+  await project.output("service rollback --detach web");
+  expect((await theProblem()).Remedy).not.toContain("rollback");
 });
 
 test("a drain is a problem only once it seems forgotten", async () => {

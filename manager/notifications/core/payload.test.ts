@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 
+import type { Problem } from "../../../shared/docker-api/problem.js";
 import type { WebhookType } from "../../../shared/model/webhook.js";
 import { defaultType, payload } from "./payload.js";
 
@@ -57,4 +58,15 @@ test("the longest messages fit into one of Discord", () => {
   };
   expect(content.length).toBeLessThanOrEqual(2_000);
   expect(content).toMatch(/\n\[ops\] … and 9 more job.failed$/);
+});
+
+test("a problem at the end of a storm is shown first, with its commands unchanged", () => {
+  const down = { id: "1", event: "node.down", name: "n", message: "down", atMs: 0 } as const;
+  const remedy = "Run `skep client-cert revoke alice@laptop`.";
+  const problem = { Severity: "warning", Remedy: remedy, Effects: [] as string[] } as Problem;
+  const opened = { ...down, event: "problem.opened", message: "expires", problem } as const;
+  const storm = Array.from({ length: 20 }, () => ({ ...down }));
+  const facts = { type: "chat" as const, events: [], cursor: { sequence: 0 } };
+  const { text } = payload({ key: "ops", facts }, "", [...storm, opened]) as { text: string };
+  expect(text.split("\n").slice(0, 2)).toEqual(["[ops] expires", `What to do: ${remedy}`]);
 });

@@ -1,6 +1,7 @@
 /** The body of a request to a webhook. One request has all notifications that were waiting. */
 import type { WebhookType } from "../../../shared/model/webhook.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
+import { isUrgent } from "./delivery.js";
 import type { Notification } from "./notification.js";
 
 /** Discord takes 2,000 characters, and the others more. The rest is for the last line. */
@@ -10,6 +11,8 @@ const LINES_MAX = 10;
 const DETAILS_MAX = 3;
 /** Words, names and times that are markup in no chat, up to the cause or the end. */
 const PLAIN_SUBJECT = /^(?:[a-z\d ,.-]|(?<=[a-z\d])_(?=[a-z\d])|(?<=\d):(?=\d))+(?:: |$)/i;
+/** A command may name `alice@laptop` or `@cluster`, which are no mentions. */
+const BROKEN_NAME = /(?<=\w)@\u200b(?!everyone|here|channel|all)|@\u200b(?=cluster\b)/g;
 
 export function payload(
   { facts, key: name }: Pick<StoredRecord<"webhook">, "facts" | "key">,
@@ -46,10 +49,21 @@ function shown({ atMs, event, id, message, name, problem }: Notification): objec
   };
 }
 
-function chatText(webhook: string, notifications: readonly Notification[]): string {
+function chatText(webhook: string, inOrder: readonly Notification[]): string {
+  const whole = inOrder.map((notification) => chatEntry(webhook, notification)).join("\n");
+  if (inOrder.length <= LINES_MAX && whole.length <= TEXT_LENGTH_MAX) return whole;
+
+  // What does not fit is only counted, so new problems come first, and only the worst has its details.
+  const urgent = inOrder.filter(isUrgent);
+  const critical = urgent.filter(({ problem }) => problem?.Severity === "critical");
+  const notifications = [...new Set([...critical, ...urgent, ...inOrder])];
   const lines = notifications
     .slice(0, LINES_MAX)
-    .map((notification) => chatEntry(webhook, notification));
+    .map((notification, index) =>
+      index === 0
+        ? chatEntry(webhook, notification)
+        : `[${webhook}] ${asText(notification.message)}`,
+    );
   while (lines.join("\n").length > TEXT_LENGTH_MAX) lines.pop();
   const counts = new Map<string, number>();
   for (const { event } of notifications.slice(lines.length))
@@ -64,7 +78,7 @@ function chatEntry(webhook: string, { message, problem }: Notification): string 
   if (problem !== undefined && problem.ClosedAt === undefined) {
     const { Effects, LastLines = [], Remedy } = problem;
     lines.push(
-      `What to do: ${withoutMentions(Remedy)}`,
+      `What to do: ${withoutMentions(Remedy).replace(BROKEN_NAME, "@")}`,
       ...Effects.slice(0, DETAILS_MAX).map((effect) => asText(`Effect: ${effect}`)),
       ...LastLines.slice(-DETAILS_MAX).map((line) => asText(`Log: ${line}`)),
     );
@@ -89,5 +103,5 @@ function withoutMentions(text: string): string {
     .replace(/\p{Bidi_Control}/gu, "")
     .replaceAll("<", "‹")
     .replaceAll(">", "›")
-    .replace(/@(?!sha256:|cluster\b)/g, "@\u200b");
+    .replace(/@(?!sha256:)/g, "@\u200b");
 }

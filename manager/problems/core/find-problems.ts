@@ -6,8 +6,8 @@ import { findExpiringClients, findExpiringRoot } from "./rules/cluster-certifica
 import { findDownNodes, findWeakQuorum } from "./rules/down-nodes.js";
 import { findDueReboots } from "./rules/due-reboots.js";
 import { findFailingRoutes } from "./rules/failing-routes.js";
-import { findMemoryKills } from "./rules/node-memory.js";
 import { findFullDisks } from "./rules/full-disks.js";
+import { findMemoryKills } from "./rules/node-memory.js";
 import { findNetworkFaults } from "./rules/node-network.js";
 import { findFailingCertificates } from "./rules/route-certificates.js";
 import { findFailingServices } from "./rules/services.js";

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 
+import type { ProblemFacts } from "../../../shared/records/problem.js";
 import { type Finding, findingKey } from "./finding.js";
 import { groupFindings } from "./group-findings.js";
 
@@ -23,7 +24,10 @@ test.each<[string, Record<string, string[]>, string[], string[]]>([
   ["a circle does not hide itself", { a: ["b"], b: ["a"] }, [], ["b: a"]],
   ["an open problem gets no cause later", { a: ["b"], b: [] }, ["a"], ["a: ", "b: "]],
 ])("%s", (_name, causes, open, expected) => {
-  const groups = groupFindings(Object.entries(causes).map(finding), new Set(open.map(key)));
+  const groups = groupFindings(
+    Object.entries(causes).map(finding),
+    new Map(open.map((name) => [key(name), { problem: {} } as ProblemFacts])),
+  );
   const shown = [...groups.values()].map(
     ({ effects, root }) => `${root.cause}: ${effects.map(({ cause }) => cause).join()}`,
   );

@@ -1,5 +1,6 @@
 /** Groups findings by their root cause, because one cause is one problem. */
 import type { Problem } from "../../../shared/docker-api/problem.js";
+import type { ProblemFacts } from "../../../shared/records/problem.js";
 import { type Finding, keyOf } from "./finding.js";
 
 /** The error of a task has no limit of length. */
@@ -12,12 +13,12 @@ export interface FindingGroup {
 }
 
 /**
- * @param openKeys an open problem stays a root, because a cause that appeared later cannot explain it
+ * @param open an open problem stays a root, because a cause that appeared later cannot explain it
  * @returns the groups by the keys of their roots
  */
 export function groupFindings(
   findings: readonly Finding[],
-  openKeys: ReadonlySet<string>,
+  open: ReadonlyMap<string, ProblemFacts>,
 ): Map<string, FindingGroup> {
   const byKey = new Map(findings.map((finding) => [keyOf(finding), finding]));
   const causes = new Map<Finding, Finding>();
@@ -26,11 +27,13 @@ export function groupFindings(
     return cause === undefined ? finding : rootOf(cause);
   };
   for (const [key, finding] of byKey) {
-    if (openKeys.has(key)) continue;
+    if (open.has(key)) continue;
     // Two findings may name each other as their cause. The later one then stays a root.
+    const mayExplain = (root: Finding): boolean =>
+      root !== finding && !wouldHide(open.get(keyOf(root)), finding);
     const cause = finding.causedBy
       ?.map((causeKey) => byKey.get(causeKey))
-      .find((candidate) => candidate !== undefined && rootOf(candidate) !== finding);
+      .find((candidate) => candidate !== undefined && mayExplain(rootOf(candidate)));
     if (cause !== undefined) causes.set(finding, cause);
   }
 
@@ -42,6 +45,12 @@ export function groupFindings(
     groups.set(keyOf(root), group);
   }
   return groups;
+}
+
+/** A silence covers only the outages that its user knew of. A silenced warning needs no such rule, because it escalates. */
+function wouldHide(cause: ProblemFacts | undefined, finding: Finding): boolean {
+  if (cause?.problem.SilencedUntil === undefined || !cause.hasBeenCritical) return false;
+  return isCritical(finding) && !cause.effectKeys.includes(keyOf(finding));
 }
 
 /** A problem is as severe as its worst effect. */

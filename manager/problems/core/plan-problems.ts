@@ -55,10 +55,10 @@ export function planProblems(input: PlanningInput): ProblemChange[] {
   const closed = records
     .filter((record) => !isOpen(record))
     .sort((a, b) => closedAtMs(b.facts.problem) - closedAtMs(a.facts.problem));
-  const openKeys = new Set(open.map(({ facts }) => problemKey(facts.problem)));
+  const byKey = openByKey(open);
 
   const changes: ProblemChange[] = [...groups.values()]
-    .filter(({ root }) => !openKeys.has(keyOf(root)) && damping.mayOpen(root))
+    .filter(({ root }) => !byKey.has(keyOf(root)) && damping.mayOpen(root))
     .map((group) => planOpening(input, withLastingEffects(group, damping), closed))
     .sort((a, b) => compareProblems(a.facts.problem, b.facts.problem));
   for (const record of open) {
@@ -74,6 +74,11 @@ export function planProblems(input: PlanningInput): ProblemChange[] {
 
 export function isOpen({ facts }: ProblemRecord): boolean {
   return facts.problem.ClosedAt === undefined;
+}
+
+/** The open problems, by the keys of their findings. */
+export function openByKey(records: readonly ProblemRecord[]): Map<string, ProblemFacts> {
+  return new Map(records.filter(isOpen).map(({ facts }) => [problemKey(facts.problem), facts]));
 }
 
 function planOpening(

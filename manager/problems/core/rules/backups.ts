@@ -3,7 +3,6 @@ import { HOUR_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import { nextTimeMs } from "../../../../shared/model/cron.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
-import { nodeHostname } from "../../../../shared/model/node.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
@@ -25,6 +24,7 @@ import {
   repositoryFacts,
 } from "../../../volumes/core/read-volumes.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
+import { downNodeKeys } from "./down-nodes.js";
 
 const REPOSITORY = { Type: "cluster", Name: "repository" };
 /** How many volumes a sentence or a command names. */
@@ -188,7 +188,7 @@ function dependenciesOf(view: StoreView, { key, policy, service }: Source): stri
   if (key === CLUSTER_BACKUP) return [];
   const copy = currentCopy(volumeOf(view, key));
   const node = copy && nodeOfCopy(view, copy);
-  const keys = node === undefined ? [] : [findingKey("node.down", nodeHostname(node))];
+  const keys = node === undefined ? [] : downNodeKeys(view, [node]);
   // A task runs the dump, and creates a new volume. A stop waits until the service can spare a task.
   const needsTask = policy.dump !== undefined || policy.stopMs !== undefined || node === undefined;
   if (service === undefined || !needsTask) return keys;

@@ -26,7 +26,7 @@ async function problemsOf(managers: number, absent: Record<string, "locked" | "u
   );
   const input = { view: store.committed, nowMs: 0, absentManagers };
   const findings = [...findDownNodes(input), ...findWeakQuorum(input)];
-  return [...groupFindings(findings, new Set()).values()].map(describeGroup);
+  return [...groupFindings(findings, new Map()).values()].map(describeGroup);
 }
 
 test.each([

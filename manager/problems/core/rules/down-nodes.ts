@@ -10,6 +10,7 @@ import {
 } from "../../../../shared/model/node.js";
 import { majorityOf } from "../../../../shared/model/quorum.js";
 import { listRecords } from "../../../records/core/read-records.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { DAMPING_MS } from "../damping.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 import { nodeArguments } from "./node-arguments.js";
@@ -29,7 +30,7 @@ export function findDownNodes({ absentManagers, view }: RuleInput): Finding[] {
   const managers = view.nodes().filter((node) => node.manager !== undefined);
   return absent.map((node) => ({
     kind: "node.down",
-    subject: { Type: "node", Name: nodeHostname(node) },
+    subject: { Type: "node", Name: argumentOf(node) },
     severity: "warning",
     ...(absentManagers.get(node.id) === "locked"
       ? describeLocked(node)
@@ -62,9 +63,15 @@ export function findWeakQuorum({ absentManagers, view }: RuleInput): Finding[] {
         worker === undefined
           ? "Add a host as a manager: `skep swarm join-token manager` prints the command to run on it."
           : `Add a manager with \`skep node promote ${nodeArguments(view)(worker)}\`.`,
-      causedBy: absent.map((node) => findingKey("node.down", nodeHostname(node))),
+      causedBy: downNodeKeys(view, absent),
     },
   ];
+}
+
+/** The keys of the findings that these nodes have while they are down. */
+export function downNodeKeys(view: StoreView, nodes: readonly Node[]): string[] {
+  if (nodes.length === 0) return [];
+  return nodes.map(nodeArguments(view)).map((name) => findingKey("node.down", name));
 }
 
 function expectedAbsenceMs(node: Node, rebootingId: string | undefined): number {

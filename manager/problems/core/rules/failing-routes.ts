@@ -68,7 +68,7 @@ function diagnose(
       };
     case "errors":
       return {
-        remedy: findAndRepair(service, `\`skep service logs --tail 50 ${name}\``),
+        remedy: findAndRepair(view, service, `\`skep service logs --tail 50 ${name}\``),
         causedBy: [
           findingKey("node.memory", name),
           findingKey("service.crashing", name),

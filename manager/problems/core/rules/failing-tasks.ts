@@ -9,13 +9,17 @@ import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
-import { isUpdateInProgress } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
+import {
+  isRollback,
+  isUpdateInProgress,
+} from "../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { describeAbsence } from "../../../orchestration/orchestrator/core/volume-node.js";
 import { findRecord } from "../../../records/core/read-records.js";
+import { releasesOf } from "../../../releases/core/read-releases.js";
 import { runningWatch } from "../../../releases/watch/core/watched-services.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { DAMPING_MS } from "../damping.js";
-import { type Finding, findingKey } from "../finding.js";
+import { type Finding, findingKey, type RuleInput } from "../finding.js";
 import { nodeArguments } from "./node-arguments.js";
 import { dependencyCauses, hostCauses, possibleNodes, serviceSubject } from "./service-causes.js";
 import type { SlotFault } from "./slot-faults.js";
@@ -40,7 +44,7 @@ const WATCHED_MS = 40 * SECOND_MS;
 
 /** @param faults of the service, the most urgent first */
 export function describeFailingTasks(
-  view: StoreView,
+  { nowMs, view }: RuleInput,
   service: Service,
   faults: readonly SlotFault[],
 ): Finding | undefined {
@@ -51,10 +55,12 @@ export function describeFailingTasks(
   const working = ready - faults.filter(({ isBetweenCrashes }) => isBetweenCrashes === true).length;
   const severity = working > 0 ? "warning" : "critical";
   const nodes = possibleNodes(view, fault.task);
-  const inactive =
-    fault.kind === "not-placed" || fault.kind === "on-down-node"
-      ? nodes.find((node) => nodeAvailability(node) !== "active")
-      : undefined;
+  const waitsForNode = fault.kind === "not-placed" || fault.kind === "on-down-node";
+  const inactive = waitsForNode ? nodes.filter((node) => nodeAvailability(node) !== "active") : [];
+  // Some clusters keep their managers drained, which is no maintenance.
+  const maintained = inactive.find((node) => nowMs - node.updatedAtMs < MAINTENANCE_MS.warning);
+  const awaited = maintained ?? inactive[0];
+  const remedy = remedyOf(view, service, fault);
   const hasRun = ["crashing", "not-restarted", "not-ready"].includes(fault.kind);
   const summary =
     fault.kind === "crashing"
@@ -65,13 +71,13 @@ export function describeFailingTasks(
     ...serviceSubject(service),
     severity,
     cause: `Service ${name} ${summary}: ${describeFault(view, fault)}`,
-    remedy: inactive === undefined ? remedyOf(service, fault) : activation(view, inactive),
+    remedy: awaited === undefined ? remedy : `${remedy} ${activation(view, awaited)}`,
     opensAfterMs: Math.max(
-      inactive === undefined ? waitingTimeMs(service, fault, severity) : MAINTENANCE_MS[severity],
+      maintained === undefined ? waitingTimeMs(service, fault, severity) : MAINTENANCE_MS[severity],
       changeGraceMs(view, service),
     ),
     causedBy: [
-      ...nodes.flatMap(hostCauses),
+      ...hostCauses(view, nodes),
       ...(hasRun ? [findingKey("node.memory", name), ...dependencyCauses(view, service)] : []),
     ],
     ...(hasRun && { failedTaskId: fault.task.id }),
@@ -123,7 +129,7 @@ function describeEnd({ status }: Task): string {
   return status.state === "rejected" ? "could not start" : "failed";
 }
 
-function remedyOf(service: Service, { kind, task }: SlotFault): string {
+function remedyOf(view: StoreView, service: Service, { kind, task }: SlotFault): string {
   const name = serviceName(service.frame);
   const explain = `\`skep service explain ${name}\``;
   if (kind === "stopped-for-volume") return "`skep operation ls` shows how far that operation is.";
@@ -134,18 +140,26 @@ function remedyOf(service: Service, { kind, task }: SlotFault): string {
   if (isRouter(service.frame)) return `Find the cause with ${look}.`;
   if (kind === "not-restarted")
     return `Find the cause with ${look}, and start the service again with \`skep service update --force ${name}\`.`;
-  return findAndRepair(service, look);
+  return findAndRepair(view, service, look);
 }
 
 /** @param look the command that shows the cause, between backticks */
-export function findAndRepair(service: Service, look: string): string {
+export function findAndRepair(view: StoreView, service: Service, look: string): string {
   const name = serviceName(service.frame);
-  if (service.previous === undefined || service.previous.revision === service.revision)
-    return `Find the cause with ${look}, and deploy a fix.`;
+  if (!hasFormerVersion(view, service)) return `Find the cause with ${look}, and deploy a fix.`;
   return `Find the cause with ${look}. If it is the last update, run \`skep service rollback ${name}\`.`;
+}
+
+/** After a rollback of the service or of its stack, the previous spec is the one that was rejected. */
+export function hasFormerVersion(
+  view: StoreView,
+  { frame, previous, revision, update }: Service,
+): boolean {
+  if (previous === undefined || previous.revision === revision || isRollback(update)) return false;
+  return releasesOf(view, frame.Labels?.[STACK_LABEL] ?? "").at(-1)?.RollbackOf === undefined;
 }
 
 function activation(view: StoreView, node: Node): string {
   const command = `\`skep node update --availability active ${nodeArguments(view)(node)}\``;
-  return `If the maintenance of ${nodeHostname(node)} is over, run ${command}.`;
+  return `If ${nodeHostname(node)} should take tasks again, run ${command}.`;
 }

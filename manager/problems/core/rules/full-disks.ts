@@ -1,7 +1,7 @@
 /** Hosts whose disks are short of space or inodes, although their agents have cleaned them. */
 import { shellWord } from "../../../../shared/core/shell-word.js";
 import type { DiskShortage } from "../../../../shared/docker-api/node-spec.js";
-import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { isDown, type Node, nodeHostname } from "../../../../shared/model/node.js";
 import type { Finding, RuleInput } from "../finding.js";
 
 const WORST_FIRST = ["full", "nearly-full", "filling"] as const;
@@ -19,7 +19,7 @@ const CONDITIONS = {
   },
 };
 
-/** The last report of a node that is down still counts, because the disk may be the reason. */
+/** The last report of a node that is down is still a warning, because the disk may be the reason. */
 export function findFullDisks({ view }: Pick<RuleInput, "view">): Finding[] {
   return view
     .nodes()
@@ -36,6 +36,7 @@ function judgeDisks(node: Node): Finding | undefined {
     (a, b) => WORST_FIRST.indexOf(a.Level) - WORST_FIRST.indexOf(b.Level),
   );
   const [worst] = shortages;
+  const isFull = worst === undefined || worst.Level === "full";
   const conditions = shortages.map(
     ({ Level, Path, Resource }) => `the disk of ${Path} ${CONDITIONS[Resource][Level]}`,
   );
@@ -43,7 +44,7 @@ function judgeDisks(node: Node): Finding | undefined {
   return {
     kind: "node.disk",
     subject: { Type: "node", Name: name },
-    severity: worst === undefined || worst.Level === "full" ? "critical" : "warning",
+    severity: isFull && !isDown(node) ? "critical" : "warning",
     cause:
       refusal === undefined
         ? `On host ${name}, ${condition}`

@@ -10,6 +10,7 @@ import { releasesOf } from "../../../releases/core/read-releases.js";
 import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { type Finding, findingKey } from "../finding.js";
+import { downNodeKeys } from "./down-nodes.js";
 
 export function serviceSubject({ frame }: Service): Pick<Finding, "stacks" | "subject"> {
   const stack = frame.Labels?.[STACK_LABEL];
@@ -38,12 +39,15 @@ export function possibleNodes(view: StoreView, task: Task): Node[] {
     .filter((node) => matchesNode(constraints, node) && fits(reserved, offeredResources(node)));
 }
 
-export function hostCauses(node: Node): string[] {
-  const name = nodeHostname(node);
-  if (node.status.state !== "ready") return [findingKey("node.down", name)];
+export function hostCauses(view: StoreView, nodes: readonly Node[]): string[] {
+  const absent = nodes.filter((node) => node.status.state !== "ready");
   // A disk that is only filling stops no task.
-  if (node.description?.Disk?.Full !== undefined) return [findingKey("node.disk", name)];
-  return [findingKey("node.network", name)];
+  const full = nodes.filter((node) => node.description?.Disk?.Full !== undefined);
+  return [
+    ...downNodeKeys(view, absent),
+    ...full.map((node) => findingKey("node.disk", nodeHostname(node))),
+    ...nodes.map((node) => findingKey("node.network", nodeHostname(node))),
+  ];
 }
 
 /** A service needs those of its `depends_on`, and the databases of its stack. Only their outage explains its failure. */

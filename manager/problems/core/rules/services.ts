@@ -16,7 +16,12 @@ import { hasFailed } from "../../../orchestration/explain/core/last-failure.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { DAMPING_MS } from "../damping.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
-import { changeGraceMs, describeFailingTasks, describeFault } from "./failing-tasks.js";
+import {
+  changeGraceMs,
+  describeFailingTasks,
+  describeFault,
+  hasFormerVersion,
+} from "./failing-tasks.js";
 import { dependencyCauses, serviceSubject, taskCauses } from "./service-causes.js";
 import { type SlotFault, slotFaults } from "./slot-faults.js";
 
@@ -38,14 +43,16 @@ function judgeService(input: RuleInput, service: Service): (Finding | undefined)
   const faults = slotFaults(input, service);
   if (service.schedule !== undefined) {
     const ofRunningRuns = faults.filter(({ kind }) => kind !== "not-restarted");
-    return [failedRun(view, service, service.schedule) ?? failingJob(view, service, ofRunningRuns)];
+    return [
+      failedRun(view, service, service.schedule) ?? failingJob(input, service, ofRunningRuns),
+    ];
   }
   if (isJob(service.frame)) {
     const ofLastRun = faults.filter(({ task }) => task.revision === service.revision);
-    return [failingJob(view, service, ofLastRun)];
+    return [failingJob(input, service, ofLastRun)];
   }
-  const tasks = describeFailingTasks(view, service, faults);
-  return [tasks, missingPrimary(view, service, tasks), pausedUpdate(service)];
+  const tasks = describeFailingTasks(input, service, faults);
+  return [tasks, missingPrimary(view, service, tasks), pausedUpdate(view, service)];
 }
 
 function missingPrimary(
@@ -73,11 +80,11 @@ function missingPrimary(
   };
 }
 
-function pausedUpdate(service: Service): Finding | undefined {
+function pausedUpdate(view: StoreView, service: Service): Finding | undefined {
   const { frame, update } = service;
   if (update === undefined || !isUpdatePaused(update)) return undefined;
   const name = serviceName(frame);
-  const canReturn = update.state === "paused" && service.previous !== undefined && !isRouter(frame);
+  const canReturn = hasFormerVersion(view, service) && !isRouter(frame);
   const next = canReturn
     ? `Deploy a fix, or go back with \`skep service rollback ${name}\`.`
     : "Then deploy a fix.";
@@ -115,18 +122,18 @@ function failedRun(
 
 /** No visitor waits for a job, so its failure is a warning. */
 function failingJob(
-  view: StoreView,
+  input: RuleInput,
   service: Service,
   faults: readonly SlotFault[],
 ): Finding | undefined {
   const [fault] = faults;
-  const tasks = describeFailingTasks(view, service, faults);
+  const tasks = describeFailingTasks(input, service, faults);
   if (fault === undefined || tasks === undefined) return undefined;
   return {
     ...tasks,
     kind: "job.failing",
     severity: "warning",
-    cause: `Job ${serviceName(service.frame)} has not completed: ${describeFault(view, fault)}`,
+    cause: `Job ${serviceName(service.frame)} has not completed: ${describeFault(input.view, fault)}`,
     causedBy: [...(tasks.causedBy ?? []), ...releaseCauses(service)],
   };
 }

@@ -21,6 +21,8 @@ import type { RuleInput } from "../finding.js";
 /** So many restarts of one slot within the window are a crash loop. */
 const LOOP_RESTARTS = 3;
 const LOOP_WINDOW_MS = 15 * MINUTE_MS;
+/** A task that has been ready for so long counts as working, even if it will probably crash again. */
+const WORKING_MS = MINUTE_MS;
 /** A problem names one slot as its example, and a service may have 100,000. */
 const EXAMINED_MAX = 100;
 
@@ -95,7 +97,11 @@ function judgeSlot(
   // A cluster may be set to keep no ended tasks. A worker may exit with 0 after a batch, but then it runs most of the time.
   const hasCrashed = ended === undefined || hasFailed(ended) || (hasCompleted && !hasReadyTask);
   if (hasCrashed && kind === "starting" && keepsRestarting(task, nowMs))
-    return { kind: "crashing", task: ended ?? task, isBetweenCrashes: isReady(task) };
+    return {
+      kind: "crashing",
+      task: ended ?? task,
+      isBetweenCrashes: isReady(task) && nowMs - task.updatedAtMs < WORKING_MS,
+    };
   return hasReadyTask ? undefined : { kind, task };
 }
 
