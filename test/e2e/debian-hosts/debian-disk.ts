@@ -19,7 +19,7 @@ write authorized_keys authorized_keys
 `;
 
 /** @returns a folder with `disk.img`, and with its kernel as `vmlinuz` and `initrd.img` */
-export function provideDebianDisk(): Promise<string> {
+function provideDebianDisk(): Promise<string> {
   const digest = createHash("sha256").update(readFileSync(SCRIPT)).digest("hex");
   return provideCached(`debian-13-disk-${digest.slice(0, 12)}`, async (scratch) => {
     const tools = await provideDebianPackages({ name: "mmdebstrap", packages: ["mmdebstrap"] });
