@@ -119,6 +119,7 @@ test.each([
   ["--grep (", "--grep: Invalid regular expression"],
   ["--until soon", "invalid value for --until"],
   ["--until 1h --follow", "--until and --follow exclude each other"],
+  ["--since 47h --until 2d", "--until is earlier than --since"],
   ["--since 1h --until 2h", "--until is earlier than --since"],
 ])("%s is refused", async (flags, message) => {
   expect(await skep(`logs -p shop ${flags}`)).toMatchObject({

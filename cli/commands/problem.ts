@@ -1,5 +1,4 @@
 /** `skep problem`: what needs a person, now and in the last 30 days. */
-import { DAY_NS } from "../../shared/core/time.js";
 import type { JsonText } from "../../shared/docker-api/json-text.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
 import { printable } from "../../shared/printable-text.js";
@@ -17,6 +16,7 @@ import { parseDuration } from "../flags/amounts.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { single } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
+import { daysAsHours } from "../flags/unix-time.js";
 import { explainOldManager } from "../optional-answer.js";
 import { humanDuration, shortId } from "../output/human.js";
 import { INSPECT_FLAGS, printInspected } from "../output/inspect.js";
@@ -135,10 +135,8 @@ function findProblem(problems: readonly Problem[], reference: string): Problem {
   throw new UsageError(`${reference} matches several problems: ${choices.join(", ")}`);
 }
 
-/** Go's durations have no days, in which most silences are counted. */
 function parseSilence(text: string): number {
-  const [, days = "0", rest = text] = /^(\d+(?:\.\d+)?)d(.*)$/.exec(text) ?? [];
-  const durationNs = Math.round(Number(days) * DAY_NS) + parseDuration(rest || "0");
+  const durationNs = parseDuration(daysAsHours(text));
   if (durationNs <= 0) throw new BadValueError("must be longer than 0");
   return durationNs;
 }

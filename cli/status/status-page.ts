@@ -61,10 +61,12 @@ function problemSections({ Pending, Problems }: KnownStatus, layout: Layout): st
     ...Pending.map(({ Cause }) => `Pending: ${Cause}`),
   ];
   const { note, shown } = shorten(lines, layout);
+  const single = shown.map((line) => singleLine(line, layout));
+  const isCut = note.length === 0 && single.some((line) => line.endsWith("…"));
   return [
     [headline({ Open: Problems, Pending })],
     ...inFull.map((problem) => problemLines(problem, layout)),
-    [...shown.map((line) => singleLine(line, layout)), ...note],
+    [...single, ...(isCut ? ["`skep status --all` shows these lines in full."] : note)],
   ];
 }
 

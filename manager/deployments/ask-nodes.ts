@@ -125,6 +125,7 @@ async function reportOf(
   const [masked = "", ...output] = formatLastLines({
     service: name,
     container,
+    state: view,
     cause,
     log: lines?.join("\n") ?? "",
   });

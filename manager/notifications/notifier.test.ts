@@ -129,7 +129,7 @@ async function openProblem(): Promise<void> {
     Remedy: "Run `skep service rollback web`.",
     Effects: ["Route a.test fails: no task is ready"],
     Stacks: [],
-    LastLines: ["`<!channel>"],
+    LastLines: ["`<!channel>", "    at main (app.js:1:1)"],
   };
   const facts = { problem, effectKeys: [], closesAfterMs: 0, hasBeenCritical: true };
   await store.update((tx) => createRecord(tx, { kind: "problem", key: problem.ID, facts }));

@@ -97,7 +97,7 @@ export class ProblemKeeper implements LeaderLoop {
         manager.logs.lastLines(taskId, LAST_LINES_COUNT, reading.signal),
         reading.signal,
       );
-      return maskedLines({ service, container, log: lines.join("\n") });
+      return maskedLines({ service, container, state: view, log: lines.join("\n") });
     } catch (error) {
       signal.throwIfAborted();
       logger.info({ error, taskId }, "a problem opens without the last lines of its task");

@@ -148,6 +148,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "NodeDescription.ContainerOptions": "ours: what the host offers to container options",
   "NodeDescription.Disk": "ours: why the node takes no new tasks",
   "NodeDescription.RebootDueSince": "ours: for the problem node.reboot",
+  "NodeDescription.Protection": "ours: the memory for tasks, and recent kills",
   "NodeDescription.Ports": "ours: the ports that services must not take",
   "NodeDescription.Volumes": "ours: where tasks find the content of their volumes",
   "NodeDescription.RestoredVolumes": "ours: which copy of a volume replaces the others",

@@ -28,7 +28,7 @@ export const Problem = reply(
     Stacks: TextList,
   },
   {
-    /** The last output of a failed task, with the values of its variables masked. */
+    /** The last output of a failed task, with the values of its variables and secrets masked. */
     LastLines: TextList,
     /** Present only while the silence lasts. */
     SilencedUntil: Timestamp,

@@ -64,6 +64,15 @@ test("a crash loop is one problem for as long as it lasts, with its masked last 
   await expectRemedy(problem, "service rollback");
 });
 
+test.each(["hunter2hunter2\n", "USER=shop\nPASSWORD=hunter2hunter2\n"])(
+  "the last lines hide the secret %j",
+  async (text) => {
+    await project.swarm.api.post("/secrets/create", { Name: "login", Data: btoa(text) });
+    await create("--name worker --secret login crash");
+    expect((await theProblem()).LastLines).toEqual(["cannot log in with (hidden)"]);
+  },
+);
+
 test("a task that crashes every few minutes is a crash loop, until it has settled", async () => {
   await create("--name worker --replicas 1 app");
   for (let crash = 1; crash <= 3; crash++) {
@@ -73,6 +82,7 @@ test("a task that crashes every few minutes is a crash loop, until it has settle
   expect(await theProblem()).toMatchObject({ Kind: "service.crashing" });
   expect(await theProblem()).toMatchObject({ Severity: "warning" });
   expect(await after(10 * MINUTE_MS)).toEqual([]);
+  expect(closedProblems(project.state)).toMatchObject([{ Severity: "critical" }]);
 });
 
 test.each([

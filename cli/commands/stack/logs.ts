@@ -2,7 +2,7 @@
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { DaemonResponseError, PartialFailureError } from "../../errors.js";
+import { BadValueError, DaemonResponseError, PartialFailureError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { selectNamed } from "../../stack/deployed-services.js";
 import { ofStack } from "../../stack/stack-objects.js";
@@ -40,14 +40,15 @@ export async function printEachLog(
   flags: { readonly follow?: boolean },
 ): Promise<void> {
   const failed: string[] = [];
+  let hasWrongFlag = false;
   const print = async (log: ServiceLog): Promise<void> => {
     try {
       await log.print();
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
-      // A wrong flag is wrong for every service.
-      if (error instanceof DaemonResponseError && error.httpStatus === HTTP_BAD_REQUEST)
-        throw error;
+      // A wrong flag is wrong for every service. It ends the command, and so cuts off the other requests.
+      hasWrongFlag ||= isWrongFlag(error);
+      if (hasWrongFlag) throw error;
       // The error is printed at once, because the other logs may be followed for ever.
       printLine(context.stderr, `${log.name}: ${error.message}`);
       failed.push(log.name);
@@ -56,4 +57,9 @@ export async function printEachLog(
   if (flags.follow === true) await Promise.all(logs.map(print));
   else for (const log of logs) await print(log);
   if (failed.length > 0) throw new PartialFailureError([`incomplete logs: ${failed.join(", ")}`]);
+}
+
+function isWrongFlag(error: ClusterError): boolean {
+  if (error instanceof DaemonResponseError) return error.httpStatus === HTTP_BAD_REQUEST;
+  return error instanceof BadValueError;
 }

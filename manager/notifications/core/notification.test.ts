@@ -108,3 +108,9 @@ test.each<[string, Partial<Service>, Partial<Task>[], minutes: number, isStalled
     isStalled ? "The deployment of web failed, because its tasks fail: is failed" : undefined,
   );
 });
+
+test("a task that a power cut has ended is no failed deployment", async () => {
+  const status = sampleStatus("failed", { endedUnobserved: true });
+  const view = await viewOf({}, taskIn("failed", { status }));
+  expect(stalledDeployment(WEB, view, view.tasks()[0]!.updatedAtMs)).toBeUndefined();
+});

@@ -9,6 +9,8 @@ const TEXT_LENGTH_MAX = 1_700;
 const LINES_MAX = 10;
 /** `skep status` shows all effects and last lines of a problem. */
 const DETAILS_MAX = 3;
+/** Node.js, Java and .NET print these lines after the error itself. */
+const STACK_FRAME = /^\s+at /;
 /** Words, names and times that are markup in no chat, up to the cause or the end. */
 const PLAIN_SUBJECT = /^(?:[a-z\d ,.-]|(?<=[a-z\d])_(?=[a-z\d])|(?<=\d):(?=\d))+(?:: |$)/i;
 /** A command may name `alice@laptop` or `@cluster`, which are no mentions. */
@@ -80,7 +82,9 @@ function chatEntry(webhook: string, { message, problem }: Notification): string 
     lines.push(
       `What to do: ${withoutMentions(Remedy).replace(BROKEN_NAME, "@")}`,
       ...Effects.slice(0, DETAILS_MAX).map((effect) => asText(`Effect: ${effect}`)),
-      ...LastLines.slice(-DETAILS_MAX).map((line) => asText(`Log: ${line}`)),
+      ...LastLines.filter((line) => !STACK_FRAME.test(line))
+        .slice(-DETAILS_MAX)
+        .map((line) => asText(`Log: ${line}`)),
     );
   }
   while (lines.join("\n").length > TEXT_LENGTH_MAX) lines.pop();

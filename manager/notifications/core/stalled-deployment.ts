@@ -65,6 +65,8 @@ function isUnplaceable(task: Task): boolean {
 
 function keepsFailing(task: Task, service: Service, view: StoreView, wallMs: number): boolean {
   if (task.status.state !== "failed" && task.status.state !== "rejected") return false;
+  // The reboot of a host is no failure of a deployment.
+  if (task.status.endedUnobserved === true) return false;
   const agoMs = wallMs - task.updatedAtMs;
   if (agoMs > CHECKED_FOR_MS) return false;
   const key = slotKey(task);

@@ -113,7 +113,13 @@ function nextFacts({ damping, groups, nowMs }: PlanningInput, record: ProblemRec
   const found = groups.get(key);
   if (found === undefined) {
     if (damping.absentForMs(key) < facts.closesAfterMs) return facts;
-    const problem = { ...facts.problem, ClosedAt: new Date(nowMs).toISOString() };
+    // The history shows how bad the problem was.
+    const severity = facts.hasBeenCritical ? "critical" : "warning";
+    const problem: Problem = {
+      ...facts.problem,
+      Severity: severity,
+      ClosedAt: new Date(nowMs).toISOString(),
+    };
     return { ...facts, problem, effectKeys: [] };
   }
 

@@ -106,7 +106,7 @@ function describeAbsent(
     };
   return {
     cause: `Host ${name} is ${state === "down" ? state : "not ready"}: ${message || "it has not connected"}`,
-    remedy: `Start the host, or check its network and \`systemctl status skepd docker\` there.${adviseManagerAddress(node, managers)} If it is gone for good, ${removal}.`,
+    remedy: `Start the host if it is off. Otherwise check \`systemctl status skepd docker\` there, and its network.${adviseManagerAddress(node, managers)} If it is gone for good, ${removal}.`,
   };
 }
 
