@@ -26,7 +26,7 @@ describe("candidates", () => {
   test.each([
     [
       "_",
-      "add audit backup client-cert cluster completion config context cp dashboard deploy docs drill events exec export history image import info logs network node operation port-forward problem ps registry restart rollback route router run scale secret service stack status swarm system task top version volume webhook",
+      "add audit backup client-cert cluster completion config context cp dashboard deploy docs drill events exec export history image import info logs monitor network node operation port-forward problem ps registry restart rollback route router run scale secret service stack status swarm system task top version volume webhook",
     ],
     ["s", "scale secret service stack status swarm system"],
     ["--", "--help --host --version"],

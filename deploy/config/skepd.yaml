@@ -34,12 +34,6 @@
 # Take no new tasks while the disk is this full, in percent; 100: never.
 #disk-full-above: 95
 
-# Space for the logs of ended tasks, which stay for 7 days, in GiB; 0: keep none.
-#task-log-limit: 1
-
-# Number of ended tasks whose logs are kept.
-#task-log-files: 5000
-
 # A manager refuses a push if the cluster's images would exceed this size, in GiB.
 #image-store-limit: 20
 
@@ -48,6 +42,12 @@
 
 # Address on which metrics are also served over TCP; a port alone means 127.0.0.1.
 #metrics-addr: 9323
+
+# Space for the logs of ended tasks, which stay for 7 days, in GiB; 0: keep none.
+#task-log-limit: 1
+
+# Number of ended tasks whose logs are kept.
+#task-log-files: 5000
 
 # User-defined resources of this host, such as [gpu=UUID1, ssd=4].
 #generic-resource: []

@@ -45,6 +45,7 @@ function createNetworks() {
   const plane = {
     networkIds: () => new Set(["new"]),
     prepare: () => Promise.resolve({ attachments: [NEW], resolvConf: "" }),
+    reportEngineFirewall: () => undefined,
   };
   const options = { client: new SlowEngine(), identity, plane, logger: silentLogger };
   return new OverlayNetworks(options as unknown as OverlayNetworksOptions);
