@@ -104,16 +104,25 @@ test("a monitor is set, tested and removed, is no webhook, and nothing shows its
   expect(audited.map(({ action }) => action)).toEqual(["create", "test", "remove"]);
 });
 
-test("calls come every minute and at once after an election, without a write", async () => {
+test("calls come every minute, without a write", async () => {
   await monitor("set --url-stdin");
   const { sequence } = api.store.committed;
   await clock.advance(MINUTE_MS);
   await expectCalls(2);
-  await clock.advance(59 * SECOND_MS);
-  await depose();
-  elect();
-  await expectCalls(3);
   expect(api.store.committed.sequence).toBe(sequence);
+});
+
+test("leaders whose terms are too short to find a problem do not call", async () => {
+  await monitor("set --url-stdin");
+  for (let term = 0; term < 5; term++) {
+    await depose();
+    elect();
+    await clock.advance(40 * SECOND_MS);
+  }
+  await monitor("test");
+  expect(receiver.pings).toHaveLength(2);
+  await clock.advance(5 * SECOND_MS);
+  await expectCalls(3);
 });
 
 test("a leader without a quorum does not call", async () => {

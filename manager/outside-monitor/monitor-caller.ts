@@ -1,7 +1,4 @@
-/**
- * The leader's loop that calls the outside monitor every minute, unless a critical problem is open.
- * The time of the last call is not stored, so a new leader calls at once.
- */
+/** The leader's loop that calls the outside monitor every minute, unless a critical problem is open. */
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { MONITOR_KEY } from "../../shared/records/monitor.js";
@@ -16,6 +13,7 @@ import type { StoreAccess } from "../store/store-access.js";
 import {
   type CallResult,
   changedStatus,
+  FIRST_CALL_MS,
   intervalAfterMs,
   withholdingReason,
 } from "./core/plan-call.js";
@@ -47,7 +45,10 @@ export class MonitorCaller implements LeaderLoop {
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const watch = this.#options.store.watch(({ events }) => {
+    const { clock, store } = this.#options;
+    const monitor = findRecord(store.committed, "monitor", MONITOR_KEY);
+    this.#nextCall = monitor && { uid: monitor.uid, dueMs: clock.nowMs() + FIRST_CALL_MS };
+    const watch = store.watch(({ events }) => {
       for (const event of events) {
         const kind = recordChange(event)?.kind;
         if (kind === "monitor" || kind === "problem") this.#loop.enqueue(MONITOR_KEY);

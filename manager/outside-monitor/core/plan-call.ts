@@ -8,6 +8,12 @@ const PERIOD_MS = MINUTE_MS;
 /** One lost request must raise no alarm. Healthchecks takes five calls a minute. */
 const RETRY_MS = 15 * SECOND_MS;
 
+/**
+ * A new leader needs this long to open a problem. If it called sooner, a cluster that keeps electing
+ * leaders would look healthy to the monitor, whatever else is wrong with it.
+ */
+export const FIRST_CALL_MS = 45 * SECOND_MS;
+
 export type CallResult = Omit<MonitorStatus, "Since">;
 
 /** @returns undefined if the monitor may be called */

@@ -70,7 +70,6 @@ test("the next leader reports the loss of the former one, and what that left", a
   const callsBefore = monitor.pings.length;
   await a.kill();
   await received(5);
-  expect(monitor.pings.length).toBeGreaterThan(callsBefore);
   await a.start();
   await received(6);
   expect(receiver.messages).toEqual([
@@ -82,5 +81,9 @@ test("the next leader reports the loss of the former one, and what that left", a
     "Node host-a is up again",
   ]);
   expect(receiver.notifications[3]).toEqual(receiver.notifications[2]);
+  await eventuallyPasses(async () => {
+    expect(await skep(c, "monitor status")).toContain("delivered");
+    expect(monitor.pings.length).toBeGreaterThan(callsBefore);
+  });
   for (const skepd of [a, b, c]) expect(revealed(skepd.readLog(), TOKEN)).toEqual([]);
 });
