@@ -2,7 +2,6 @@
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
-import { variablesToMask } from "../../shared/model/mask-variables.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import { hostAccessOf } from "../node-access/host-access.js";
@@ -14,7 +13,7 @@ import { commandsOf } from "./core/policy-commands.js";
 import { shellCommand, whileInputIsOpen } from "./core/shell-command.js";
 import { CONTENT_PATHS } from "./core/snapshots.js";
 import type { Upload } from "./core/transfers.js";
-import { run, stream } from "./helper-commands.js";
+import { run, stream, valuesToMask } from "./helper-commands.js";
 import { containerOf } from "./helper-services.js";
 import type { Restic } from "./restic.js";
 import type { Work } from "./work.js";
@@ -35,7 +34,7 @@ export async function writeDump(
   const output = stream(work, container, {
     title: "the dump",
     command: whileInputIsOpen(shellCommand(dump)),
-    variables: variablesToMask(template.ContainerSpec, [dump]),
+    variables: valuesToMask(work, template, dump),
     keepsInputOpen: true,
   });
   if ((await restic.writeFile(CONTENT_PATHS.dump, output)) === 0 && mayBeEmpty !== true)
@@ -60,7 +59,7 @@ export async function loadDump(
   await run(work, container, {
     title: "loading the dump",
     command: shellCommand(load),
-    variables: variablesToMask(template.ContainerSpec, [load]),
+    variables: valuesToMask(work, template, load),
     input: restic.readFile(CONTENT_PATHS.dump),
   });
 }

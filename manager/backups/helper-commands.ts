@@ -1,7 +1,9 @@
 /** Commands in the containers of helpers and tasks, and what their failures say. */
+import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { maskVariables } from "../../shared/model/mask-variables.js";
+import { maskVariables, variablesToMask } from "../../shared/model/mask-variables.js";
 import { printable } from "../../shared/printable-text.js";
+import { storedSecretsToMask } from "../../shared/secrets-to-mask.js";
 import {
   execInTask,
   type ExecOptions,
@@ -9,6 +11,7 @@ import {
   type ExecResult,
   type TaskContainer,
 } from "../node-access/tunnels/task-exec.js";
+import type { Work } from "./work.js";
 
 /** A list of some 50,000 snapshots. */
 const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
@@ -21,7 +24,7 @@ export interface HelperCommand extends ExecRequest {
   readonly title: string;
   /** These are removed from its error output, which viewers and chats get. */
   readonly credentials?: readonly string[];
-  /** From `variablesToMask`, for a command in the task of a user. No failure quotes their values. */
+  /** From `valuesToMask`, for a command in the task of a user. No failure quotes their values. */
   readonly variables?: readonly string[];
 }
 
@@ -93,4 +96,16 @@ export async function run(
     throw error;
   }
   return Buffer.concat(chunks).toString();
+}
+
+/** The secrets and variables of a user's task, and the passwords in a command that runs there. */
+export function valuesToMask(
+  { store }: Work,
+  { ContainerSpec }: TaskSpec,
+  command: string,
+): string[] {
+  return [
+    ...storedSecretsToMask(store.committed, ContainerSpec),
+    ...variablesToMask(ContainerSpec, [command]),
+  ];
 }

@@ -19,6 +19,7 @@ import {
 import { sampleService, sampleTask } from "../../test/samples/objects.js";
 import { patientClock } from "../../test/setup/patient-clock.js";
 import { revealed } from "../../test/setup/revealed.js";
+import { sampleSecret } from "../../test/store/samples.js";
 import { change } from "../../test/store/writes.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { Store } from "../store/store.js";
@@ -44,6 +45,7 @@ const FILES: Upload = {
 };
 const DATA = volumeMount("data");
 const HOST: Mount = { Type: "bind", Source: "/", Target: "/host" };
+const SECRET = sampleSecret("pw", { data: btoa("hunter6") });
 const ENV = ["AZURE_ACCOUNT_SAS=sv=1&sig=hunter3%2B", "AWS_DEFAULT_REGION=north"];
 
 const random = seededRandom("storage");
@@ -86,7 +88,7 @@ beforeEach(async () => {
   });
   await once(engine.listen(0, "127.0.0.1"), "listening");
   store = createMemoryStore({ clock: patientClock }).store;
-  await change(store, ...CREATE_CLUSTER);
+  await change(store, ...CREATE_CLUSTER, { kind: "create-secret", secret: SECRET });
   storage = newStorage();
   await addPolicyService(store, DB, [DATA], {
     data: { dump: "first-dump", load: "load", check: "the-check" },
@@ -138,7 +140,9 @@ function update(Mounts: Mount[], labels = {}): Promise<void> {
     newRevision: {
       ...present,
       number: revision + 1,
-      template: { ContainerSpec: { Mounts, Env: ["DB_PASSWORD=hunter4"] } },
+      template: {
+        ContainerSpec: { Mounts, Env: ["DB_PASSWORD=hunter4"], Secrets: [{ SecretID: SECRET.id }] },
+      },
     },
   });
 }
@@ -253,27 +257,27 @@ test("a failed check is a result of a verification, and a failed download is non
 });
 
 test("a failed dump quotes no password of its task or its command", async () => {
-  await update([DATA], { "skep.backup.data.dump": "dump hunter4 --pass=hunter5 -" });
+  await update([DATA], { "skep.backup.data.dump": "dump hunter4 --pass=hunter5 hunter6 -" });
   await runTask(DB);
-  expect(await dump()).toContain("status 1: dump ${DB_PASSWORD} --pass=(hidden) -");
+  expect(await dump()).toContain("status 1: dump ${DB_PASSWORD} --pass=(hidden) (hidden) -");
 });
 
 test("a failed load quotes no password of its task or its command", async () => {
-  await update([DATA], { "skep.backup.data.load": "load hunter4 --pass=hunter5 -" });
+  await update([DATA], { "skep.backup.data.load": "load hunter4 --pass=hunter5 hunter6 -" });
   await runTask(DB);
   const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
   const target = { content: "dump", taskId: `of-${DB}` as TaskId } as const;
   await expect(storage.overwrite(JOB, { key: "data", snapshot, target })).rejects.toThrow(
-    "loading the dump failed with status 1: load ${DB_PASSWORD} --pass=(hidden) -",
+    "loading the dump failed with status 1: load ${DB_PASSWORD} --pass=(hidden) (hidden) -",
   );
 });
 
 test.each([1, 2])("a failed check quotes no password from stream %i", async (stream) => {
   failureStream = stream;
-  await update([DATA], { "skep.backup.data.check": "run hunter4 --pass=hunter5 -" });
+  await update([DATA], { "skep.backup.data.check": "run hunter4 --pass=hunter5 hunter6 -" });
   const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "files" } as const;
   const failures = await storage.verify(JOB, [{ key: "data", into: "scratch", snapshot }]);
-  expect(failures.get("data")).toContain("status 1: run ${DB_PASSWORD} --pass=(hidden) -");
+  expect(failures.get("data")).toContain("status 1: run ${DB_PASSWORD} --pass=(hidden) (hidden) -");
 });
 
 test("a load that fails without a health check names the remedy", async () => {

@@ -1,11 +1,10 @@
 /** Loads dumps and runs checks in copies of their services, on restored volumes. */
 import type { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { variablesToMask } from "../../shared/model/mask-variables.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { StandIn } from "./core/policy-commands.js";
 import { shellCommand } from "./core/shell-command.js";
 import { ADD_START_CHECK, hasStartCheck } from "./core/start-check.js";
-import { CommandFailedError, run } from "./helper-commands.js";
+import { CommandFailedError, run, valuesToMask } from "./helper-commands.js";
 import { createHelper, HelperFailedError, removeHelpers, untilRunning } from "./helper-services.js";
 import type { Work } from "./work.js";
 
@@ -31,7 +30,7 @@ export async function runStandIn(
       work.onStep(kind === "load" ? "loading the dump" : "checking");
       await run(work, container, {
         command: shellCommand(line),
-        variables: variablesToMask(template.ContainerSpec, [line]),
+        variables: valuesToMask(work, template, line),
         ...(kind === "load"
           ? { title: "loading the dump", input: dumpOf(key) }
           : { title: "the check" }),

@@ -6,13 +6,14 @@ import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { sampleTask } from "../../test/samples/objects.js";
 import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
+import { sampleSecret } from "../../test/store/samples.js";
 import { commandEnded } from "../engine/core/probe-failure.js";
 import { containerProber } from "../engine/docker/container-prober.js";
 import type { Engine } from "../engine/engine.js";
 import { startChecks } from "./task-checks.js";
 
-const QUOTED = "ping hunter4 hunter5";
-const MASKED = "ping ${DB_PASSWORD} (hidden)";
+const QUOTED = "ping hunter4 hunter5 hunter2";
+const MASKED = "ping ${DB_PASSWORD} (hidden) (hidden)";
 
 /** The readiness of a running task after its check has failed once. */
 function readinessWith(prober: NonNullable<Engine["prober"]>): Promise<unknown> {
@@ -32,7 +33,11 @@ function readinessWith(prober: NonNullable<Engine["prober"]>): Promise<unknown> 
     const checks = startChecks(
       { clock: new ManualClock(), engine: { prober }, logger: testLogger },
       {
-        assignment: { task, template },
+        assignment: {
+          task,
+          template,
+          dependencies: { secrets: [sampleSecret("pw")], configs: [] },
+        },
         container: { containerId: "c", pid: 1 },
         reported: task.status,
         onChange: () => resolve(checks?.readiness()),

@@ -15,6 +15,7 @@ import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../shared/ports/random.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
 import { SimulatedEngine } from "../../test/sim/simulated-engine.js";
+import { sampleSecret } from "../../test/store/samples.js";
 import { RunnerSet } from "./runner-set.js";
 import { StatusReporter } from "./status-reporter.js";
 
@@ -133,7 +134,8 @@ class Simulation {
       status: { state: "assigned", atMs: 0, message: "" },
     };
     this.reporter.merge(taskId, task.status);
-    this.runners.assign({ task, template: TEMPLATE });
+    const dependencies = { secrets: [sampleSecret("pw")], configs: [] };
+    this.runners.assign({ task, template: TEMPLATE, dependencies });
   }
 
   #recordStates(): void {
@@ -237,5 +239,23 @@ test.each([
   simulation.order(taskId, "running");
   await simulation.clock.advance(QUIET_MS);
   expect(simulation.reporter.current(taskId)?.error).toBe(error);
+  await simulation.end();
+});
+
+test("the output of a health check is reported without the task's secrets", async () => {
+  const taskId = "unhealthy" as TaskId;
+  const simulation = new Simulation(1);
+  const { engine } = simulation;
+  await simulation.heal();
+  simulation.order(taskId, "running");
+  await simulation.clock.advance(QUIET_MS);
+  const observe = engine.observe.bind(engine);
+  engine.observe = async (...args) => ({
+    ...(await observe(...args)),
+    healthOutput: "bad hunter2",
+  });
+  engine.setHealth(taskId, "unhealthy");
+  await simulation.clock.advance(QUIET_MS);
+  expect(simulation.reporter.current(taskId)?.error).toContain("bad (hidden)");
   await simulation.end();
 });

@@ -8,6 +8,7 @@ import { type Check, type ReadinessCheck, readinessCheck } from "../../shared/mo
 import type { TaskRole, TaskStatus } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import { secretsToMask } from "../../shared/secrets-to-mask.js";
 import type { ProbeFailure } from "../engine/core/probe-failure.js";
 import type { Engine, ProbedTask, Prober } from "../engine/engine.js";
 import type { Assignment } from "./core/apply-assignments.js";
@@ -175,7 +176,10 @@ class RunningChecks implements TaskChecks {
       containerId: container.containerId,
       pid: container.pid,
       address: routedAddress(assignment),
-      variables: variablesToMask(assignment.template?.template.ContainerSpec, ...commands),
+      variables: [
+        ...secretsToMask(assignment.dependencies?.secrets),
+        ...variablesToMask(assignment.template?.template.ContainerSpec, ...commands),
+      ],
     });
   }
 }

@@ -18,6 +18,7 @@ import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
+import { secretsToMask } from "../../shared/secrets-to-mask.js";
 import type { TaskObservation } from "../engine/core/observation.js";
 import type { Engine, StopOptions, TaskRun } from "../engine/engine.js";
 import type { LogKeeper } from "../logs/log-keeper.js";
@@ -205,7 +206,7 @@ export class TaskRunner {
       reported: state,
       isReportedUnhealthy: container?.isUnhealthy === true,
       reportedError: error,
-      observed,
+      observed: this.#withoutSecrets(observed),
       wasFoundExited: this.#firstObserved === "exited",
       readiness: this.#checks?.readiness(),
       role: this.#checks?.role(),
@@ -258,6 +259,13 @@ export class TaskRunner {
       const error = state === "starting" ? this.#masked(cause.message) : cause.message;
       await this.#reportEnd(refusedStatus(state, before, error));
     }
+  }
+
+  /** The engine has masked the variables in the output of a health check. It does not keep the secrets. */
+  #withoutSecrets(observed: TaskObservation): TaskObservation {
+    if (observed.kind !== "running" || observed.healthOutput === undefined) return observed;
+    const secrets = secretsToMask(this.#assignment?.dependencies?.secrets);
+    return { ...observed, healthOutput: maskVariables(observed.healthOutput, secrets) };
   }
 
   #masked(message: string): string {
