@@ -134,8 +134,13 @@ export function isDown(node: Node | undefined): boolean {
   return node?.status.state === "down";
 }
 
-/** Such a node gets no tasks with networks, and only the traffic that no other node can serve. */
+/** Such a node gets only the tasks and the traffic that no other node can take. */
 export function hasNetworkFault(node: Node | undefined): boolean {
+  return shownNetworkFault(node?.description) !== undefined;
+}
+
+/** No task with networks can start on such a node. */
+export function cannotApplyNetworks(node: Node | undefined): boolean {
   return node?.description?.Network?.Fault !== undefined;
 }
 

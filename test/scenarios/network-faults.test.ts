@@ -28,9 +28,11 @@ async function create(name: string, flags: string): Promise<void> {
   await settle();
 }
 
-async function setFaults(...faulty: string[]): Promise<void> {
+const KINDS = ["Fault", "FirewallFault"] as const;
+
+async function setFaults(kind: (typeof KINDS)[number], faulty: string[]): Promise<void> {
   for (const host of HOSTS)
-    await swarm.report(host, { Network: faulty.includes(host) ? { Fault } : {} });
+    await swarm.report(host, { Network: faulty.includes(host) ? { [kind]: Fault } : {} });
   await settle();
 }
 
@@ -40,7 +42,7 @@ async function places(service: string): Promise<string[]> {
 }
 
 test("only tasks with networks avoid the node, and the commands say why", async () => {
-  await setFaults("n1");
+  await setFaults("Fault", ["n1"]);
   await create("web", "--network back --constraint node.hostname==n1");
   await create("plain", "--constraint node.hostname==n1");
   expect(await places("plain")).toEqual(["n1 running"]);
@@ -48,7 +50,7 @@ test("only tasks with networks avoid the node, and the commands say why", async 
   expect((await swarm.skep("service explain web")).stdout).toContain("has no address");
   expect((await swarm.skep("node ls")).stderr).toBe("WARNING: n1 has no address. Give it one.\n");
   expect((await swarm.skep("node inspect --pretty n1")).stdout).toContain("Give it one.");
-  await setFaults();
+  await setFaults("Fault", []);
   expect(await places("web")).toEqual(["n1 running"]);
 });
 
@@ -57,7 +59,7 @@ test("a task that waits for its networks moves, unless it would get no successor
   await create("web", "--network back --replicas 3");
   await create("once", "--network back --replicas 3 --restart-condition none");
   expect(await places("web")).toContain("n1 assigned");
-  await setFaults("n1");
+  await setFaults("Fault", ["n1"]);
   expect(await places("once")).toContain("n1 assigned");
   expect((await swarm.skep("service explain once")).stdout).toContain("n1 has no address");
   swarm.hosts.reconnect(swarm.nodeId("n1"));
@@ -65,7 +67,19 @@ test("a task that waits for its networks moves, unless it would get no successor
   expect((await places("web")).join()).toMatch(/^((manager1|n2) running,?){3}$/);
 });
 
-test("running tasks stay, and get connections only if no other task can take them", async () => {
+test("a node with a fault of its firewall gets only the tasks that no other node can take", async () => {
+  await setFaults("FirewallFault", ["n1"]);
+  await create("web", "--network back --replicas 3");
+  expect((await places("web")).join()).toMatch(/^((manager1|n2) running,?){3}$/);
+  const tasks = await swarm.tasks("web");
+  expect((await swarm.skep("service rebalance web")).status).toBe(0);
+  expect(await swarm.tasks("web")).toEqual(tasks);
+  await setFaults("FirewallFault", HOSTS);
+  await create("blog", "--network back --replicas 3");
+  expect(await places("blog")).toEqual(HOSTS.map((host) => `${host} running`));
+});
+
+test.each(KINDS)("%s: tasks stay, and get connections only as a last resort", async (kind) => {
   await create("web", "--network back --replicas 3 --publish 8080:80 --min-available 2");
   const { store } = swarm.api;
   const index = new NodeNetworksIndex(store.committed);
@@ -81,15 +95,16 @@ test("running tasks stay, and get connections only if no other task can take the
   };
   const tasks = await swarm.tasks("web");
   expect(backends()).toEqual(HOSTS);
-  await setFaults("n1");
+  await setFaults(kind, ["n1"]);
   expect(backends()).toEqual(["manager1", "n2"]);
-  expect(Availability.of(store.committed, store.committed.serviceByName("web"))?.ready).toBe(2);
-  await setFaults(...HOSTS);
+  const availability = Availability.of(store.committed, store.committed.serviceByName("web"));
+  expect(availability?.ready).toBe(kind === "Fault" ? 2 : 3);
+  await setFaults(kind, HOSTS);
   expect(backends()).toEqual(HOSTS);
   expect(await swarm.tasks("web")).toEqual(tasks);
 });
 
-test("a router is withdrawn only if the others can serve every route", async () => {
+test.each(KINDS)("%s: a router is withdrawn only if the others can serve", async (kind) => {
   swarm.keepRouters();
   await create("web", "--network back --replicas 3 --route web.test:80");
   let withdrawn: string[] = [];
@@ -103,13 +118,13 @@ test("a router is withdrawn only if the others can serve every route", async () 
     logger: testLogger,
     sessions,
   });
-  await setFaults("n1");
+  await setFaults(kind, ["n1"]);
   expect(withdrawn).toEqual(["n1"]);
-  await setFaults(...HOSTS);
+  await setFaults(kind, HOSTS);
   expect(withdrawn).toEqual([]);
-  await setFaults();
+  await setFaults(kind, []);
   await create("blog", "--network back --constraint node.hostname==n1 --route blog.test:80");
-  await setFaults("n1", "n2");
+  await setFaults(kind, ["n1", "n2"]);
   expect(withdrawn).toEqual(["n2"]);
   publisher.close();
 });

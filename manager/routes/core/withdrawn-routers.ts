@@ -5,8 +5,7 @@
 import type { NodeId } from "../../../shared/model/ids.js";
 import { hasNetworkFault, isDown } from "../../../shared/model/node.js";
 import { isRouted } from "../../../shared/model/route.js";
-import type { Service } from "../../../shared/model/service.js";
-import { isServing } from "../../networks/state/core/service-endpoints.js";
+import { isServing, servingNodes } from "../../networks/state/core/service-endpoints.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { routerService } from "./claimed-routes.js";
@@ -45,13 +44,4 @@ function changesServingNodes({ after, before, type }: StoreEvent): boolean {
   if (type === "node") return isDown(before) !== isDown(after);
   if (type !== "task" || before === undefined) return false;
   return isServing(before) !== (after !== undefined && isServing(after));
-}
-
-function servingNodes(view: StoreView, service: Service): NodeId[] {
-  return view
-    .tasksOfService(service.id)
-    .filter(isServing)
-    .map(({ nodeId }) => nodeId)
-    .filter((nodeId) => nodeId !== undefined)
-    .filter((nodeId) => !isDown(view.node(nodeId)));
 }

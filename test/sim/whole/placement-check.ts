@@ -6,7 +6,7 @@
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { hasNetworkFault, type Node } from "../../../shared/model/node.js";
+import { cannotApplyNetworks, type Node } from "../../../shared/model/node.js";
 import type { Revision } from "../../../shared/model/revision.js";
 import type { Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
@@ -70,7 +70,7 @@ export class PlacementCheck implements Check {
       const detail = `${task.id} goes to ${node.id}: ${node.status.state}, ${availability ?? ""}`;
       this.#context.reportViolation("tasks are placed on active nodes only", detail);
     }
-    if (task.addresses !== undefined && hasNetworkFault(node)) {
+    if (task.addresses !== undefined && cannotApplyNetworks(node)) {
       const detail = `${task.id} goes to ${node.id}`;
       this.#context.reportViolation("tasks are placed where their networks work", detail);
     }

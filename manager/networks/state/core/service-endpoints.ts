@@ -15,7 +15,7 @@ import {
   selectsCanaryRequests,
   wantedRevisions,
 } from "../../../../shared/model/canary.js";
-import type { NetworkId, ServiceId } from "../../../../shared/model/ids.js";
+import type { NetworkId, NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { localPorts } from "../../../../shared/model/local-ports.js";
 import { stackOfTask } from "../../../../shared/model/lookup-order.js";
 import { macOf } from "../../../../shared/model/mac-address.js";
@@ -125,6 +125,17 @@ export function isServing(task: Task): boolean {
   return isReady(task) && isHealthy && shouldRun(task.desired);
 }
 
+/** The node of each serving task, unless that node is down. */
+export function servingNodes(view: StoreView, service: Service): NodeId[] {
+  return view
+    .tasksOfService(service.id)
+    .filter(isServing)
+    .map(({ nodeId }) => nodeId && view.node(nodeId))
+    .filter((node) => node !== undefined)
+    .filter((node) => !isDown(node))
+    .map(({ id }) => id);
+}
+
 /** Whether the event may take connections from an endpoint that had them. */
 export function removesEndpoints({ after, before, type }: StoreEvent): boolean {
   if (type === "node")
@@ -185,14 +196,15 @@ function avoidNetworkFaults(
   placed: readonly PlacedTask[],
 ): readonly PlacedTask[] {
   const service = view.service(serviceId);
-  const isAffected = ({ task }: PlacedTask): boolean => hasNetworkFault(view.node(task.nodeId));
-  if (service === undefined || !placed.some(isAffected)) return placed;
-  const poolOf = ({ task }: PlacedTask): string => (isCanary(service, task) ? "canary" : "main");
-  const substitutes = placed.filter((one) => one.state === "serving" && !isAffected(one));
-  const servedPools = new Set(substitutes.map(poolOf));
-  return placed.map((one) => {
-    const hasSubstitute = servedPools.has(poolOf(one)) && one.task.status.role?.claim !== "primary";
-    return isAffected(one) && hasSubstitute ? { ...one, state: "silent" } : one;
+  const isAffected = (task: PlacedTask["task"]): boolean => hasNetworkFault(view.node(task.nodeId));
+  if (service === undefined || !placed.some(({ task }) => isAffected(task))) return placed;
+  const poolOf = (task: Task): string => (isCanary(service, task) ? "canary" : "main");
+  const substitutes = placed.filter(({ state, task }) => state === "serving" && !isAffected(task));
+  const servedPools = new Set(substitutes.map(({ task }) => poolOf(task)));
+  return placed.map((endpoint) => {
+    const { task } = endpoint;
+    const hasSubstitute = servedPools.has(poolOf(task)) && task.status.role?.claim !== "primary";
+    return isAffected(task) && hasSubstitute ? { ...endpoint, state: "silent" } : endpoint;
   });
 }
 

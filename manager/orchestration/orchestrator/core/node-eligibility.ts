@@ -2,12 +2,11 @@
  * Whether a task may stay on its node after the node has changed: its state, its availability, its
  * capacity, or a label or role that a placement constraint refers to. Tasks on a paused node stay.
  */
-import type { Constraint } from "../../../../shared/model/constraint.js";
-import { matchesNode } from "../../../../shared/model/constraint.js";
+import { type Constraint, matchesNode } from "../../../../shared/model/constraint.js";
 import { genericCapacity } from "../../../../shared/model/generic-resources.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import {
-  hasNetworkFault,
+  cannotApplyNetworks,
   isUnconfirmed,
   type Node,
   nodeAvailability,
@@ -51,7 +50,7 @@ export function nodeEligibility(
 
 /** Whether the task cannot get its container, because its node cannot set up its networks. */
 export function waitsForNetwork({ addresses, status }: Task, node: Node | undefined): boolean {
-  if (addresses === undefined || !hasNetworkFault(node)) return false;
+  if (addresses === undefined || !cannotApplyNetworks(node)) return false;
   return ["assigned", "accepted", "preparing"].includes(status.state);
 }
 

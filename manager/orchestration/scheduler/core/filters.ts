@@ -5,8 +5,8 @@
 import { matchesNode } from "../../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import {
+  cannotApplyNetworks,
   encryptionObstacle,
-  hasNetworkFault,
   hasNetworkPlugin,
   nodeAvailability,
   readableFormat,
@@ -147,7 +147,8 @@ const plugins: Filter = {
 /** It rejects only the tasks that could not start on the node, so it is safe when all nodes have a fault. */
 const networkFault: Filter = {
   name: "network fault",
-  accepts: ({ node }, { networkPlugins }) => networkPlugins.length === 0 || !hasNetworkFault(node),
+  accepts: ({ node }, { networkPlugins }) =>
+    networkPlugins.length === 0 || !cannotApplyNetworks(node),
   explain: (refused) => `network does not work on ${nodes(refused)}`,
   failure: ({ node }) => ({
     filter: "network fault",

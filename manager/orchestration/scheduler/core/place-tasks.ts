@@ -1,6 +1,7 @@
 /** Places a group of identical tasks one by one, each on the best node at that point. */
 import type { PlacementStrategy } from "../../../../shared/docker-api/swarm-spec.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import { hasNetworkFault } from "../../../../shared/model/node.js";
 import type { GenericShare, Task } from "../../../../shared/model/task.js";
 import type { Change } from "../../../store/core/change.js";
 import {
@@ -76,12 +77,13 @@ function place(
   return generics === undefined ? { taskId, nodeId } : { taskId, nodeId, generics };
 }
 
-/** Preferred nodes are tried in the first round, and avoided ones in the last. */
+/** Preferred nodes are tried first. Avoided nodes, and nodes with a network fault, are tried last. */
 function* rounds({ avoided, preferred }: TaskGroup): Iterable<NodePredicate> {
+  const isLastResort: NodePredicate = ({ node }) => avoided.has(node.id) || hasNetworkFault(node);
   if (preferred !== undefined && preferred.size > 0)
-    yield ({ node }) => preferred.has(node.id) && !avoided.has(node.id);
-  yield ({ node }) => !avoided.has(node.id);
-  if (avoided.size > 0) yield ({ node }) => avoided.has(node.id);
+    yield (load) => preferred.has(load.node.id) && !isLastResort(load);
+  yield (load) => !isLastResort(load);
+  yield isLastResort;
 }
 
 function candidatesFor(index: NodeIndex, search: CandidateSearch): Candidates {

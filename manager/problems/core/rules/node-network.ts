@@ -1,6 +1,6 @@
 /** A host reports that it cannot apply its network state, or that its firewall is in the way. */
 import {
-  hasNetworkFault,
+  cannotApplyNetworks,
   isDown,
   nodeHostname,
   shownNetworkFault,
@@ -17,7 +17,7 @@ export function findNetworkFaults({ view }: RuleInput): Finding[] {
     if (fault === undefined || isDown(node)) continue;
     const name = nodeHostname(node);
     // The DNS server gets its state through a file.
-    const mayLackSpace = hasNetworkFault(node) && node.description?.Disk?.Full !== undefined;
+    const mayLackSpace = cannotApplyNetworks(node) && node.description?.Disk?.Full !== undefined;
     findings.push({
       kind: "node.network",
       subject: { Type: "node", Name: name },

@@ -4,14 +4,13 @@
  */
 import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { isDown } from "../../../../shared/model/node.js";
 import { routeAddress } from "../../../../shared/model/route.js";
 import type { RouterReport, ServedRoute } from "../../../../shared/model/route-table.js";
 import { isJob, type Service } from "../../../../shared/model/service.js";
 import { NO_TRAFFIC, type Traffic } from "../../../../shared/model/traffic.js";
 import type { Facts } from "../../../../shared/records/record.js";
 import type { RouteFailure } from "../../../../shared/records/route-health.js";
-import { isServing } from "../../../networks/state/core/service-endpoints.js";
+import { servingNodes } from "../../../networks/state/core/service-endpoints.js";
 import { findRecord, listRecords } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { routerService } from "../../core/claimed-routes.js";
@@ -206,13 +205,6 @@ function watchedServices({ routes, view }: HealthInput): Map<Service, ServedRout
     services.get(service)?.push(route);
   }
   return services;
-}
-
-function servingNodes(view: StoreView, { id }: Service): NodeId[] {
-  return view.tasksOfService(id).flatMap((task) => {
-    const node = task.nodeId !== undefined && isServing(task) ? view.node(task.nodeId) : undefined;
-    return node === undefined || isDown(node) ? [] : node.id;
-  });
 }
 
 /** The thousand routes of a service usually fail for one reason, which is stored once. */

@@ -9,7 +9,7 @@
  */
 import { HOUR_MS } from "../../../../../shared/core/time.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
-import { type Node, nodeAvailability } from "../../../../../shared/model/node.js";
+import { hasNetworkFault, type Node, nodeAvailability } from "../../../../../shared/model/node.js";
 import { isUpdatePaused, type RebalanceProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { avoidanceSettings, FailureLog } from "../../../scheduler/core/failure-log.js";
@@ -223,7 +223,7 @@ class Rebalance {
     const settledAfterMs = by === "cluster" ? this.#rules.coolDownMs : 0;
     return view
       .nodes()
-      .filter(acceptsTasks)
+      .filter((node) => acceptsTasks(node) && !hasNetworkFault(node))
       .filter(({ id }) => !avoided.has(id) && !failing.has(id))
       .filter(({ id }) => this.#readyTimes.readyForMs(id) >= settledAfterMs);
   }
