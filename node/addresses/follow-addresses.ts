@@ -62,9 +62,9 @@ function originOf(
   address: string,
   external: readonly InterfaceAddress[],
 ): AddressOrigin | undefined {
-  const own = external.find((one) => one.address === address);
+  const own = external.find((entry) => entry.address === address);
   if (own?.cidr === undefined) return undefined;
-  const others = external.filter((one) => one !== own).map((one) => one.address);
+  const others = external.filter((entry) => entry !== own).map((entry) => entry.address);
   return { address, cidr: own.cidr, interfaceName: own.interfaceName, others };
 }
 
@@ -76,7 +76,7 @@ function successorOf(
   const added = external
     .filter(({ address }) => isIPv6(address) === isIPv6(origin.address))
     .filter(({ address }) => !origin.others.includes(address))
-    .filter((one) => hasSubnet(one) || !hasSubnet(origin));
+    .filter((entry) => hasSubnet(entry) || !hasSubnet(origin));
   const subnet = parseRange(origin.cidr);
   const inSubnet = added.filter(({ address }) => subnet && offsetIn(subnet, address) !== undefined);
   const onInterface = added.filter(({ interfaceName }) => interfaceName === origin.interfaceName);

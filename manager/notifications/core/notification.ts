@@ -12,7 +12,7 @@ import { shouldRun } from "../../../shared/model/task-state.js";
 import type { WebhookEvent } from "../../../shared/model/webhook.js";
 import type { ClusterEvent } from "../../monitoring/events/core/cluster-event.js";
 import { decideRestart } from "../../orchestration/orchestrator/core/restart.js";
-import { isSilenced } from "../../problems/core/read-problems.js";
+import { isSilencedAt } from "../../problems/core/read-problems.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { releaseKey } from "../../releases/core/read-releases.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -127,7 +127,7 @@ function ofProblem(
   view: StoreView,
 ): Notification | undefined {
   const problem = findRecord(view, "problem", id)?.facts.problem;
-  if (problem === undefined || isSilenced(problem, atMs)) return undefined;
+  if (problem === undefined || isSilencedAt(problem, atMs)) return undefined;
   const heading = action === "closed" ? "Resolved" : HEADINGS[problem.Severity];
   const content = {
     event,

@@ -12,7 +12,7 @@ import { describeGroup, type FindingGroup } from "./group-findings.js";
 import {
   closedAtMs,
   compareProblems,
-  isSilenced,
+  isSilencedAt,
   problemKey,
   withoutSilence,
 } from "./read-problems.js";
@@ -142,7 +142,7 @@ function nextFacts({ damping, groups, nowMs }: PlanningInput, record: ProblemRec
 function withSilenceOf(former: ProblemFacts, problem: Problem, nowMs: number): Problem {
   const { SilencedUntil } = former.problem;
   const escalates = problem.Severity === "critical" && !former.hasBeenCritical;
-  if (SilencedUntil === undefined || escalates || !isSilenced(former.problem, nowMs))
+  if (SilencedUntil === undefined || escalates || !isSilencedAt(former.problem, nowMs))
     return withoutSilence(problem);
   return { ...problem, SilencedUntil };
 }

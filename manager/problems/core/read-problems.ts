@@ -8,7 +8,7 @@ import { findingKey, type ProblemKind } from "./finding.js";
 export function openProblems(view: StoreView, nowMs: number): Problem[] {
   return storedProblems(view)
     .filter((problem) => problem.ClosedAt === undefined)
-    .map((problem) => (isSilenced(problem, nowMs) ? problem : withoutSilence(problem)))
+    .map((problem) => (isSilencedAt(problem, nowMs) ? problem : withoutSilence(problem)))
     .sort(compareProblems);
 }
 
@@ -36,7 +36,7 @@ export function closedAtMs({ ClosedAt }: Problem): number {
   return ClosedAt === undefined ? Infinity : Date.parse(ClosedAt);
 }
 
-export function isSilenced({ SilencedUntil }: Problem, nowMs: number): boolean {
+export function isSilencedAt({ SilencedUntil }: Problem, nowMs: number): boolean {
   return SilencedUntil !== undefined && Date.parse(SilencedUntil) > nowMs;
 }
 

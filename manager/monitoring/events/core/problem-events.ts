@@ -1,6 +1,6 @@
 /** Events of problems: `opened`, `escalated`, `closed`, `silenced`, `unsilenced` and `silence-expired`. */
 import type { ProblemFacts } from "../../../../shared/records/problem.js";
-import { isSilenced } from "../../../problems/core/read-problems.js";
+import { isSilencedAt } from "../../../problems/core/read-problems.js";
 import type { RecordChange } from "../../../records/core/read-records.js";
 import type { ClusterEvent } from "./cluster-event.js";
 
@@ -24,5 +24,5 @@ function actionOf(
   if (after.hasBeenCritical && !before.hasBeenCritical) return "escalated";
   if (after.problem.SilencedUntil === before.problem.SilencedUntil) return undefined;
   if (after.problem.SilencedUntil !== undefined) return "silenced";
-  return isSilenced(before.problem, atMs) ? "unsilenced" : "silence-expired";
+  return isSilencedAt(before.problem, atMs) ? "unsilenced" : "silence-expired";
 }

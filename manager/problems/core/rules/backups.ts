@@ -25,6 +25,7 @@ import {
 } from "../../../volumes/core/read-volumes.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 import { downNodeKeys } from "./down-nodes.js";
+import { taskCauses } from "./service-causes.js";
 
 const REPOSITORY = { Type: "cluster", Name: "repository" };
 /** How many volumes a sentence or a command names. */
@@ -192,8 +193,7 @@ function dependenciesOf(view: StoreView, { key, policy, service }: Source): stri
   // A task runs the dump, and creates a new volume. A stop waits until the service can spare a task.
   const needsTask = policy.dump !== undefined || policy.stopMs !== undefined || node === undefined;
   if (service === undefined || !needsTask) return keys;
-  const name = serviceName(service.frame);
-  return [...keys, findingKey("service.crashing", name), findingKey("service.replicas", name)];
+  return [...keys, ...taskCauses(serviceName(service.frame))];
 }
 
 function commonFields(source: Source): Pick<Finding, "severity" | "stacks" | "subject"> {

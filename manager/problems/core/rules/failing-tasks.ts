@@ -133,7 +133,9 @@ function remedyOf(view: StoreView, service: Service, { kind, task }: SlotFault):
   const name = serviceName(service.frame);
   const explain = `\`skep service explain ${name}\``;
   if (kind === "stopped-for-volume") return "`skep operation ls` shows how far that operation is.";
-  if (kind === "not-placed" || kind === "on-down-node" || kind === "starting")
+  if (kind === "not-placed")
+    return `${explain} says what each host lacks. Give a host that, add a host, or let the service ask for less. The task then starts by itself.`;
+  if (kind === "on-down-node" || kind === "starting")
     return `${explain} says what the task waits for.`;
   const look =
     task.status.state === "rejected" ? explain : `\`skep service logs --tail 50 ${name}\``;

@@ -1,6 +1,7 @@
 /** Finds the services and jobs that do not work. */
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { isDnsChallenge } from "../../../../shared/model/dns-challenge.js";
+import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
 import { isRouter } from "../../../../shared/model/router.js";
 import { scheduleOf, type ScheduleState } from "../../../../shared/model/schedule.js";
@@ -71,7 +72,7 @@ function missingPrimary(
     ...serviceSubject(service),
     severity: "critical",
     cause: `Service ${name} has ${primary.claims === "none" ? "no primary" : "several primaries"}: ${primary.text}`,
-    remedy: `\`skep service explain ${name}\` shows what each task claims, and \`skep service logs --tail 50 ${name}\` shows why.`,
+    remedy: `\`skep service explain ${name}\` shows what each task claims, and \`skep service logs --tail 50 ${name}\` shows why. The tasks elect their primary themselves, so bring back those that are missing, or repair the check: see ${docsCommand("primary")}.`,
     opensAfterMs: Math.max(DAMPING_MS, changeGraceMs(view, service)),
     causedBy: [
       ...(followsFromTasks ? taskCauses(name) : (tasks?.causedBy ?? [])),
