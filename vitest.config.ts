@@ -22,7 +22,7 @@ const QUICK_TESTS = [
 const MAIN_JOB = "test/e2e/main-job.test.ts";
 
 /** For the release tier: clusters in one process, programs that must be downloaded, and large sizes. */
-const SLOW_TESTS = "{manager,node,scripts,test}/**/*.slow.test.ts";
+const SLOW_TESTS = "{cli,manager,node,scripts,test}/**/*.slow.test.ts";
 
 const SEED_TESTS = "test/sim/**/*.seeds.test.ts";
 

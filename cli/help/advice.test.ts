@@ -1,4 +1,4 @@
-/** Runs what refusals and results advise, as printed. `cli/commands/volume/advice.test.ts` does so for volumes. */
+/** Runs what refusals and results advise, as printed. `cli/commands/volume/advice.slow.test.ts` does so for volumes. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { checkedCommands, runAdvice } from "../../test/setup/advice.js";

@@ -4,9 +4,9 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { describeWithEngine } from "../../setup/requirements.js";
-import { eventuallyPasses } from "../eventually.js";
-import { SkepdProcess } from "../skepd-process.js";
 
 const CREATE = "service create --detach --no-resolve-image --name web --label a=b".split(" ");
 

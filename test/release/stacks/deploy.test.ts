@@ -4,13 +4,13 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
+import { containersOf } from "../../e2e/cluster-containers.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
+import { imageWithVolume } from "../../e2e/image-with-volume.js";
+import { sharedSkepd } from "../../e2e/shared-skepd.js";
 import { ProjectFolder } from "../../project-folder.js";
 import { dockerCommand } from "../../setup/docker-command.js";
 import { describeWithEngine } from "../../setup/requirements.js";
-import { containersOf } from "../cluster-containers.js";
-import { eventuallyPasses } from "../eventually.js";
-import { imageWithVolume } from "../image-with-volume.js";
-import { sharedSkepd } from "../shared-skepd.js";
 
 const DEPLOY = ["deploy", "--quiet", "--resolve-image=never", "-c"];
 
