@@ -95,8 +95,8 @@ function hostState({ Availability, State }: HostSummary): string {
 function worstHostFirst(a: HostSummary, b: HostSummary): number {
   const fullness = ({ Disk, Memory }: HostSummary): number =>
     Math.max(usedShare(Disk), usedShare(Memory));
-  const byState = Number(a.State === "ready") - Number(b.State === "ready");
-  return byState || fullness(b) - fullness(a);
+  if ((a.State === "ready") !== (b.State === "ready")) return a.State === "ready" ? 1 : -1;
+  return fullness(b) - fullness(a);
 }
 
 function stackSection(stacks: readonly StackSummary[], layout: Layout): string[] {

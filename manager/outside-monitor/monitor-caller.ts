@@ -47,7 +47,9 @@ export class MonitorCaller implements LeaderLoop {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const { clock, store } = this.#options;
     const monitor = findRecord(store.committed, "monitor", MONITOR_KEY);
-    this.#nextCall = monitor && { uid: monitor.uid, dueMs: clock.nowMs() + FIRST_CALL_MS };
+    // `skep monitor set` is waiting for the first call of a pending monitor.
+    if (monitor !== undefined && monitor.facts.status.State !== "pending")
+      this.#nextCall = { uid: monitor.uid, dueMs: clock.nowMs() + FIRST_CALL_MS };
     const watch = store.watch(({ events }) => {
       for (const event of events) {
         const kind = recordChange(event)?.kind;

@@ -48,6 +48,7 @@ function summarizeStack(view: StoreView, name: string, services: readonly Servic
 
 /** Among the others, the shortest URL is most likely the site's own. */
 function redirectsLast(a: Route, b: Route): number {
-  const byKind = Number(a.target.kind === "redirect") - Number(b.target.kind === "redirect");
-  return byKind || routeUrl(a).length - routeUrl(b).length;
+  const isRedirect = ({ target }: Route): boolean => target.kind === "redirect";
+  if (isRedirect(a) !== isRedirect(b)) return isRedirect(a) ? 1 : -1;
+  return routeUrl(a).length - routeUrl(b).length;
 }

@@ -61,3 +61,12 @@ test.each<[string, string, DiskDescription, RegExp]>([
   expect(findings).toMatchObject([{ subject: { Name: "host1" }, severity, cause }]);
   expect(findings[0]?.remedy).toMatch(remedy);
 });
+
+test("the full disk of a host that is down is only a warning", async () => {
+  const { store } = createMemoryStore({ clock: new ManualClock() });
+  const status = { state: "down", message: "", address: "" } as const;
+  await store.update((tx) => {
+    tx.apply(createNode("host1", { status, description: { Disk: { Full: FULL } } }));
+  });
+  expect(findFullDisks({ view: store.committed })).toMatchObject([{ severity: "warning" }]);
+});
