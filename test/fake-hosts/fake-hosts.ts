@@ -40,6 +40,8 @@ export interface FakeHost {
   readonly changes: string[];
   /** The change that fails. */
   failing?: string | undefined;
+  /** So many of its joins get no answer from the manager. */
+  timedOutJoins?: number;
   /** Without one, the user is root. */
   sudoPassword?: string;
   dropsDatagrams?: boolean;
@@ -53,6 +55,8 @@ export class FakeHosts {
   readonly all: FakeHost[] = [];
   /** What the managers answer to further routes, by path. An error is a refusal. */
   readonly answers = new Map<string, unknown>([["/skep/v1/problems", { Open: [], Pending: [] }]]);
+  /** The nodes that joins have left when they timed out, by id. */
+  readonly namelessNodes = new Map<string, object>();
   #spec: unknown;
 
   add(name: string, settings: Partial<FakeHost> = {}): FakeHost {
@@ -147,8 +151,11 @@ export class FakeHosts {
     if (path === "/swarm/init" || path === "/swarm/join") this.#enter(host, body);
     else if (role !== "manager") throw new Error("This node is not a swarm manager.");
     if (path === "/swarm") return { ID: "cluster", Spec: this.#spec ?? {}, JoinTokens: TOKENS };
-    if (path === "/nodes") return this.all.filter((one) => one.role !== undefined).map(nodeOf);
-    const answer = this.answers.get(path ?? "") ?? {};
+    const members = this.all.filter((member) => member.role !== undefined);
+    if (path === "/nodes") return [...members.map(nodeOf), ...this.namelessNodes.values()];
+    const nodeId = path?.replace("/nodes/", "") ?? "";
+    if (request.method === "DELETE") this.namelessNodes.delete(nodeId);
+    const answer = this.answers.get(path ?? "") ?? this.namelessNodes.get(nodeId) ?? {};
     if (answer instanceof Error) throw answer;
     return answer;
   }
@@ -159,6 +166,11 @@ export class FakeHosts {
     const isKnown = managers.some(({ address }) => String(RemoteAddrs).includes(`${address}:2377`));
     if (AdvertiseAddr !== host.address || (JoinToken !== undefined && !isKnown))
       throw new Error(`wrong addresses: ${JSON.stringify(request)}`);
+    if (host.timedOutJoins !== undefined && host.timedOutJoins-- > 0) {
+      const ID = `left-${this.namelessNodes.size}`;
+      this.namelessNodes.set(ID, { ...nodeOf({ ...host, name: "", role: "worker" }), ID });
+      throw new Error(`cannot join through ${String(RemoteAddrs)}: no answer within 5000 ms`);
+    }
     const role = JoinToken === TOKENS.Worker ? "worker" : "manager";
     change(host, JoinToken === undefined ? "create" : `join as a ${role}`);
     host.role = role;
