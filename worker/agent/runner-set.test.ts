@@ -259,3 +259,20 @@ test("the output of a health check is reported without the task's secrets", asyn
   expect(simulation.reporter.current(taskId)?.error).toContain("bad (hidden)");
   await simulation.end();
 });
+
+test("a container whose start is refused after it began to run is stopped", async () => {
+  const taskId = "router" as TaskId;
+  const simulation = new Simulation(1);
+  const { engine } = simulation;
+  await simulation.heal();
+  const start = engine.start.bind(engine);
+  engine.start = async (...args) => {
+    await start(...args);
+    throw new TaskRefusedError("the router does not start");
+  };
+  simulation.order(taskId, "running");
+  await simulation.clock.advance(QUIET_MS);
+  expect(simulation.reporter.current(taskId)?.state).toBe("failed");
+  expect(engine.actualState(taskId).kind).toBe("exited");
+  await simulation.end();
+});

@@ -258,6 +258,8 @@ export class TaskRunner {
       // A failed start quotes the command. Earlier refusals name images, which a variable often repeats.
       const error = state === "starting" ? this.#masked(cause.message) : cause.message;
       await this.#reportEnd(refusedStatus(state, before, error));
+      // The container may run nevertheless, as a router does that has not answered in time.
+      if (state === "starting") this.#observed = undefined;
     }
   }
 
