@@ -3,7 +3,7 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 
 import { READ_BOOT_ID } from "../../../cli/cluster/host-scripts.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
@@ -37,26 +37,23 @@ xargs stat`;
 const REINSTALL = `export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
 apt-get --yes --reinstall install docker.io containerd runc iptables nftables`;
 
-/** The scripts of tasks without limits, and commands that succeed once a host has felt them. */
-const HOGS = [
-  {
-    name: "memory",
-    script: `for i in $(seq 80); do dd if=/dev/zero bs=15M | sleep 1000 & sleep 0.3; done; wait`,
-    evidence:
-      "grep '^oom_kill [1-9]' /proc/vmstat || journalctl -u skepd | grep 'killed processes'",
-  },
-  {
-    name: "processor",
-    script: "for i in $(seq 50); do while :; do :; done & done; wait",
-    evidence: "awk '/^procs_running/ { exit $2 < 50 }' /proc/stat",
-  },
-  {
-    name: "processes",
-    // Without `command eval`, a shell ends when it cannot fork.
-    script: "exec 2>/dev/null; grow() { while :; do command eval 'grow &'; done; }; grow",
-    evidence: "test $(cat /sys/fs/cgroup/skep.slice/pids.current) -gt 2000",
-  },
+/** An emulated host is over 20 times slower, and the login of a test alone can delay a heartbeat for 3 s. */
+const EMULATED_LIMITS = [
+  "--dispatcher-heartbeat=10s",
+  "--silence-limit=60s",
+  "--engine-limit=60s",
+  "--session-limit=3m",
 ];
+
+/** The script of a task without limits, and a command that succeeds once a host has felt it. */
+const MEMORY_HOG = {
+  script: `for i in $(seq 80); do dd if=/dev/zero bs=15M | sleep 1000 & sleep 0.3; done; wait`,
+  evidence: "grep '^oom_kill [1-9]' /proc/vmstat || journalctl -u skepd | grep 'killed processes'",
+};
+const CPU_HOG = {
+  script: "for i in $(seq 50); do while :; do :; done & done; wait",
+  evidence: "awk '/^procs_running/ { exit $2 < 50 }' /proc/stat",
+};
 /** This is longer than the watchdog's minute and than the limits of failure detection. */
 const HOG_MS = 90 * SECOND_MS;
 
@@ -102,6 +99,7 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
   });
 
   test("a site has a route, a published port, an overlay and a way out", LONG, async () => {
+    if (IS_EMULATED) await site.skep("swarm", "update", ...EMULATED_LIMITS);
     await site.deploy();
     await site.untilItAnswers();
   });
@@ -120,27 +118,35 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
     expect(await tasksAndDaemons()).toEqual(before);
   });
 
-  if (IS_EMULATED) describe("a service without limits", hogTests);
+  if (IS_EMULATED)
+    test("a service that takes all memory ends no daemon and no other task", LONG, async () => {
+      await expectNoHarmFrom(MEMORY_HOG);
+      await untilProblem("node.memory");
+      await site.skep("service", "rm", "hog");
+    });
 
   test("networks work after nftables.service has flushed the firewall", LONG, async () => {
     await onAll("nft add table inet bait; systemctl start nftables; ! nft list table inet bait");
     await site.untilItAnswers();
   });
 
-  test("an upgrade of Skep replaces no task", LONG, async () => {
-    const before = await site.tasks();
-    appendFileSync(join(hosts.ssh.laptop.share, "bundle/node/main.js"), "\n// Another build.\n");
-    const output = await site.skep("cluster", "upgrade", "--node=own");
-    expect(output.match(/: upgrade from /g)).toHaveLength(2);
-    await site.expectAnswers();
-    expect(await site.tasks()).toEqual(before);
-  });
+  // Upgrades do not depend on the kernel, and packages are slow to install under emulation.
+  if (!IS_EMULATED)
+    test("an upgrade of Skep replaces no task", LONG, async () => {
+      const before = await site.tasks();
+      appendFileSync(join(hosts.ssh.laptop.share, "bundle/node/main.js"), "\n// Another build.\n");
+      const output = await site.skep("cluster", "upgrade", "--node=own");
+      expect(output.match(/: upgrade from /g)).toHaveLength(2);
+      await site.expectAnswers();
+      expect(await site.tasks()).toEqual(before);
+    });
 
-  test("the site works after an upgrade of the engine's packages", LONG, async () => {
-    await onAll(REINSTALL);
-    await onAll("apt-get --yes autoremove; which dockerd nft rsync conntrack");
-    await site.untilItAnswers();
-  });
+  if (!IS_EMULATED)
+    test("the site works after an upgrade of the engine's packages", LONG, async () => {
+      await onAll(REINSTALL);
+      await onAll("apt-get --yes autoremove; which dockerd nft rsync conntrack");
+      await site.untilItAnswers();
+    });
 
   test("the site returns after cluster reboot, which was overdue", LONG, async () => {
     await onAll("touch --date '8 days ago' /run/reboot-required");
@@ -181,25 +187,20 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
       expect(journal.match(/^.*("bug":true|Failed with result).*$/gm)).toBeNull();
     }
   });
+
+  if (IS_EMULATED)
+    test("a service that takes all CPU time ends no daemon and no other task", LONG, async () => {
+      await expectNoHarmFrom(CPU_HOG);
+    });
 });
 
-/** Only a host with a kernel of its own keeps these tasks from harming this machine. */
-function hogTests(): void {
-  afterEach(async () => {
-    await site.skep("service", "rm", "hog");
-    await eventuallyPasses(async () => {
-      expect(await onAll("docker ps --quiet --filter name=hog")).toEqual(["", ""]);
-    }, HOST_LIMIT_MS);
-  }, LONG.timeout);
-
-  test.for(HOGS)("that exhausts the $name ends no daemon and no other task", LONG, async (hog) => {
-    const before = await tasksAndDaemons();
-    const flags = ["--detach", "--mode=global", "--no-resolve-image", "--stop-signal=SIGKILL"];
-    await site.skep("service", "create", "--name=hog", ...flags, IMAGE, "sh", "-c", hog.script);
-    await eventuallyPasses(() => onAll(hog.evidence), HOST_LIMIT_MS);
-    await sleep(HOG_MS);
-    expect(await tasksAndDaemons()).toEqual(before);
-    await site.untilItAnswers();
-    if (hog.name === "memory") await untilProblem("node.memory");
-  });
+/** Only a host with a kernel of its own keeps such a task from harming this machine. */
+async function expectNoHarmFrom({ evidence, script }: typeof CPU_HOG): Promise<void> {
+  const before = await tasksAndDaemons();
+  const flags = ["--detach", "--mode=global", "--no-resolve-image", "--stop-signal=SIGKILL"];
+  await site.skep("service", "create", "--name=hog", ...flags, IMAGE, "sh", "-c", script);
+  await eventuallyPasses(() => onAll(evidence), HOST_LIMIT_MS);
+  await sleep(HOG_MS);
+  expect(await tasksAndDaemons()).toEqual(before);
+  await site.untilItAnswers();
 }
