@@ -12,6 +12,7 @@ import type { Task } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { DeploymentFailure } from "../../shared/records/deployment.js";
+import { storedSecretsToMask } from "../../shared/secrets-to-mask.js";
 import type { ApiManager } from "../api/api-host.js";
 import { showFailure } from "../api/explain/core/show-explanation.js";
 import { dryRunInput } from "../api/explain/explain-routes.js";
@@ -113,7 +114,10 @@ async function reportOf(
     : taskName(view, task);
   let cause = failure && showFailure(view, failure, shownName).Words;
   if (cause === undefined) {
-    const check = await attempt(asker, signal, (limited) => readFailedCheck(asker, task, limited));
+    const inspected = await attempt(asker, signal, (limited) =>
+      inspectContainer(asker, task, limited),
+    );
+    const check = failedCheck(inspected, storedSecretsToMask(view, container));
     cause =
       check === undefined
         ? `${shownName} is ${error || "still starting"}`
@@ -132,14 +136,14 @@ async function reportOf(
   return { service: key, error, cause: masked, output };
 }
 
-async function readFailedCheck(
+async function inspectContainer(
   { clock, manager: { tunnels } }: NodeAsker,
   { nodeId, status }: Task,
   signal: AbortSignal,
-): Promise<string | undefined> {
+): Promise<CheckedContainer | undefined> {
   if (nodeId === undefined || status.container === undefined) return undefined;
   const path = `/containers/${status.container.containerId}/json`;
-  return failedCheck(await callEngine<CheckedContainer>({ clock, signal, tunnels }, nodeId, path));
+  return await callEngine<CheckedContainer>({ clock, signal, tunnels }, nodeId, path);
 }
 
 async function attempt<T>(

@@ -21,15 +21,36 @@ export interface CheckedContainer {
 /** The output becomes part of a task's status. Programs print the cause of a failure last. */
 const OUTPUT_CHARACTERS_MAX = 300;
 
+/** It is not masked yet, so it must be neither logged nor sent. */
+export interface FailedCheck {
+  readonly output: string;
+  readonly exitCode: number;
+  /** From `variablesToMask`. */
+  readonly variables: readonly string[];
+}
+
 /** What the last check printed, as one line; undefined unless it has failed. */
-export function failedCheck(container: CheckedContainer | undefined): string | undefined {
+export function failedCheck(
+  container: CheckedContainer | undefined,
+  secrets: readonly string[] = [],
+): string | undefined {
+  const check = lastFailedCheck(container);
+  return check && describeFailedCheck(check, secrets);
+}
+
+export function lastFailedCheck(container: CheckedContainer | undefined): FailedCheck | undefined {
   const last = container?.State.Health?.Log?.at(-1);
   if (last === undefined || last.ExitCode === 0) return undefined;
   const { Cmd, Entrypoint, Env, Healthcheck } = container?.Config ?? {};
   const command = [Entrypoint ?? [], Cmd ?? []].flat();
   const variables = variablesToMask({ Env: [...(Env ?? [])] }, command, Healthcheck?.Test ?? []);
-  const output = endOfOutput(last.Output, variables);
-  return output || `the check ended with status ${last.ExitCode} and printed nothing`;
+  return { output: last.Output, exitCode: last.ExitCode, variables };
+}
+
+/** @param secrets from `secretsToMask` */
+export function describeFailedCheck(check: FailedCheck, secrets: readonly string[]): string {
+  const output = endOfOutput(check.output, [...secrets, ...check.variables]);
+  return output || `the check ended with status ${check.exitCode} and printed nothing`;
 }
 
 /**

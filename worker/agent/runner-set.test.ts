@@ -252,7 +252,7 @@ test("the output of a health check is reported without the task's secrets", asyn
   const observe = engine.observe.bind(engine);
   engine.observe = async (...args) => ({
     ...(await observe(...args)),
-    healthOutput: "bad hunter2",
+    failedCheck: { output: "bad hunter2", exitCode: 1, variables: ["PWD=hunter"] },
   });
   engine.setHealth(taskId, "unhealthy");
   await simulation.clock.advance(QUIET_MS);

@@ -11,6 +11,7 @@ import { NS_PER_MS } from "../../shared/core/time.js";
 import { isBug } from "../../shared/errors/bugs.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
+import { describeFailedCheck } from "../../shared/model/container-health.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import { maskVariables, variablesToMask } from "../../shared/model/mask-variables.js";
 import type { Task, TaskStatus } from "../../shared/model/task.js";
@@ -206,7 +207,8 @@ export class TaskRunner {
       reported: state,
       isReportedUnhealthy: container?.isUnhealthy === true,
       reportedError: error,
-      observed: this.#withoutSecrets(observed),
+      observed,
+      healthOutput: this.#healthOutput(observed),
       wasFoundExited: this.#firstObserved === "exited",
       readiness: this.#checks?.readiness(),
       role: this.#checks?.role(),
@@ -263,11 +265,10 @@ export class TaskRunner {
     }
   }
 
-  /** The engine has masked the variables in the output of a health check. It does not keep the secrets. */
-  #withoutSecrets(observed: TaskObservation): TaskObservation {
-    if (observed.kind !== "running" || observed.healthOutput === undefined) return observed;
+  #healthOutput(observed: TaskObservation): string | undefined {
+    if (observed.kind !== "running" || observed.failedCheck === undefined) return undefined;
     const secrets = secretsToMask(this.#assignment?.dependencies?.secrets);
-    return { ...observed, healthOutput: maskVariables(observed.healthOutput, secrets) };
+    return describeFailedCheck(observed.failedCheck, secrets);
   }
 
   #masked(message: string): string {

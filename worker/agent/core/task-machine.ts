@@ -45,6 +45,8 @@ export interface TaskSituation {
   readonly isReportedUnhealthy: boolean;
   /** The error of the last report. */
   readonly reportedError?: string | undefined;
+  /** The masked output of the check that has made the container unhealthy. */
+  readonly healthOutput?: string | undefined;
   readonly observed: TaskObservation;
   /** The container had already exited when this process of the agent first inspected it. */
   readonly wasFoundExited?: boolean;
@@ -180,7 +182,7 @@ function whileRunning(
       return report({
         state: reported === "running" ? "running" : "starting",
         message: "unhealthy",
-        error: withDetail(UNHEALTHY, observed.healthOutput),
+        error: withDetail(UNHEALTHY, situation.healthOutput),
         ...containerOf(observed),
       });
     case "starting":

@@ -1,4 +1,5 @@
 /** A task's state as observed on its engine. */
+import type { FailedCheck } from "../../../shared/model/container-health.js";
 import type { PublishedPort } from "../../../shared/model/task.js";
 
 export const HEALTH_STATES = ["none", "starting", "healthy", "unhealthy"] as const;
@@ -13,8 +14,8 @@ export type TaskObservation =
       readonly containerId: string;
       readonly pid: number;
       readonly health: Health;
-      /** While it is unhealthy: the end of what its last check printed, as one line. */
-      readonly healthOutput?: string;
+      /** The last health check, while the container is unhealthy. */
+      readonly failedCheck?: FailedCheck;
       readonly ports: readonly PublishedPort[];
     }
   /** An exited container has no health: engines call every one with a check unhealthy. */

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 
+import { describeFailedCheck } from "../../../shared/model/container-health.js";
 import type { TaskObservation } from "../core/observation.js";
 import { type ContainerInspect, hasChanged, observationOf } from "./container-state.js";
 import { descriptionOf } from "./engine-description.js";
@@ -65,15 +66,6 @@ test.each<[string, ContainerInspect, TaskObservation]>([
     inspect({ Status: "exited", Health: { Status: "unhealthy" } }),
     { kind: "exited", containerId: "c1", exitCode: 0 },
   ],
-  ...[
-    ["no\n  database\n", "no database"],
-    ["", "the check ended with status 1 and printed nothing"],
-    [`first ${"é".repeat(300)}`, `…${"é".repeat(300)}`],
-  ].map(([Output = "", healthOutput = ""]): [string, ContainerInspect, TaskObservation] => [
-    `unhealthy: ${healthOutput.slice(0, 20)}`,
-    inspect({ ...RUNNING, Health: { Status: "unhealthy", Log: [{ ExitCode: 1, Output }] } }),
-    { kind: "running", containerId: "c1", pid: 42, health: "unhealthy", healthOutput, ports: [] },
-  ]),
   [
     "killed for lack of memory",
     inspect({ Status: "exited", ExitCode: 137, OOMKilled: true }),
@@ -156,6 +148,19 @@ test.each<[string, string, TaskObservation, boolean]>([
   },
 );
 
+function reportedOutput(observed: TaskObservation): string | undefined {
+  return observed.kind === "running" ? describeFailedCheck(observed.failedCheck!, []) : undefined;
+}
+
+test.each([
+  ["no\n  database\n", "no database"],
+  ["", "the check ended with status 1 and printed nothing"],
+  [`first ${"é".repeat(300)}`, `…${"é".repeat(300)}`],
+])("the output of a health check becomes one short line (%#)", (Output, line) => {
+  const Health = { Status: "unhealthy", Log: [{ ExitCode: 1, Output }] };
+  expect(reportedOutput(observationOf(inspect({ ...RUNNING, Health })))).toBe(line);
+});
+
 test.each([
   ["a password", "refused: first-s3cret", "refused: ${PW}"],
   ["one at the cut", `first-s3cret ${"x".repeat(290)}`, `\${PW} ${"x".repeat(290)}`],
@@ -167,14 +172,14 @@ test.each([
   const Health = { Status: "unhealthy", Log: [{ ExitCode: 1, Output }] };
   const Env = ["PW=first-s3cret", "PHRASE=correct  horse", "ROLE=postgres"];
   const observed = observationOf({ ...inspect({ ...RUNNING, Health }), Config: { Env } });
-  expect(observed).toMatchObject({ healthOutput });
+  expect(reportedOutput(observed)).toBe(healthOutput);
 });
 
 test("a very long variable does not keep a failed check from being observed", () => {
   const Health = { Status: "unhealthy", Log: [{ ExitCode: 1, Output: "refused" }] };
   const Env = ["PW=first-s3cret", `BUNDLE=${"Ab1".repeat(40_000)}`];
   const observed = observationOf({ ...inspect({ ...RUNNING, Health }), Config: { Env } });
-  expect(observed).toMatchObject({ healthOutput: "refused" });
+  expect(reportedOutput(observed)).toBe("refused");
 });
 
 test.each([
@@ -183,5 +188,5 @@ test.each([
 ])("the output of a health check hides the password in %j", (Config) => {
   const Health = { Status: "unhealthy", Log: [{ ExitCode: 1, Output: "bad s3cret" }] };
   const observed = observationOf({ ...inspect({ ...RUNNING, Health }), Config });
-  expect(observed).toMatchObject({ healthOutput: "bad (hidden)" });
+  expect(reportedOutput(observed)).toBe("bad (hidden)");
 });

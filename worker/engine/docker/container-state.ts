@@ -1,6 +1,6 @@
 /** Converts the engine's container state to a task observation: a pure function. */
 import type { ContainerHealth } from "../../../shared/docker-api/engine-bodies.js";
-import { type CheckedConfig, failedCheck } from "../../../shared/model/container-health.js";
+import { type CheckedConfig, lastFailedCheck } from "../../../shared/model/container-health.js";
 import { PORT_PROTOCOLS, type PublishedPort } from "../../../shared/model/task.js";
 import { type Health, HEALTH_STATES, type TaskObservation } from "../core/observation.js";
 
@@ -38,14 +38,14 @@ export function observationOf(inspect: ContainerInspect): TaskObservation {
   const { Id: containerId, State: state } = inspect;
   if (state.Running) {
     const health = healthOf(state.Health?.Status);
-    const healthOutput = health === "unhealthy" ? failedCheck(inspect) : undefined;
+    const failedCheck = health === "unhealthy" ? lastFailedCheck(inspect) : undefined;
     return {
       kind: "running",
       containerId,
       pid: state.Pid,
       health,
       ports: portsOf(inspect),
-      ...(healthOutput !== undefined && { healthOutput }),
+      ...(failedCheck !== undefined && { failedCheck }),
     };
   }
   // A container has this status after a failed start, too. A retry then fails with the same message.
