@@ -18,7 +18,7 @@ test.each([
 ])("a new address with the prefix length %i is reported %i times", async (prefixLength, count) => {
   const clock = new ManualClock();
   const stored = withOrigins(
-    { listen: { host: "10.0.0.1", port: 2377 } },
+    { listen: { host: "10.0.0.1", port: 2377 }, daemon: {} },
     onEth0("10.0.0.1", prefixLength),
   );
   const interfaces = () => onEth0("10.0.0.2", prefixLength);

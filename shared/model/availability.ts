@@ -1,6 +1,6 @@
 /** The minimum of ready tasks, below which nothing that Skep does voluntarily takes a service. */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
-import { cannotApplyNetworks, isDown, isUnconfirmed, type Node } from "./node.js";
+import { hasNetworkFault, isDown, isUnconfirmed, type Node } from "./node.js";
 import { readSetting } from "./settings/setting.js";
 import { AVAILABILITY } from "./settings/table/availability.js";
 import { isReady, type Task } from "./task.js";
@@ -29,6 +29,6 @@ export function mayBeAvailable(task: Task, node: Node | undefined): boolean {
 
 /** Whether the task counts towards the minimum: it is ready and reachable, and its node would report a change. */
 export function isAvailable(task: Task, node: Node | undefined): boolean {
-  if (task.addresses !== undefined && cannotApplyNetworks(node)) return false;
+  if (task.addresses !== undefined && hasNetworkFault(node)) return false;
   return mayBeAvailable(task, node) && node?.status.state === "ready" && !isUnconfirmed(node);
 }

@@ -79,6 +79,15 @@ test("a node with a fault of its firewall gets only the tasks that no other node
   expect(await places("blog")).toEqual(HOSTS.map((host) => `${host} running`));
 });
 
+test("an update prefers the room of the former task to a node with a fault", async () => {
+  await setFaults("FirewallFault", ["n1", "n2"]);
+  await create("web", "--publish mode=host,published=80,target=80");
+  await swarm.skep("service update --force --update-order stop-first web");
+  expect((await places("web")).filter((place) => place.endsWith("running"))).toEqual([
+    "manager1 running",
+  ]);
+});
+
 test.each(KINDS)("%s: tasks stay, and get connections only as a last resort", async (kind) => {
   await create("web", "--network back --replicas 3 --publish 8080:80 --min-available 2");
   const { store } = swarm.api;
@@ -98,7 +107,7 @@ test.each(KINDS)("%s: tasks stay, and get connections only as a last resort", as
   await setFaults(kind, ["n1"]);
   expect(backends()).toEqual(["manager1", "n2"]);
   const availability = Availability.of(store.committed, store.committed.serviceByName("web"));
-  expect(availability?.ready).toBe(kind === "Fault" ? 2 : 3);
+  expect(availability?.ready).toBe(2);
   await setFaults(kind, HOSTS);
   expect(backends()).toEqual(HOSTS);
   expect(await swarm.tasks("web")).toEqual(tasks);

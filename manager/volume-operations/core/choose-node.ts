@@ -1,7 +1,13 @@
 /** Chooses the node of an operation, and checks that it can take the volumes. */
 import { BACKUPS_FORMAT, CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { isDown, type Node, nodeHostname, readableFormat } from "../../../shared/model/node.js";
+import {
+  hasNetworkFault,
+  isDown,
+  type Node,
+  nodeHostname,
+  readableFormat,
+} from "../../../shared/model/node.js";
 import { holdsResources } from "../../../shared/model/resources.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
@@ -70,9 +76,10 @@ export function chooseNode(view: StoreView, intent: Intent): NodeId {
 /** A node that has the volumes, else the one with the fewest tasks. @throws FailedPreconditionError */
 export function chooseTarget(view: StoreView, intent: Intent, nodes: readonly Node[]): NodeId {
   const homes = intent.volumes.map((key) => homeOf(view, volumeOf(view, key))?.id);
-  const rankOf = ({ id, status }: Node): number => {
-    if (homes.includes(id)) return -1;
-    return status.state === "ready" ? view.tasksOfNode(id).length : Number.MAX_SAFE_INTEGER;
+  const rankOf = (node: Node): number => {
+    if (homes.includes(node.id)) return -1;
+    const isWorking = node.status.state === "ready" && !hasNetworkFault(node);
+    return isWorking ? view.tasksOfNode(node.id).length : Number.MAX_SAFE_INTEGER;
   };
   return firstFit(
     ranked(nodes, rankOf),

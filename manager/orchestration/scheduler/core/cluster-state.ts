@@ -21,7 +21,7 @@ import { couldUnblock, freesCapacity, hasEnded, hasSameLoad } from "./event-effe
 import { avoidanceSettings } from "./failure-log.js";
 import { NodeIndex } from "./node-index.js";
 import type { NodeLoad } from "./node-load.js";
-import { placeBoundTasks, type Placement } from "./place-tasks.js";
+import { placeBoundTasks, type Placement, type TriedNodes } from "./place-tasks.js";
 import { type Refusal, refusalsOf } from "./refusals.js";
 import { RevisionState } from "./revision-state.js";
 import { nodesOfStackVolumes } from "./stack-volumes.js";
@@ -208,8 +208,9 @@ export class ClusterState {
     };
     place(bound, (limit) => this.#placeBound(revision, limit));
     place(bound, (limit) => inOldRoom(bound, revision.demand, limit));
-    place(waiting, (limit) => this.#placeAnywhere(revision, limit, wallMs));
+    place(waiting, (limit) => this.#placeOn("working", revision, limit, wallMs));
     place(waiting, (limit) => inOldRoom(waiting, revision.unboundDemand, limit));
+    place(waiting, (limit) => this.#placeOn("faulty", revision, limit, wallMs));
     return placements;
   }
 
@@ -219,7 +220,7 @@ export class ClusterState {
     return placeBoundTasks(this.#index, group, count);
   }
 
-  #placeAnywhere(revision: RevisionState, count: number, wallMs: number): readonly Placement[] {
+  #placeOn(nodes: TriedNodes, revision: RevisionState, count: number, wallMs: number): Placement[] {
     const { unboundDemand: demand, waiting } = revision;
     const avoided = revision.failures.avoided(wallMs, this.#avoidance);
     const tasks = [...(count < waiting.size ? take(waiting.values(), count) : waiting.values())];
@@ -229,7 +230,7 @@ export class ClusterState {
       templateOf: ({ id, revision: current }) =>
         this.#revisions.get(id)?.find(({ number }) => number === current)?.revision.template ?? {},
     });
-    const group = { kind: this.#kindOf(revision), demand, avoided, preferred, strategy };
+    const group = { kind: this.#kindOf(revision), demand, nodes, avoided, preferred, strategy };
     return this.#successions.placeInFreeRoom(group, tasks);
   }
 

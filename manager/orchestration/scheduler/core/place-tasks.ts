@@ -1,7 +1,7 @@
 /** Places a group of identical tasks one by one, each on the best node at that point. */
 import type { PlacementStrategy } from "../../../../shared/docker-api/swarm-spec.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
-import { hasNetworkFault } from "../../../../shared/model/node.js";
+import { hasNetworkFault, type Node } from "../../../../shared/model/node.js";
 import type { GenericShare, Task } from "../../../../shared/model/task.js";
 import type { Change } from "../../../store/core/change.js";
 import {
@@ -17,11 +17,15 @@ import type { NodeIndex } from "./node-index.js";
 import type { NodeLoad } from "./node-load.js";
 import type { TaskKind } from "./task-kind.js";
 
+/** The nodes with a network fault are tried separately, as a last resort. */
+export type TriedNodes = "working" | "faulty";
+
 /** Tasks of one revision of a service, with the same requirements. */
 export interface TaskGroup {
   readonly kind: TaskKind;
   readonly demand: Demand;
   readonly tasks: Iterable<TaskId>;
+  readonly nodes: TriedNodes;
   /** Nodes that are used only if no other node accepts the task. */
   readonly avoided: ReadonlySet<NodeId>;
   /** Nodes that are tried first, unless they are avoided. */
@@ -77,13 +81,13 @@ function place(
   return generics === undefined ? { taskId, nodeId } : { taskId, nodeId, generics };
 }
 
-/** Preferred nodes are tried first. Avoided nodes, and nodes with a network fault, are tried last. */
-function* rounds({ avoided, preferred }: TaskGroup): Iterable<NodePredicate> {
-  const isLastResort: NodePredicate = ({ node }) => avoided.has(node.id) || hasNetworkFault(node);
+/** Preferred nodes are tried in the first round, and avoided ones in the last. */
+function* rounds({ avoided, nodes, preferred }: TaskGroup): Iterable<NodePredicate> {
+  const isTried = (node: Node): boolean => hasNetworkFault(node) === (nodes === "faulty");
   if (preferred !== undefined && preferred.size > 0)
-    yield (load) => preferred.has(load.node.id) && !isLastResort(load);
-  yield (load) => !isLastResort(load);
-  yield isLastResort;
+    yield ({ node }) => isTried(node) && preferred.has(node.id) && !avoided.has(node.id);
+  yield ({ node }) => isTried(node) && !avoided.has(node.id);
+  if (avoided.size > 0) yield ({ node }) => isTried(node) && avoided.has(node.id);
 }
 
 function candidatesFor(index: NodeIndex, search: CandidateSearch): Candidates {
