@@ -17,10 +17,8 @@ test.each([
   [32, 0],
 ])("a new address with the prefix length %i is reported %i times", async (prefixLength, count) => {
   const clock = new ManualClock();
-  const stored = withOrigins(
-    { listen: { host: "10.0.0.1", port: 2377 }, daemon: {} },
-    onEth0("10.0.0.1", prefixLength),
-  );
+  const listen = { host: "10.0.0.1", port: 2377 };
+  const stored = withOrigins({ listen, daemon: { listen } }, onEth0("10.0.0.1", prefixLength));
   const interfaces = () => onEth0("10.0.0.2", prefixLength);
   const onMoved = vi.fn();
   const stop = new AbortController();
