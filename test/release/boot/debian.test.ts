@@ -199,7 +199,8 @@ async function expectNoHarmFrom({ evidence, script }: typeof CPU_HOG): Promise<v
   const before = await tasksAndDaemons();
   const flags = ["--detach", "--mode=global", "--no-resolve-image", "--stop-signal=SIGKILL"];
   await site.skep("service", "create", "--name=hog", ...flags, IMAGE, "sh", "-c", script);
-  await eventuallyPasses(() => onAll(evidence), HOST_LIMIT_MS);
+  // Each login costs an emulated host about 10 s of CPU time, so one login does all the waiting.
+  await onAll(`until ${evidence}; do sleep 10; done`);
   await sleep(HOG_MS);
   expect(await tasksAndDaemons()).toEqual(before);
   await site.untilItAnswers();
