@@ -89,6 +89,9 @@ export const STUCK_BACKUP: Trouble = {
     setLag(site, LAG_MS.overdue - 2 * HOUR_MS);
     await trial.notice(Date.now());
     await site.run(trial.advised("skep backup"));
+    await trial.waitUntilClosed(site);
+    // The next move of the clock would make an hourly backup overdue again.
+    await site.run("skep service rm archive");
   },
 };
 

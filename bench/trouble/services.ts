@@ -30,12 +30,17 @@ export const CRASH_LOOP: Trouble = {
   cleanUp: (site) => site.run("skep service rm worker"),
 };
 
+/** Later rounds switch the other hosts off, which would end such a task for good, and open a further problem. */
+function neverRestarted({ manager }: Site): string {
+  return `--restart-condition none --constraint node.hostname==${manager}`;
+}
+
 export const MISSING_REPLICA: Trouble = {
   kind: "service.replicas",
   subject: "mailer",
   async run(site, trial) {
     const failsOnce = `mkdir /site/exited && exit 1; ${IDLE}`;
-    await site.createService("mailer", failsOnce, ["--detach --restart-condition none"]);
+    await site.createService("mailer", failsOnce, ["--detach", neverRestarted(site)]);
     await trial.notice(await site.markedAtMs("exited"));
     await site.run(trial.advised("skep service"));
   },
@@ -66,7 +71,8 @@ export const PAUSED_UPDATE: Trouble = {
       "search",
       `[ "$BROKEN" ] || httpd -f -p 80; mkdir /site/refused; exit 1`,
       [
-        "--ready-port 80 --restart-condition none",
+        "--ready-port 80",
+        neverRestarted(site),
         "--update-order start-first --update-failure-action pause",
       ],
     );

@@ -37,7 +37,7 @@ xargs stat`;
 const REINSTALL = `export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
 apt-get --yes --reinstall install docker.io containerd runc iptables nftables`;
 
-/** An emulated host is over 20 times slower, and the login of a test alone can delay a heartbeat for 3 s. */
+/** On an emulated host, the login of a test alone can delay a heartbeat for 3 s. */
 const EMULATED_LIMITS = [
   "--dispatcher-heartbeat=10s",
   "--silence-limit=60s",
@@ -199,7 +199,7 @@ async function expectNoHarmFrom({ evidence, script }: typeof CPU_HOG): Promise<v
   const before = await tasksAndDaemons();
   const flags = ["--detach", "--mode=global", "--no-resolve-image", "--stop-signal=SIGKILL"];
   await site.skep("service", "create", "--name=hog", ...flags, IMAGE, "sh", "-c", script);
-  // Each login costs an emulated host about 10 s of CPU time, so one login does all the waiting.
+  // Each login keeps an emulated host busy for about 10 s, so one login does all the waiting.
   await onAll(`until ${evidence}; do sleep 10; done`);
   await sleep(HOG_MS);
   expect(await tasksAndDaemons()).toEqual(before);
