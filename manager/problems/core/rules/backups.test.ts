@@ -128,6 +128,14 @@ test("a stuck backup becomes overdue", async () => {
   await expectRemedy("backup ls", "backup cancel", "backup run");
 });
 
+test("after a jump of the clock, the schedule gets time to begin the missed backup", async () => {
+  await addService("db", { a: HOURLY });
+  await passFullHour();
+  const nowMs = world.clock.wallMs() + 3 * HOUR * 1_000;
+  const [overdue] = findBackupProblems({ view: world.view, nowMs, absentManagers: new Map() });
+  expect(overdue).toMatchObject({ kind: "backup.overdue", opensAfterMs: 120_000 });
+});
+
 test("a stuck backup needs only its cancellation if the next one is due", async () => {
   await addService("db", { a: HOURLY });
   world.ports.hang("upload a");

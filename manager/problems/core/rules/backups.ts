@@ -1,5 +1,5 @@
 /** Backups of volumes and of the cluster's state that fail, are overdue or unverified, or have no repository. */
-import { HOUR_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import { nextTimeMs } from "../../../../shared/model/cron.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
@@ -30,6 +30,8 @@ import { taskCauses } from "./service-causes.js";
 const REPOSITORY = { Type: "cluster", Name: "repository" };
 /** How many volumes a sentence or a command names. */
 const NAMED_MAX = 5;
+/** A schedule notices a jump of the clock within a minute, and then begins the missed backup. */
+const SCHEDULE_DELAY_MS = 2 * MINUTE_MS;
 
 /** A volume with a policy, or the cluster's state. */
 interface Source extends OwnedPolicy {
@@ -160,10 +162,9 @@ function overdueBackup(view: StoreView, source: Source, nowMs: number): Finding 
     log.lastGoodMs === undefined
       ? "there is no good backup yet"
       : `the last good backup is from ${new Date(log.lastGoodMs).toISOString().replace(/\.\d+/, "")}`;
+  const isDue = isScheduledNow(source, nowMs);
   // A user's backup is refused while the schedule's backup runs.
-  const afterwards = isScheduledNow(source, nowMs)
-    ? ". The next backup then begins by itself"
-    : ` and then ${run}`;
+  const afterwards = isDue ? ". The next backup then begins by itself" : ` and then ${run}`;
   const isCatchingUp = running !== undefined && isOverdue(log, policy, running.startedAtMs);
   return {
     kind: "backup.overdue",
@@ -176,6 +177,7 @@ function overdueBackup(view: StoreView, source: Source, nowMs: number): Finding 
     causedBy: [findingKey("backup.repository", REPOSITORY.Name), ...dependenciesOf(view, source)],
     // After an outage, or with a new repository, the missed backups begin by themselves.
     ...(isCatchingUp && { opensAfterMs: HOUR_MS }),
+    ...(isDue && running === undefined && { opensAfterMs: SCHEDULE_DELAY_MS }),
   };
 }
 
