@@ -82,10 +82,11 @@ test("a node with a fault of its firewall gets only the tasks that no other node
 test("an update prefers the room of the former task to a node with a fault", async () => {
   await setFaults("FirewallFault", ["n1", "n2"]);
   await create("web", "--publish mode=host,published=80,target=80");
+  const [former] = await swarm.tasks("web");
   await swarm.skep("service update --force --update-order stop-first web");
-  expect((await places("web")).filter((place) => place.endsWith("running"))).toEqual([
-    "manager1 running",
-  ]);
+  const running = (await swarm.tasks("web")).filter(({ Status }) => Status.State === "running");
+  expect(running.map(({ NodeID }) => nameOf(NodeID))).toEqual(["manager1"]);
+  expect(running[0]!.ID).not.toBe(former!.ID);
 });
 
 test.each(KINDS)("%s: tasks stay, and get connections only as a last resort", async (kind) => {
