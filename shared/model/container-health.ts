@@ -35,7 +35,9 @@ export function failedCheck(
   secrets: readonly string[] = [],
 ): string | undefined {
   const check = lastFailedCheck(container);
-  return check && describeFailedCheck(check, secrets);
+  if (check === undefined) return undefined;
+  const output = maskVariables(check.output, [...secrets, ...check.variables]);
+  return describeFailedCheck(check.exitCode, output);
 }
 
 export function lastFailedCheck(container: CheckedContainer | undefined): FailedCheck | undefined {
@@ -47,18 +49,13 @@ export function lastFailedCheck(container: CheckedContainer | undefined): Failed
   return { output: last.Output, exitCode: last.ExitCode, variables };
 }
 
-/** @param secrets from `secretsToMask` */
-export function describeFailedCheck(check: FailedCheck, secrets: readonly string[]): string {
-  const output = endOfOutput(check.output, [...secrets, ...check.variables]);
-  return output || `the check ended with status ${check.exitCode} and printed nothing`;
+export function describeFailedCheck(exitCode: number, maskedOutput: string): string {
+  return endOfOutput(maskedOutput) || `the check ended with status ${exitCode} and printed nothing`;
 }
 
-/**
- * The end of a check's output, as one line. Deployments print it and releases store it, so it has the names
- * of the task's variables in place of their values.
- */
-export function endOfOutput(output: string, variables: readonly string[]): string {
-  const text = maskVariables(output, variables).replace(/\s+/g, " ").trim();
+/** The end of a check's output, as one line. The caller masks first, because the cut could split a password. */
+export function endOfOutput(maskedOutput: string): string {
+  const text = maskedOutput.replace(/\s+/g, " ").trim();
   if (text.length <= OUTPUT_CHARACTERS_MAX) return text;
   return `…${Array.from(text).slice(-OUTPUT_CHARACTERS_MAX).join("")}`;
 }

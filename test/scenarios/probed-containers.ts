@@ -54,9 +54,16 @@ export class ProbedContainers {
       if (status === undefined || status < (probe.failsFrom ?? 400)) return undefined;
       return { reason: "http-status", detail: `it answers ${status}`, status };
     };
+    const assignment = { task, template };
     const watch = startChecks(
       { clock, engine: { prober: () => prober }, logger: testLogger },
-      { assignment: { task, template }, container: RUNNING, reported: task.status, onChange },
+      {
+        assignment,
+        latestAssignment: () => assignment,
+        container: RUNNING,
+        reported: task.status,
+        onChange,
+      },
       new AbortController().signal,
     );
     this.#watches.set(task.id, watch);

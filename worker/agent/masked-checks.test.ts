@@ -12,14 +12,22 @@ import { containerProber } from "../engine/docker/container-prober.js";
 import type { Engine } from "../engine/engine.js";
 import { startChecks } from "./task-checks.js";
 
+const SECRET = sampleSecret("pw");
 const QUOTED = "ping hunter4 hunter5 hunter2";
 const MASKED = "ping ${DB_PASSWORD} (hidden) (hidden)";
 
-/** The readiness of a running task after its check has failed once. */
-function readinessWith(prober: NonNullable<Engine["prober"]>): Promise<unknown> {
+/**
+ * The readiness of a running task after its check has failed once.
+ * @param secrets those that the agent knows
+ */
+function readinessWith(
+  prober: NonNullable<Engine["prober"]>,
+  secrets = [SECRET],
+): Promise<unknown> {
   const task = sampleTask({ state: "running" });
   const ContainerSpec = {
     Env: ["DB_PASSWORD=hunter4"],
+    Secrets: [{ SecretID: SECRET.id, SecretName: "pw" }],
     Labels: { "skep.ready.cmd": '["ping", "--password", "hunter5"]', "skep.ready.retries": "1" },
   };
   const template = {
@@ -33,11 +41,8 @@ function readinessWith(prober: NonNullable<Engine["prober"]>): Promise<unknown> 
     const checks = startChecks(
       { clock: new ManualClock(), engine: { prober }, logger: testLogger },
       {
-        assignment: {
-          task,
-          template,
-          dependencies: { secrets: [sampleSecret("pw")], configs: [] },
-        },
+        assignment: { task, template },
+        latestAssignment: () => ({ task, template, dependencies: { secrets, configs: [] } }),
         container: { containerId: "c", pid: 1 },
         reported: task.status,
         onChange: () => resolve(checks?.readiness()),
@@ -50,9 +55,9 @@ function readinessWith(prober: NonNullable<Engine["prober"]>): Promise<unknown> 
 
 test("a check that prints its arguments", async () => {
   const readiness = await readinessWith(
-    ({ variables }) =>
+    ({ mask }) =>
       () =>
-        Promise.resolve(commandEnded(1, QUOTED, variables)),
+        Promise.resolve(commandEnded(1, QUOTED, mask)),
   );
   expect(readiness).toHaveProperty("error", `not ready: its check exits with 1: ${MASKED}`);
 });
@@ -66,4 +71,30 @@ test("a check that the engine refuses to start, and quotes", async () => {
   const client = new EngineClient(() => engine.socketPath, clock);
   const readiness = await readinessWith((task) => containerProber(client, clock, task));
   expect(readiness).toHaveProperty("error", `not ready: its check does not start: ${MASKED}`);
+});
+
+test("a check that fails after a restart of the agent, before the secrets have arrived", async () => {
+  const readiness = await readinessWith(
+    ({ mask }) =>
+      () =>
+        Promise.resolve(commandEnded(1, QUOTED, mask)),
+    [],
+  );
+  expect(readiness).toHaveProperty(
+    "error",
+    expect.stringContaining("exits with 1: (the output is hidden"),
+  );
+});
+
+test("a check that fails after the secrets have arrived again", async () => {
+  const secrets: (typeof SECRET)[] = [];
+  const readiness = await readinessWith(
+    ({ mask }) =>
+      () => {
+        secrets.push(SECRET);
+        return Promise.resolve(commandEnded(1, QUOTED, mask));
+      },
+    secrets,
+  );
+  expect(readiness).toHaveProperty("error", `not ready: its check exits with 1: ${MASKED}`);
 });

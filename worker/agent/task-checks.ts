@@ -8,13 +8,13 @@ import { type Check, type ReadinessCheck, readinessCheck } from "../../shared/mo
 import type { TaskRole, TaskStatus } from "../../shared/model/task.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import { secretsToMask } from "../../shared/secrets-to-mask.js";
 import type { ProbeFailure } from "../engine/core/probe-failure.js";
 import type { Engine, ProbedTask, Prober } from "../engine/engine.js";
 import type { Assignment } from "./core/apply-assignments.js";
 import { type Readiness, ReadinessTracker } from "./core/readiness.js";
 import { RoleTracker } from "./core/role.js";
 import { type RouteRequest, routeRequests } from "./core/route-requests.js";
+import { maskOutput } from "./output-mask.js";
 import { RouteCheck } from "./route-check.js";
 
 export interface TaskChecks {
@@ -34,6 +34,8 @@ interface CheckPorts {
 
 interface CheckOptions {
   readonly assignment: Assignment;
+  /** A later assignment of the task may bring its secrets. */
+  readonly latestAssignment: () => Assignment | undefined;
   readonly container: Pick<ProbedTask, "containerId" | "pid">;
   readonly reported: TaskStatus;
   readonly onChange: () => void;
@@ -167,19 +169,17 @@ class RunningChecks implements TaskChecks {
   }
 
   #proberFor(probes: Check["probes"]): Prober {
-    const { assignment, container, prober } = this.#context;
+    const { assignment, container, latestAssignment, prober } = this.#context;
     const commands = probes
       .filter((probe) => probe.kind === "command")
       .map((probe) => probe.command);
+    const variables = variablesToMask(assignment.template?.template.ContainerSpec, ...commands);
     return prober({
       taskId: assignment.task.id,
       containerId: container.containerId,
       pid: container.pid,
       address: routedAddress(assignment),
-      variables: [
-        ...secretsToMask(assignment.dependencies?.secrets),
-        ...variablesToMask(assignment.template?.template.ContainerSpec, ...commands),
-      ],
+      mask: (output) => maskOutput(output, variables, latestAssignment()),
     });
   }
 }

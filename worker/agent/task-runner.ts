@@ -19,7 +19,6 @@ import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { secretsToMask } from "../../shared/secrets-to-mask.js";
 import type { TaskObservation } from "../engine/core/observation.js";
 import type { Engine, StopOptions, TaskRun } from "../engine/engine.js";
 import type { LogKeeper } from "../logs/log-keeper.js";
@@ -34,6 +33,7 @@ import {
   type Step,
   type TaskSituation,
 } from "./core/task-machine.js";
+import { maskOutput } from "./output-mask.js";
 import { startChecks, type TaskChecks } from "./task-checks.js";
 
 /** Delay after the engine did not answer; a trigger ends it early. */
@@ -190,14 +190,16 @@ export class TaskRunner {
     const isChecked = isWanted && container.kind === "running" && container.health !== "starting";
     if (isChecked && container.pid === this.#checks?.pid) return;
     this.#checks?.stop();
-    this.#checks =
-      isChecked && assignment !== undefined
-        ? startChecks(
-            this.#ports,
-            { assignment, container, reported, onChange: () => this.trigger() },
-            signal,
-          )
-        : undefined;
+    this.#checks = undefined;
+    if (!isChecked || assignment === undefined) return;
+    const options = {
+      assignment,
+      latestAssignment: () => this.#assignment,
+      container,
+      reported,
+      onChange: () => this.trigger(),
+    };
+    this.#checks = startChecks(this.#ports, options, signal);
   }
 
   #nextStep(observed: TaskObservation): Step {
@@ -267,8 +269,8 @@ export class TaskRunner {
 
   #healthOutput(observed: TaskObservation): string | undefined {
     if (observed.kind !== "running" || observed.failedCheck === undefined) return undefined;
-    const secrets = secretsToMask(this.#assignment?.dependencies?.secrets);
-    return describeFailedCheck(observed.failedCheck, secrets);
+    const { exitCode, output, variables } = observed.failedCheck;
+    return describeFailedCheck(exitCode, maskOutput(output, variables, this.#assignment));
   }
 
   #masked(message: string): string {

@@ -16,7 +16,7 @@ import type { Probe } from "../../shared/model/readiness.js";
 import type { GenericShare } from "../../shared/model/task.js";
 import type { LogLines, LogOptions } from "../../shared/model/task-log.js";
 import type { TaskObservation } from "./core/observation.js";
-import type { ProbeFailure } from "./core/probe-failure.js";
+import type { Mask, ProbeFailure } from "./core/probe-failure.js";
 
 /** The owner of an engine's tasks: several agents may share one engine. */
 export interface EngineIdentity {
@@ -104,8 +104,8 @@ export interface ProbedTask {
   readonly pid: number;
   /** Undefined if it is on no network of the cluster. */
   readonly address: string | undefined;
-  /** From `variablesToMask`. No failure quotes their values. */
-  readonly variables: readonly string[];
+  /** A failure quotes only what has passed through it. */
+  readonly mask: Mask;
 }
 
 /**

@@ -4,6 +4,7 @@ import { expect, inject, onTestFinished, test } from "vitest";
 
 import { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { TaskId } from "../../../shared/model/ids.js";
+import { maskVariables } from "../../../shared/model/mask-variables.js";
 import type { Probe } from "../../../shared/model/readiness.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { containerProber } from "../../../worker/engine/docker/container-prober.js";
@@ -27,7 +28,7 @@ async function proberOf(script: string) {
   const task = { taskId: "probed" as TaskId, containerId, pid: State.Pid, address: undefined };
   const prober = containerProber(new EngineClient(() => socketPath, systemClock), systemClock, {
     ...task,
-    variables: ["PW=first-s3cret"],
+    mask: (text) => maskVariables(text, ["PW=first-s3cret"]),
   });
   return async (probe: Probe, timeoutMs = WAIT_TIMEOUT_MS) =>
     (await prober(probe, timeoutMs, NEVER))?.detail;

@@ -14,6 +14,9 @@ export interface ProbeFailure {
   readonly isUnfinished?: true;
 }
 
+/** Takes the passwords of a task out of a text. */
+export type Mask = (text: string) => string;
+
 export interface Listener {
   /** An address of IPv6 is in brackets. */
   readonly host: string;
@@ -47,10 +50,10 @@ export function refused(port: number, listeners: readonly Listener[]): ProbeFail
 export function commandEnded(
   status: number | string,
   output: string,
-  variables: readonly string[],
+  mask: Mask,
 ): ProbeFailure | undefined {
   if (status === 0) return undefined;
-  const text = endOfOutput(output.replaceAll(/\p{Cc}/gu, " "), variables);
+  const text = endOfOutput(mask(output).replaceAll(/\p{Cc}/gu, " "));
   return { reason: "command", detail: `its check exits with ${status}${text && `: ${text}`}` };
 }
 

@@ -5,7 +5,6 @@ import { childController } from "../../../shared/async/signals.js";
 import { logFrames } from "../../../shared/docker-api/stream-frame.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import { type EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
-import { maskVariables } from "../../../shared/model/mask-variables.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import {
   commandEnded,
@@ -74,7 +73,7 @@ class ContainerCommands {
       this.#lateId = undefined;
       return {
         reason: "command",
-        detail: `its check does not start: ${maskVariables(error.message, this.#task.variables)}`,
+        detail: `its check does not start: ${this.#task.mask(error.message)}`,
         isUnfinished: true,
       };
     }
@@ -95,8 +94,7 @@ class ContainerCommands {
         output = (output + text.toString()).slice(-OUTPUT_LENGTH_KEPT);
       for (;;) {
         const { ExitCode, Running } = await this.#inspect(id, signal);
-        if (!Running && ExitCode !== null)
-          return commandEnded(ExitCode, output, this.#task.variables);
+        if (!Running && ExitCode !== null) return commandEnded(ExitCode, output, this.#task.mask);
         await this.#clock.sleep(EXIT_POLL_MS, limit.signal);
       }
     } catch (error) {

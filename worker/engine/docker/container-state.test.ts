@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 
 import { describeFailedCheck } from "../../../shared/model/container-health.js";
+import { maskVariables } from "../../../shared/model/mask-variables.js";
 import type { TaskObservation } from "../core/observation.js";
 import { type ContainerInspect, hasChanged, observationOf } from "./container-state.js";
 import { descriptionOf } from "./engine-description.js";
@@ -149,7 +150,9 @@ test.each<[string, string, TaskObservation, boolean]>([
 );
 
 function reportedOutput(observed: TaskObservation): string | undefined {
-  return observed.kind === "running" ? describeFailedCheck(observed.failedCheck!, []) : undefined;
+  if (observed.kind !== "running") return undefined;
+  const check = observed.failedCheck!;
+  return describeFailedCheck(check.exitCode, maskVariables(check.output, check.variables));
 }
 
 test.each([

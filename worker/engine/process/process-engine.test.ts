@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import type { ClusterId, NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
+import { maskVariables } from "../../../shared/model/mask-variables.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
 import { patienceMs } from "../../../test/setup/patience.js";
 import { patientClock } from "../../../test/setup/patient-clock.js";
@@ -382,8 +383,8 @@ test("the usage of a task includes the processes that it started", async () => {
 test("a readiness command has the task's variables, and is ended at its timeout", async () => {
   const variables = ["WORD=later", "PW=first-s3cret"];
   await launch(shell("sleep 600", { Env: variables }));
-  const task = { taskId: TASK, containerId: TASK, pid: 0, address: undefined, variables };
-  const prober = engine.prober(task);
+  const task = { taskId: TASK, containerId: TASK, pid: 0, address: undefined };
+  const prober = engine.prober({ ...task, mask: (text) => maskVariables(text, variables) });
   const check = async (script: string, timeoutMs = TIMEOUT_MS) =>
     (await prober({ kind: "command", command: ["/bin/sh", "-c", script] }, timeoutMs, NEVER))
       ?.detail;

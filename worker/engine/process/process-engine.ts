@@ -92,8 +92,8 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
     this.#outputBytes = options.outputBytes ?? OUTPUT_BYTES;
   }
 
-  readonly prober = ({ taskId, variables }: ProbedTask): Prober =>
-    processProber(this.#folder(taskId), this.#clock, variables);
+  readonly prober = ({ mask, taskId }: ProbedTask): Prober =>
+    processProber(this.#folder(taskId), this.#clock, mask);
 
   /** The kernel is always available. */
   ping(): Promise<void> {

@@ -4,7 +4,12 @@ import { once } from "node:events";
 
 import { childController } from "../../../shared/async/signals.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import { commandEnded, commandTimedOut, OUTPUT_LENGTH_KEPT } from "../core/probe-failure.js";
+import {
+  commandEnded,
+  commandTimedOut,
+  type Mask,
+  OUTPUT_LENGTH_KEPT,
+} from "../core/probe-failure.js";
 import type { Prober } from "../engine.js";
 import { HOST_ADDRESS, probePort } from "../port-probe.js";
 import { type TaskFolder, WORK_DIR } from "./task-folder.js";
@@ -13,11 +18,7 @@ import { RESET_OOM_SCORE } from "./wrapper.js";
 /** The task's user may have no access to the folders above its own. */
 const IN_DIRECTORY = `${RESET_OOM_SCORE}; cd -P "$0" && exec "$@" 2>&1`;
 
-export function processProber(
-  folder: TaskFolder,
-  clock: Clock,
-  variables: readonly string[],
-): Prober {
+export function processProber(folder: TaskFolder, clock: Clock, mask: Mask): Prober {
   return async (probe, timeoutMs, signal) => {
     if (probe.kind !== "command")
       return await probePort(probe, { address: HOST_ADDRESS, clock, timeoutMs }, signal);
@@ -43,7 +44,7 @@ export function processProber(
         number | null,
         string,
       ];
-      return commandEnded(code ?? killedBy, output, variables);
+      return commandEnded(code ?? killedBy, output, mask);
     } catch (error) {
       if (!limit.signal.aborted) throw error;
       killGroup(child.pid as number);
