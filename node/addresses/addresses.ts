@@ -3,11 +3,11 @@
  * are Docker's.
  */
 import { isIP } from "node:net";
-import { networkInterfaces } from "node:os";
+import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { isEngineInterface } from "../../shared/model/interface-names.js";
-import { offsetIn, parseRange, rangeOfAddress } from "../../shared/model/ip-address.js";
+import { offsetIn, parseRange } from "../../shared/model/ip-address.js";
 import { CLUSTER_PORT, formatHostPort, type HostPort } from "../../shared/rpc/host-port.js";
 
 /** The docker CLI always sends this value, also when the user gave no `--listen-addr`. */
@@ -165,19 +165,24 @@ export function chooseAdvertiseHost(addresses: readonly InterfaceAddress[]): str
 
 /** The current addresses of this host's interfaces. */
 export function interfaceAddresses(interfaces = networkInterfaces()): InterfaceAddress[] {
-  return Object.entries(interfaces).flatMap(([interfaceName, addresses = []]) => {
-    const subnets = addresses
-      .flatMap(({ cidr }) => parseRange(cidr ?? "") ?? [])
-      .filter(({ first, last }) => first < last);
-    return addresses.map(({ address, cidr, family, internal }) => ({
+  return Object.entries(interfaces).flatMap(([interfaceName, addresses = []]) =>
+    addresses.map((entry) => ({
       interfaceName,
-      address,
-      family,
-      internal,
-      ...(cidr !== null && { cidr }),
-      mayFloat:
-        cidr === rangeOfAddress(address) &&
-        subnets.some((one) => offsetIn(one, address) !== undefined),
-    }));
-  });
+      address: entry.address,
+      family: entry.family,
+      internal: entry.internal,
+      ...(entry.cidr !== null && { cidr: entry.cidr }),
+      mayFloat: isSingle(entry) && addresses.some((other) => isInSubnetOf(other, entry.address)),
+    })),
+  );
+}
+
+/** This parses nothing, because the addresses are listed every few seconds, and each task adds one. */
+function isSingle({ cidr, family }: NetworkInterfaceInfo): boolean {
+  return cidr?.endsWith(family === "IPv4" ? "/32" : "/128") === true;
+}
+
+function isInSubnetOf(entry: NetworkInterfaceInfo, address: string): boolean {
+  const subnet = isSingle(entry) ? undefined : parseRange(entry.cidr ?? "");
+  return subnet !== undefined && offsetIn(subnet, address) !== undefined;
 }
