@@ -92,7 +92,7 @@ export const NetworkDescription = struct({
   LookupOrder: Flag,
   /** The host cannot apply its network state, so no task with networks can start on it. */
   Fault: NetworkFault,
-  /** The host's firewall is in the way of some tasks. Others may work, so the node remains a last resort. */
+  /** The host's firewall is in the way of some tasks, or its rules cannot be checked. Tasks may work, so the node remains a last resort. */
   FirewallFault: NetworkFault,
 });
 export type NetworkDescription = Static<typeof NetworkDescription>;

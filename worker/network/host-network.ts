@@ -220,12 +220,14 @@ export class HostNetwork implements NetworkPlane {
   async describe(): Promise<NetworkDescription> {
     const { spentKey: SpentKey } = this.#overlay;
     const routes = await this.#routes.describe();
+    const Fault = this.#failures.ofPasses.fault;
+    const FirewallFault = this.#firewall.fault ?? this.#failures.ofChecks.fault;
     return {
       ...routes,
       ...(SpentKey !== undefined && { SpentKey }),
       LookupOrder: true,
-      ...(this.#failures.fault && { Fault: this.#failures.fault }),
-      ...(this.#firewall.fault && { FirewallFault: this.#firewall.fault }),
+      ...(Fault && { Fault }),
+      ...(FirewallFault && { FirewallFault }),
     };
   }
 
@@ -313,7 +315,7 @@ export class HostNetwork implements NetworkPlane {
     if (node === undefined) return;
     const { clock, measurements } = this.#options;
     const startMs = clock.nowMs();
-    await this.#failures.judge(this.#program(node));
+    await this.#failures.ofPasses.judge(this.#program(node));
     measurements?.networkPasses.observe((clock.nowMs() - startMs) / SECOND_MS);
     this.#applied = node;
     this.#onApplied.get(node)?.();
@@ -362,7 +364,7 @@ export class HostNetwork implements NetworkPlane {
       applied: () => this.#applied ?? first,
       applyPending: () => this.#applyPending(),
     };
-    if (host === "due") await this.#driftRepair.repairHost(context);
+    if (host === "due") await this.#failures.ofChecks.judge(this.#driftRepair.repairHost(context));
     if (host === "unmonitored") await this.#driftRepair.repairUnmonitored(context);
     if (this.#overlay.spentKey !== undefined) this.#routes.markChanged();
     const repaired = await this.#driftRepair.repairTasks(taskIds, context);

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
+import { FailureStreak } from "./failure-streak.js";
 import { KernelRefusedError } from "./kernel/kernel.js";
-import { PassFailures } from "./pass-failures.js";
 
 const FAULT = "cannot apply its network configuration: refusal 2";
 
@@ -17,7 +17,7 @@ test.each<[string, (number | "ok")[], (string | undefined)[]]>([
 ])("%s", async (_what, passes, expected) => {
   const clock = new ManualClock();
   const reports: (string | undefined)[] = [];
-  const failures: PassFailures = new PassFailures({
+  const failures: FailureStreak = new FailureStreak({
     clock,
     logger: testLogger,
     onFaultChanged: () => void reports.push(failures.fault?.Cause),
