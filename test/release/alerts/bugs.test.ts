@@ -18,10 +18,11 @@ async function programsWithBug(): Promise<string> {
   const call = /await this\.#options\.reconcile\(key, signal\)/g;
   const bug = 'globalThis.failed||(globalThis.failed=true,require("node:assert").fail("injected"))';
   const chunks = readdirSync(join(dist, "chunks")).map((name) => join(dist, "chunks", name));
-  const chunk = chunks.find((path) => readFileSync(path).includes("reconcile failed; retrying"))!;
-  const code = readFileSync(chunk, "utf8");
+  const files = [join(dist, "node", "main.js"), ...chunks];
+  const file = files.find((path) => readFileSync(path).includes("reconcile failed; retrying"))!;
+  const code = readFileSync(file, "utf8");
   expect(code.match(call)).toHaveLength(1);
-  writeFileSync(chunk, code.replace(call, `${bug},$&`));
+  writeFileSync(file, code.replace(call, `${bug},$&`));
   return dist;
 }
 

@@ -1,7 +1,8 @@
 /** Webhooks with real daemons and a real receiver, from the command line. */
 import { expect, test } from "vitest";
 
-import { eventuallyPasses } from "../../e2e/eventually.js";
+import { FIRST_CALL_MS } from "../../../manager/outside-monitor/core/plan-call.js";
+import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
 import { expectManagers, joinAsManager, nodesOf } from "../../e2e/nodes.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { revealed } from "../../setup/revealed.js";
@@ -58,6 +59,8 @@ test("the next leader reports the loss of the former one, and what that left", a
 
   await failUpdate("web", "pause");
   await received(2);
+  // Its crash loop would become a critical problem, and end the calls of the monitor.
+  await skep(b, "service rm web");
   receiver.respond = (response) => response.writeHead(503, { "retry-after": "600" }).end();
   await failUpdate("api", "rollback");
   await waitForResult("retrying");
@@ -84,6 +87,6 @@ test("the next leader reports the loss of the former one, and what that left", a
   await eventuallyPasses(async () => {
     expect(await skep(c, "monitor status")).toContain("delivered");
     expect(monitor.pings.length).toBeGreaterThan(callsBefore);
-  });
+  }, FIRST_CALL_MS + WAIT_TIMEOUT_MS);
   for (const skepd of [a, b, c]) expect(revealed(skepd.readLog(), TOKEN)).toEqual([]);
 });
