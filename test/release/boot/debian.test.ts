@@ -45,7 +45,13 @@ const EMULATED_LIMITS = [
   "--session-limit=3m",
 ];
 
-/** The script of a task without limits, and a command that succeeds once a host has felt it. */
+interface Hog {
+  readonly script: string;
+  /** This command succeeds once a host has felt the task. */
+  readonly evidence: string;
+  readonly limits?: readonly string[];
+}
+
 const MEMORY_HOG = {
   script: `for i in $(seq 80); do dd if=/dev/zero bs=15M | sleep 1000 & sleep 0.3; done; wait`,
   evidence: "grep '^oom_kill [1-9]' /proc/vmstat || journalctl -u skepd | grep 'killed processes'",
@@ -53,6 +59,12 @@ const MEMORY_HOG = {
 const CPU_HOG = {
   script: "for i in $(seq 50); do while :; do :; done & done; wait",
   evidence: "awk '/^procs_running/ { exit $2 < 50 }' /proc/stat",
+};
+/** The manual advises this limit. Without `command`, a shell would end when a fork fails. */
+const FORK_BOMB = {
+  script: "exec 2>/dev/null; f() { while :; do command eval 'f &'; done; }; f",
+  evidence: "grep '^max [1-9]' /sys/fs/cgroup/skep.slice/*/pids.events",
+  limits: ["--limit-pids=100"],
 };
 /** This is longer than the watchdog's minute and than the limits of failure detection. */
 const HOG_MS = 90 * SECOND_MS;
@@ -191,14 +203,30 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
   if (IS_EMULATED)
     test("a service that takes all CPU time ends no daemon and no other task", LONG, async () => {
       await expectNoHarmFrom(CPU_HOG);
+      await site.skep("service", "rm", "hog");
+    });
+
+  if (IS_EMULATED)
+    test("a fork bomb with a low limit ends no daemon and no other task", LONG, async () => {
+      await expectNoHarmFrom(FORK_BOMB);
     });
 });
 
 /** Only a host with a kernel of its own keeps such a task from harming this machine. */
-async function expectNoHarmFrom({ evidence, script }: typeof CPU_HOG): Promise<void> {
+async function expectNoHarmFrom({ evidence, limits = [], script }: Hog): Promise<void> {
   const before = await tasksAndDaemons();
   const flags = ["--detach", "--mode=global", "--no-resolve-image", "--stop-signal=SIGKILL"];
-  await site.skep("service", "create", "--name=hog", ...flags, IMAGE, "sh", "-c", script);
+  await site.skep(
+    "service",
+    "create",
+    "--name=hog",
+    ...flags,
+    ...limits,
+    IMAGE,
+    "sh",
+    "-c",
+    script,
+  );
   // Each login keeps an emulated host busy for about 10 s, so one login does all the waiting.
   await onAll(`until ${evidence}; do sleep 10; done`);
   await sleep(HOG_MS);
