@@ -73,7 +73,12 @@ export class NpmPackage implements Disposable {
 
 /** Fails on warnings about the version of Node too. */
 export function npm(args: readonly string[], cwd: string): SpawnSyncReturns<string> {
-  const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env["SKEP_TEST_EXTRA_CA_CERTS"] };
+  const env = {
+    ...process.env,
+    NODE_EXTRA_CA_CERTS: process.env["SKEP_TEST_EXTRA_CA_CERTS"],
+    // `npm run --silent` passes its level on, and tests read what npm prints.
+    npm_config_loglevel: "notice",
+  };
   const result = spawnSync("npm", args, { cwd, env, encoding: "utf8" });
   checked(result, `npm ${args.join(" ")}`);
   expect(result.stderr).not.toContain("EBADENGINE");

@@ -121,7 +121,7 @@ describeWithLab("the shop on bad days", () => {
       await query(cluster, "alter table versions add constraint not_3 check (version <> '3')");
       const { code, replaced, stderr } = await deployUnderLoad("3", "1");
       expect([code, replaced]).toEqual([1, []]);
-      expect(stderr).toMatch(/shop_migrate\S* failed on host\d: exit code 1\n(.*\n)*.*\| .*not_3/);
+      expect(stderr).toMatch(/migrate\.1 failed on host\d: exit code 1\n(.*\n)*.*\| .*not_3/);
       await query(cluster, "alter table versions drop constraint not_3");
       expect(await deployUnderLoad("3", "3", { config: "open" })).toMatchObject({
         code: 0,
