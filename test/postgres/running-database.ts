@@ -1,5 +1,5 @@
 /** The recipe `deploy/recipes/postgres` in a laboratory, as part of a project that a developer deploys. */
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -11,7 +11,7 @@ import { eventually } from "../e2e/eventually.js";
 import { filtered, requestApi } from "../setup/api-client.js";
 import type { CommandResult } from "../setup/command-line.js";
 import { patienceMs } from "../setup/patience.js";
-import { buildDatabaseImage, DATABASE_IMAGE, RECIPE_FOLDER } from "./images.js";
+import { buildDatabaseImage, copyRecipe, DATABASE_IMAGE } from "./images.js";
 
 export interface DatabaseOptions {
   readonly stack?: string;
@@ -52,7 +52,7 @@ export class RunningDatabase {
   static async prepare(lab: Laboratory, options: DatabaseOptions): Promise<RunningDatabase> {
     const database = new RunningDatabase(lab, options);
     await buildDatabaseImage(lab.hosts.filter(({ name }) => lab.isOn(name)));
-    cpSync(RECIPE_FOLDER, join(database.folder, "postgres"), { recursive: true });
+    copyRecipe(join(database.folder, "postgres"));
     if (options.isPrebuilt) {
       const file = join(database.folder, "postgres/compose.yaml");
       const image = `image: ${DATABASE_IMAGE}\n  pull_policy: never`;

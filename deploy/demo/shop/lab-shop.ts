@@ -15,11 +15,14 @@ import { importImage, SHOP_FOLDER } from "./archives.js";
 import { type Order, STORED_ITEMS, withOrders } from "./orders.js";
 
 const BUILDER = "host1";
+const RECIPE_IMAGE = "postgres-recipe";
 /** The hosts are offline, and what a run shows must not depend on the time of day. */
 const OVERRIDE = `
 services:
   web: { build: { network: none } }
   migrate: { build: { network: none } }
+  db: { build: { cache_from: [${RECIPE_IMAGE}] } }
+  db-etcd: { build: { cache_from: [${RECIPE_IMAGE}] } }
 volumes:
   db-member: { x-backup: { schedule: !reset null, verify: !reset null } }
 `;
@@ -61,7 +64,7 @@ export class LabShop {
     await buildOnDebian(
       [lab.host(BUILDER)],
       join(SHOP_FOLDER, "../../recipes/postgres"),
-      "postgres-recipe",
+      RECIPE_IMAGE,
     );
     // The customers are on the switch.
     const address = lab.host(BUILDER).address.replace(/\d+$/, `254/${PREFIX_LENGTH}`);

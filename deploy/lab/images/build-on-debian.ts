@@ -13,7 +13,7 @@ import { withBuildEngine } from "./build-engine.js";
 import { DEBIAN_BASE, provideDebianBase } from "./debian-base.js";
 
 /**
- * Later builds of the same Dockerfile on these hosts use the cache too, if they have the classic builder of Docker 20.10.
+ * Later builds of the same Dockerfile on these hosts need the classic builder, and `tag` in their `cache_from`.
  * @param context a folder whose Dockerfile begins with `DEBIAN_BASE`, and downloads before it copies files
  */
 export async function buildOnDebian(
@@ -27,7 +27,7 @@ export async function buildOnDebian(
   await Promise.all(
     hosts.map(async ({ dockerSocket: socket }) => {
       if (!(await hasImage(socket, cache))) await docker(socket, ["load", "--input", archive]);
-      // Newer engines take a loaded image as a cache only if it is named.
+      // An engine takes a loaded image as a cache only if it is named (CVE-2024-24557).
       const flags = ["--quiet", "--network=none", `--cache-from=${cache}`];
       await docker(socket, ["build", ...flags, "--tag", tag, context]);
     }),

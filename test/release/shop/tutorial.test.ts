@@ -10,7 +10,7 @@ import { buildOnDebian } from "../../../deploy/lab/images/build-on-debian.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
 import { SshHosts } from "../../e2e/ssh-hosts.js";
-import { DATABASE_IMAGE, RECIPE_FOLDER } from "../../postgres/images.js";
+import { copyRecipe, DATABASE_IMAGE, RECIPE_FOLDER } from "../../postgres/images.js";
 import { Pebble } from "../../routes/pebble.js";
 import { CADDY, importRouterImage } from "../../routes/router-image.js";
 import { commandLine } from "../../setup/command-line.js";
@@ -68,7 +68,7 @@ describeIf("the tutorial", obstacle, () => {
     await laptop.startDocker();
     await importImages(engineOf(laptop), ["node"]);
     await buildOnDebian([laptop], RECIPE_FOLDER, DATABASE_IMAGE);
-    cpSync(RECIPE_FOLDER, join(laptop.share, "recipes/postgres"), { recursive: true });
+    copyRecipe(join(laptop.share, "recipes/postgres"));
     cpSync(SHOP_FOLDER, join(laptop.share, "examples/shop"), { recursive: true });
     await run(DNS);
     const dns = { all: addressOf("host2") };
