@@ -64,10 +64,11 @@ describeWithLab("the networks of a host", () => {
     // An idle host does not run the program.
     await docker.output(["service", "update", "--detach", "--publish-add", "8080:80", "web"]);
     await prometheus.problem("node.network", HOST);
-    expect(await docker.output(["node", "inspect", HOST])).toContain("Fault");
+    const inspect = () => cluster.skepOn(HOST).output(["node", "inspect", "--pretty", HOST]);
+    expect(await inspect()).toContain("cannot apply");
     await onHost(`umount ${NFT}`);
     await eventuallyPasses(async () => {
-      expect(await docker.output(["node", "inspect", HOST])).not.toContain("Fault");
+      expect(await inspect()).not.toContain("cannot apply");
     });
   });
 });

@@ -85,7 +85,7 @@ test("the next leader reports the loss of the former one, and what that left", a
   ]);
   expect(receiver.notifications[3]).toEqual(receiver.notifications[2]);
   await eventuallyPasses(async () => {
-    expect(await skep(c, "monitor status")).toContain("delivered");
+    expect(await skep(c, "monitor status")).toContain("the last call succeeded");
     expect(monitor.pings.length).toBeGreaterThan(callsBefore);
   }, FIRST_CALL_MS + WAIT_TIMEOUT_MS);
   for (const skepd of [a, b, c]) expect(revealed(skepd.readLog(), TOKEN)).toEqual([]);

@@ -76,8 +76,11 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
     test("a lost host is found and removed", async () => {
       const page = new Page("guides/lost-host.md");
       await reader.hosts.on("host3", CUT_OFF);
-      const looking = page.next();
-      await eventuallyPasses(async () => expect(await run(looking)).toMatch(/host3 +Down/));
+      // The script would end at the exit status of a warning.
+      const looking = page.next().replace("skep status", "skep status || echo exit $?");
+      await eventuallyPasses(async () => {
+        expect(await run(looking)).toMatch(/host3 is down.*\nexit 2\n/s);
+      });
       await run(page.next());
       expect(await run(page.next())).toContain("skep swarm join --token");
       page.expectFinished();
