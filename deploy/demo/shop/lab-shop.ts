@@ -125,6 +125,14 @@ export class LabShop {
     await this.waitUntil(`a primary on ${leader}`, (now) => isWhole(now) && now.primary === leader);
   }
 
+  /** The ids of all tasks of a host. */
+  async tasksOn(host: string): Promise<readonly string[]> {
+    const nodes = await callSocket(this.socket, "GET /nodes");
+    const node = nodes.find(({ Description }) => Description.Hostname === host);
+    const tasks = await callSocket(this.socket, "GET /tasks");
+    return tasks.filter(({ NodeID }) => NodeID === node?.ID).map(({ ID }) => ID);
+  }
+
   skep(...words: readonly string[]): Promise<string> {
     return this.#run(this.manager, [...this.program, ...words]);
   }

@@ -22,7 +22,7 @@ export async function loseHost(
   const { lab, signal } = shop;
   // After an earlier loss, one host has no task of the application to lose.
   await shop.skep("service", "rebalance", "shop_web");
-  const { leader, primary = "", running } = await shop.waitUntil("all tasks of the shop", isWhole);
+  const { leader, primary = "" } = await shop.waitUntil("all tasks of the shop", isWhole);
   const [host = ""] = candidates.includes(primary) ? [primary] : candidates;
   shop.manager = lab.hosts.find(({ name }) => name !== host)?.name ?? host;
   print(`The primary is on ${primary}, and ${leader ?? "no host"} leads the cluster.`);
@@ -40,12 +40,12 @@ export async function loseHost(
 
   const orders = await shop.withOrders(async (ended) => {
     await watch("the first orders", becomesCalm(ended));
+    const lost = await shop.tasksOn(host);
     incident.atMs = systemClock.wallMs();
     report(`${host} is switched off`);
     await lab.off(host);
-    const down = await watch(`${host} to be down`, ({ readyHosts }) => !readyHosts.includes(host));
-    // They seem to run again between the host's return and its first report.
-    const lost = running.filter((id) => !down.running.includes(id));
+    await watch(`${host} to be down`, ({ readyHosts }) => !readyHosts.includes(host));
+    // The lost tasks seem to run again between the host's return and its first report.
     const isRepaired = (state: ShopState): boolean =>
       isWhole(state) && !lost.some((id) => state.running.includes(id));
     report(`${host} is down`);
