@@ -11,12 +11,12 @@ RUN mkdir /etc/postgresql-common \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
       postgresql-17 'patroni=4.0.*' 'etcd-server=3.5.*' 'etcd-client=3.5.*' \
-      python3-etcd python3-psycopg2 jq procps wget \
+      pgbackrest python3-etcd python3-psycopg2 jq procps wget \
  && rm -rf /var/lib/apt/lists/* \
  && install --directory --owner postgres --group postgres /data
 
 COPY patroni.yaml postgresql.conf setup.sql /etc/db/
-COPY bin/ /usr/local/bin/
+COPY programs/ /usr/local/bin/
 RUN chmod 644 /etc/db/* && chmod 755 /usr/local/bin/* \
  && ln -s db-guard /usr/local/bin/guarded-pg_basebackup \
  && ln -s db-guard /usr/local/bin/guarded-pg_rewind

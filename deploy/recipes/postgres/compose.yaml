@@ -9,7 +9,7 @@ x-member: &member
   init: true
   x-min-available: 2
   deploy:
-    replicas: 3 # the scripts in bin/ count on exactly three
+    replicas: 3 # the scripts in programs/ count on exactly three
     labels: { skep.volumes.replicated: "true" } # the others fill a member that starts empty
     placement: { max_replicas_per_node: 1 }
     update_config: { order: stop-first }

@@ -1,4 +1,4 @@
-# bin/db-patroni adds the member's name, addresses and passwords.
+# programs/db-patroni adds the member's name, addresses and passwords.
 scope: db
 etcd3: { hosts: ["db-etcd-1:2379", "db-etcd-2:2379", "db-etcd-3:2379"] }
 watchdog: { mode: "off" }
