@@ -11,7 +11,8 @@ RUN mkdir /etc/postgresql-common \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
       postgresql-17 'patroni=4.0.*' 'etcd-server=3.5.*' 'etcd-client=3.5.*' \
-      pgbackrest python3-etcd python3-psycopg2 jq procps wget \
+      python3-etcd python3-psycopg2 jq procps wget \
+      pgbackrest ca-certificates \
  && rm -rf /var/lib/apt/lists/* \
  && install --directory --owner postgres --group postgres /data
 
