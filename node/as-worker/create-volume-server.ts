@@ -4,6 +4,7 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { Agent } from "../../worker/agent/agent.js";
+import type { DiskGuard } from "../../worker/disk-guard/disk-guard.js";
 import { taskOf } from "../../worker/engine/docker/container-labels.js";
 import type { LogKeeper } from "../../worker/logs/log-keeper.js";
 import { hostVolumes } from "../../worker/volumes/host-volumes.js";
@@ -19,13 +20,14 @@ interface Options {
   readonly hostname: string;
   readonly identity: NodeIdentity;
   readonly logs: LogKeeper;
+  readonly guard: DiskGuard;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
 }
 
 export function createVolumeServer(
-  { clock, dataDir, engineSocket, hostname, identity, logger, logs, random }: Options,
+  { clock, dataDir, engineSocket, guard, hostname, identity, logger, logs, random }: Options,
   { confiner, volumes: list }: HostEngine,
   holds: VolumeHolds,
   isShutDown: Agent["isShutDown"],
@@ -42,7 +44,7 @@ export function createVolumeServer(
   const trust = { kind: "member", identity } as const;
   return new VolumeServer({
     ...shared,
-    ...hostVolumes({ ...shared, ...host, confiner, keepLog }),
+    ...hostVolumes({ ...shared, ...host, confiner, guard, keepLog }),
     trust,
   });
 }

@@ -37,6 +37,7 @@ import type { VolumeServer } from "../../worker/volumes/volume-server.js";
 import { probeNode } from "../../worker/witness/probe-node.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import { createAttachments, networkStateHandler } from "./create-attachments.js";
+import { createDiskGuard, type GuardParts } from "./create-disk-guard.js";
 import { createDiskMonitor, type DiskParts } from "./create-disk-monitor.js";
 import { createEngine, type HostEngine } from "./create-engine.js";
 import { createLogs, type LogParts } from "./create-logs.js";
@@ -64,6 +65,7 @@ export class Worker {
   readonly #network: HostNetwork | undefined;
   readonly #apiSocket: ApiSocket | undefined;
   readonly #disk: DiskParts;
+  readonly #guard: GuardParts;
   /** Absent where no published port is redirected. */
   readonly #listening: ListeningPorts | undefined;
   /** Absent where this host does not support cluster networks. */
@@ -127,6 +129,7 @@ export class Worker {
       host,
       onChange: () => this.#agent.hostChanged(),
     });
+    this.#guard = createDiskGuard(options, host, () => this.#agent);
     this.#usageSource = engine;
     this.attachments = createAttachments({
       nodeId,
@@ -144,9 +147,8 @@ export class Worker {
       accept: (socket) => containerApi.accept(socket),
     });
     const holds = new VolumeHolds({ clock });
-    this.#volumes = createVolumeServer({ ...options, logs: this.#logs.keeper }, host, holds, (id) =>
-      this.#agent.isShutDown(id),
-    );
+    const copying = { ...options, logs: this.#logs.keeper, guard: this.#guard.guard };
+    this.#volumes = createVolumeServer(copying, host, holds, (id) => this.#agent.isShutDown(id));
     this.#agent = this.#createAgent(options, host, holds);
   }
 
@@ -293,7 +295,7 @@ export class Worker {
       () =>
         reportUsage(host.engine, this.#disk.monitor, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
       this.#isolator,
-      { images, router: this.#router },
+      { images, router: this.#router, room: this.#guard.requests },
     );
   }
 
@@ -312,10 +314,11 @@ export class Worker {
     });
   }
 
-  #createAgent(options: WorkerOptions, { engine, volumes }: HostEngine, holds: VolumeHolds): Agent {
+  #createAgent(options: WorkerOptions, { volumes }: HostEngine, holds: VolumeHolds): Agent {
     const { address, clock, genericResources, hostname, identity } = options;
     const { logger, managers, onRole, onRoots, random, storage } = options;
     const router = this.#router;
+    const { engine } = this.#guard;
     return new Agent({
       engine: router ? withRouter(withKeepalived(engine, this.#keepalived), router, clock) : engine,
       onRoutes: (table) => {

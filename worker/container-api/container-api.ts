@@ -1,6 +1,6 @@
 /**
  * The HTTP server behind the tunnels of the managers: the part of Docker's API that concerns one
- * container, for tasks of this node only, the requests about images, drills and routes.
+ * container, for tasks of this node only, the requests about images, disks, drills and routes.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
@@ -11,6 +11,8 @@ import { NODE_ISOLATION_PATH } from "../../shared/docker-api/drill.js";
 import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
 import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import { type HijackedConnection, sendError, sendJson } from "../../shared/http-proxy.js";
+import { ROOM_PATH } from "../../shared/model/disk-room.js";
+import type { RoomRequests } from "../disk-guard/room-requests.js";
 import type { ImageRequests } from "../images/image-requests.js";
 import type { Isolator } from "../isolation/isolator.js";
 import type { Router } from "../router/router.js";
@@ -23,6 +25,7 @@ export interface ContainerRequests {
 
 interface OptionalParts {
   readonly images?: Pick<ImageRequests, "handle"> | undefined;
+  readonly room?: Pick<RoomRequests, "answer"> | undefined;
   readonly router?: Pick<Router, "probe"> | undefined;
 }
 
@@ -37,7 +40,7 @@ export class ContainerApi {
     requests: ContainerRequests,
     reportUsage: () => Promise<NodeReport>,
     isolator: Pick<Isolator, "handle">,
-    { images, router }: OptionalParts = {},
+    { images, room, router }: OptionalParts = {},
   ) {
     // Bodies may take hours. The manager has already received the headers completely.
     this.#server = createServer({ maxHeaderSize: HEADER_LIMIT_BYTES, requestTimeout: 0 });
@@ -50,6 +53,8 @@ export class ContainerApi {
       else if (target.path.startsWith(NODE_ISOLATION_PATH)) isolator.handle(request, response);
       else if (images !== undefined && target.path.startsWith(NODE_IMAGES_PATH))
         images.handle(request, response, target.path);
+      else if (room !== undefined && target.path.startsWith(ROOM_PATH))
+        answer(response, room.answer(target.path, response));
       else if (router !== undefined && target.path.startsWith(NODE_ROUTE_PROBE_PATH))
         answer(
           response,

@@ -5,6 +5,7 @@ import type { Duplex } from "node:stream";
 import type { MountSettings } from "dockerode";
 
 import type { CopyProgress } from "../../shared/model/volume-orders.js";
+import type { DiskGuard } from "../disk-guard/disk-guard.js";
 import {
   type Pass,
   PATHS,
@@ -25,8 +26,9 @@ export interface CopyRun {
   readonly onProgress?: (progress: CopyProgress) => void;
 }
 
-interface CopierOptions {
+export interface CopierOptions {
   readonly engine: VolumeEngine;
+  readonly guard: Pick<DiskGuard, "whileRoom">;
   readonly hostname: string;
   /** A directory of the copier's own, which the engine can mount. */
   readonly directory: string;
@@ -40,7 +42,16 @@ export class Copier {
   }
 
   /** @throws FailedPreconditionError with the cause; UnavailableError it was interrupted */
-  async run(run: CopyRun, signal: AbortSignal): Promise<void> {
+  run(run: CopyRun, signal: AbortSignal): Promise<void> {
+    if (typeof run.to !== "string") return this.#copy(run, signal);
+    return this.#options.guard.whileRoom("the copy", (until) => this.#copy(run, until), signal);
+  }
+
+  removeLeftovers(): Promise<void> {
+    return rm(this.#options.directory, { recursive: true, force: true });
+  }
+
+  async #copy(run: CopyRun, signal: AbortSignal): Promise<void> {
     const { from, to } = run;
     const volumes = [
       ...(typeof from === "string" ? [volumeMount(from, PATHS.source, "read")] : []),
@@ -52,10 +63,6 @@ export class Copier {
       const pipes = { Type: "bind", Source, Target: PATHS.pipes, ReadOnly: true } as const;
       return this.#rsync(peer === to ? "sender" : "receiver", [...volumes, pipes], run, signal);
     });
-  }
-
-  removeLeftovers(): Promise<void> {
-    return rm(this.#options.directory, { recursive: true, force: true });
   }
 
   async #rsync(

@@ -6,7 +6,7 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Confiner } from "../engine/docker/confiner.js";
 import type { EngineIdentity } from "../engine/engine.js";
-import { Copier } from "./copier.js";
+import { Copier, type CopierOptions } from "./copier.js";
 import { VolumeContent, type VolumeContentOptions } from "./volume-content.js";
 import { VolumeCopies } from "./volume-copies.js";
 import { type KeepLog, VolumeEngine } from "./volume-engine.js";
@@ -19,6 +19,7 @@ interface HostVolumesOptions extends Pick<VolumeContentOptions, "isShutDown" | "
   readonly holds: VolumeHolds;
   readonly keepLog?: KeepLog;
   readonly dataDir: string;
+  readonly guard: CopierOptions["guard"];
   readonly confiner?: Confiner | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -28,10 +29,11 @@ export function hostVolumes(options: HostVolumesOptions): {
   readonly content: VolumeContent;
   readonly copies: VolumeCopies;
 } {
-  const { client, clock, dataDir } = options;
+  const { client, clock, dataDir, guard } = options;
   const { clusterId, hostname, nodeId } = options.identity;
   const engine = new VolumeEngine(client, nodeId, options.confiner, options.keepLog);
-  const copier = new Copier({ engine, hostname, directory: join(dataDir, "worker", "copies") });
+  const directory = join(dataDir, "worker", "copies");
+  const copier = new Copier({ engine, guard, hostname, directory });
   const users = new VolumeUsers({ engine, clusterId, clock });
   return {
     content: new VolumeContent({ ...options, engine, copier }),

@@ -9,6 +9,7 @@ import { silentLogger } from "../../shared/ports/logger.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { BLOCK_BYTES } from "../../shared/tar/tar-header.js";
+import { FakeDisk } from "../../test/fake-disk.js";
 import { reply, ScriptedEngine } from "../../test/scripted-engine.js";
 import { VolumeList } from "../engine/docker/volume-list.js";
 import { hostVolumes } from "./host-volumes.js";
@@ -36,6 +37,7 @@ beforeEach(async () => {
   const identity = { clusterId: "c1" as ClusterId, nodeId: "n1" as NodeId, hostname: "host1" };
   ({ content } = hostVolumes({
     ...{ client, identity, list, clock: systemClock, logger: silentLogger },
+    guard: new FakeDisk(systemClock).guard,
     holds: new VolumeHolds({ clock: systemClock }),
     dataDir: `${engine.socketPath}-data`,
     random: seededRandom("content"),

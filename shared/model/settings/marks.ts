@@ -27,7 +27,7 @@ const FILE_MARKS = ["skep.shipped", "skep.version-of"];
 export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
   cluster: ["skep.cluster.hosts"],
   config: FILE_MARKS,
-  container: [...AGENT_MARKS.container, "skep.commit", "skep.one-off"],
+  container: [...AGENT_MARKS.container, "skep.commit", "skep.disk-guard", "skep.one-off"],
   network: ["skep.import.subnets", "skep.network.id", "skep.network.name"],
   node: [
     "skep.aws.archives",

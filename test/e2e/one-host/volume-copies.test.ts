@@ -21,6 +21,7 @@ import { systemClock as clock } from "../../../shared/ports/system-clock.js";
 import { VolumeList } from "../../../worker/engine/docker/volume-list.js";
 import { hostVolumes } from "../../../worker/volumes/host-volumes.js";
 import { VolumeHolds } from "../../../worker/volumes/volume-holds.js";
+import { FakeDisk } from "../../fake-disk.js";
 import { NodeAgents } from "../../node-agents.js";
 import { describeIf, describeWithEngine } from "../../setup/requirements.js";
 import { waitFor } from "../../setup/wait-for.js";
@@ -56,6 +57,7 @@ let docker: Docker;
 let agents: NodeAgents;
 let list: VolumeList;
 let folder: string;
+let disk: FakeDisk;
 let local: ReturnType<typeof hostVolumes>;
 let holds: VolumeHolds;
 let count = 0;
@@ -101,12 +103,14 @@ async function start(socketPath: string): Promise<void> {
   const client = new EngineClient(() => socketPath, clock);
   list = new VolumeList({ client, onChange: () => undefined, logger });
   holds = new VolumeHolds({ clock });
+  disk = new FakeDisk(clock);
   agents = await NodeAgents.start();
   for (const nodeId of [B, A]) {
     local = hostVolumes({
       ...{ client, clock, holds, list, logger, random: seededRandom(nodeId) },
       identity: { clusterId: PREFIX as ClusterId, nodeId, hostname: nodeId },
       dataDir: join(folder, nodeId),
+      guard: disk.guard,
       isShutDown: () => false,
     });
     await agents.serveVolumes(nodeId, { ...local, holds });
@@ -175,6 +179,7 @@ describeWithEngine("copies of volumes", (socket) => {
 
     test.each<[string, string, (from: CopyName, cancel: AbortController) => unknown]>([
       ["it is cancelled", "cancelled", (_from, cancel) => cancel.abort(new Error("cancelled"))],
+      ["the disk runs short", "was stopped for lack of room", () => (disk.freeBytes = 0)],
       ["its hold ends", "was ended", () => holds.confirm([])],
       [
         "a container starts",
@@ -193,6 +198,7 @@ describeWithEngine("copies of volumes", (socket) => {
       await waitFor(async () => expect(await helpers()).toEqual(["running", "running"]));
       await interrupt(from, cancel);
       expect(await failure).toContain(message);
+      disk.freeBytes = disk.totalBytes;
       await waitFor(async () => expect(await helpers()).toEqual([]));
     });
   });
