@@ -17,6 +17,7 @@ import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
+import { RoomReader } from "./node-access/tunnels/node-rooms.js";
 import { MonitorCaller } from "./outside-monitor/monitor-caller.js";
 import { ProblemKeeper, type ProblemKeeperOptions } from "./problems/problem-keeper.js";
 import { RecordMigrator } from "./records/record-migrator.js";
@@ -53,6 +54,7 @@ export function loopsOfLeader(
   shared: readonly LeaderLoop[],
 ): LeaderLoop[] {
   const { images, tunnels, volumes } = manager;
+  const forVolumes = { store, clock, logger, rooms: new RoomReader({ tunnels, clock, logger }) };
   const forUsers = { store, clock, logger, checkWrites: checkWritesOf };
   return [
     ...shared,
@@ -88,20 +90,16 @@ export function loopsOfLeader(
       runInTask: legoCommands({ clock, tunnels }),
     }),
     volumeOperationKeeper({
-      store,
+      ...forVolumes,
       nodes: volumes,
       storage: new ResticStorage({
-        store,
+        ...forVolumes,
         tunnels,
         images,
         state: () => createBackup(store, log).content,
-        clock,
         random: random.fork("backups"),
-        logger,
       }),
-      clock,
       random: random.fork("volume operations"),
-      logger,
     }),
     new ProblemKeeper({ store, manager, clock, logger }),
     ...(measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : []),

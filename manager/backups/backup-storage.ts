@@ -1,5 +1,6 @@
 /** The port through which operations reach the repository. It decides nothing, and writes no record of a volume. */
 import type { NodeId } from "../../shared/model/ids.js";
+import type { Snapshot } from "../../shared/records/backups.js";
 import type { Snapshots } from "./core/snapshots.js";
 import type { Download, Overwrite, Upload, Uploaded } from "./core/transfers.js";
 
@@ -22,6 +23,8 @@ export interface BackupStorage {
   /** All snapshots by key, newest first. */
   list(job: StorageJob): Promise<Snapshots>;
   upload(job: StorageJob, upload: Upload): Promise<Uploaded>;
+  /** What the snapshot takes in the repository. */
+  storedBytes(job: StorageJob, snapshot: Snapshot): Promise<number>;
   /** Restores the files, or loads the dumps, and syncs the disk. No container mounts the volumes afterwards. */
   download(job: StorageJob, downloads: readonly Download[]): Promise<void>;
   /** Loads a dump in a running task, or makes the files of a share those of the backup. */

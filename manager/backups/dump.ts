@@ -12,19 +12,21 @@ import { tasksOfVolume } from "../volumes/core/volume-users.js";
 import { commandsOf } from "./core/policy-commands.js";
 import { shellCommand, whileInputIsOpen } from "./core/shell-command.js";
 import { CONTENT_PATHS } from "./core/snapshots.js";
-import type { Upload } from "./core/transfers.js";
-import { run, stream, valuesToMask } from "./helper-commands.js";
+import type { Overwrite, Upload, Uploaded } from "./core/transfers.js";
+import { stream, valuesToMask } from "./helper-commands.js";
 import { containerOf } from "./helper-services.js";
+import { loadInPlace } from "./load-in-place.js";
 import type { Restic } from "./restic.js";
 import type { Work } from "./work.js";
 
-/** restic only reads a finished dump, so it cannot store a part of one as a good snapshot. */
-export async function writeDump(
+/** A dump that fails leaves no snapshot. */
+export async function uploadDump(
   work: Work,
   restic: Restic,
-  { key, mayBeEmpty }: Upload,
+  upload: Upload,
   taskId?: TaskId,
-): Promise<void> {
+): Promise<Uploaded> {
+  const { key, mayBeEmpty } = upload;
   work.onStep("dumping");
   const view = work.store.committed;
   const { dump, service } = commandsOf(view, key, work.nodeId) ?? {};
@@ -37,30 +39,37 @@ export async function writeDump(
     variables: valuesToMask(work, template, dump),
     keepsInputOpen: true,
   });
-  if ((await restic.writeFile(CONTENT_PATHS.dump, output)) === 0 && mayBeEmpty !== true)
+  const uploaded = await restic.backUpDump(upload, output);
+  if (uploaded !== undefined) return uploaded;
+  if (mayBeEmpty !== true)
     throw new FailedPreconditionError(
       "the dump is empty: its command must write to the standard output",
     );
+  // restic stores an empty file, but no empty input.
+  await restic.writeFile(CONTENT_PATHS.dump, []);
+  return await restic.backUp(upload);
 }
 
-/** The whole dump is in the helper by now, so a damaged backup loads nothing. */
+/** The dump is read twice, so that a damaged backup loads nothing. */
 export async function loadDump(
   work: Work,
   restic: Restic,
-  key: string,
+  { disks, key, snapshot }: Overwrite,
   taskId: TaskId,
 ): Promise<void> {
+  await restic.checkDump(snapshot);
   work.onStep("loading the dump");
   const view = work.store.committed;
   const { load, service } = commandsOf(view, key, work.nodeId) ?? {};
   if (load === undefined || service === undefined)
     throw new FailedPreconditionError("its load command was removed");
   const { container, template } = dumpTask(view, service, key, { ...work, taskId });
-  await run(work, container, {
+  await loadInPlace(work, container, {
     title: "loading the dump",
     command: shellCommand(load),
     variables: valuesToMask(work, template, load),
-    input: restic.readFile(CONTENT_PATHS.dump),
+    input: restic.readDump(snapshot),
+    disks,
   });
 }
 

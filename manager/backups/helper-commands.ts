@@ -26,6 +26,32 @@ export interface HelperCommand extends ExecRequest {
   readonly credentials?: readonly string[];
   /** From `valuesToMask`, for a command in the task of a user. No failure quotes their values. */
   readonly variables?: readonly string[];
+  /** `run` reports this line as soon as it arrives, and leaves it out of the output. */
+  readonly awaitedLine?: AwaitedLine;
+}
+
+/** A line by which a command says how far it is. */
+export class AwaitedLine {
+  /** It stays pending if the command prints no such line. */
+  readonly found: Promise<string>;
+  readonly pattern: RegExp;
+  #resolve: ((line: string) => void) | undefined;
+  #output = "";
+
+  /** @param pattern includes the end of the line */
+  constructor(pattern: RegExp) {
+    this.pattern = pattern;
+    this.found = new Promise((resolve) => (this.#resolve = resolve));
+  }
+
+  read(chunk: Uint8Array): void {
+    if (this.#resolve === undefined) return;
+    this.#output += Buffer.from(chunk).toString();
+    const [line] = this.pattern.exec(this.#output) ?? [];
+    if (line === undefined) return;
+    this.#resolve(line.trim());
+    this.#resolve = undefined;
+  }
 }
 
 export class CommandFailedError extends FailedPreconditionError {
@@ -82,20 +108,25 @@ export async function run(
   container: TaskContainer,
   command: HelperCommand,
 ): Promise<string> {
+  const { awaitedLine } = command;
   const chunks: Uint8Array[] = [];
+  const output = (): string => {
+    const text = Buffer.concat(chunks).toString();
+    return awaitedLine === undefined ? text : text.replace(awaitedLine.pattern, "");
+  };
   let bytes = 0;
   try {
     for await (const chunk of stream(options, container, command)) {
+      awaitedLine?.read(chunk);
       bytes += chunk.length;
       chunks.push(chunk);
       while (bytes > OUTPUT_BYTES_MAX) bytes -= chunks.shift()?.length ?? 0;
     }
   } catch (error) {
-    if (error instanceof CommandFailedError)
-      error.addOutput(Buffer.concat(chunks).toString(), command);
+    if (error instanceof CommandFailedError) error.addOutput(output(), command);
     throw error;
   }
-  return Buffer.concat(chunks).toString();
+  return output();
 }
 
 /** The secrets and variables of a user's task, and the passwords in a command that runs there. */

@@ -56,6 +56,7 @@ export class LocalRestic implements AsyncDisposable {
       {
         container: { nodeId: "" as NodeId, containerId },
         repository: { ...this.#repository, nodeKey },
+        temporaryFiles: "disk",
         mayHaveLock: false,
         isOpen: false,
       },

@@ -10,7 +10,12 @@ import type { ServiceId } from "../../shared/model/ids.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import { isOnDownNode } from "../orchestration/orchestrator/core/node-eligibility.js";
 import { allOperations } from "../volumes/core/read-volumes.js";
-import { type HelperVolume, resticTemplate } from "./core/helper-templates.js";
+import {
+  type HelperVolume,
+  resticTemplate,
+  type TemporaryFiles,
+  temporaryFilesFor,
+} from "./core/helper-templates.js";
 import {
   allHelpers,
   containerOf,
@@ -61,10 +66,11 @@ export class ResticHelpers {
     // Two helpers with one host name would take each other's locks for stale.
     for (const other of allHelpers(store.committed))
       if (other.key === key) await this.close(other.operationId, signal);
-    const template = resticTemplate(repository.settings, { nodeId, key }, volumes);
+    const temporaryFiles = temporaryFilesFor(await work.rooms.read({ nodeId }, signal));
+    const template = resticTemplate(repository.settings, { nodeId, key, temporaryFiles }, volumes);
     const id = await createHelper(work, { key, purpose: "restic", template });
     this.#own.set(operationId, { id });
-    const running = await connect(work, id, repository);
+    const running = await connect(work, id, repository, temporaryFiles);
     this.#own.set(operationId, { id, running });
     return new Restic(work, running);
   }
@@ -118,12 +124,15 @@ export class ResticHelpers {
     if (!repository || task?.nodeId === undefined || isOnDownNode(store.committed, task)) return;
     const { nodeId } = task;
     const work = { ...this.#options, operationId, nodeId, signal, onStep: () => undefined };
-    const template = resticTemplate(repository.settings, { nodeId, key }, []);
+    // The disk may be the reason why restic was killed.
+    const temporaryFiles = "memory";
+    const template = resticTemplate(repository.settings, { nodeId, key, temporaryFiles }, []);
     const successor = await createHelper(work, { key, purpose: "restic", template });
     await removeHelpers(work, [id]);
     try {
       await within(work, UNLOCK_LIMIT_MS, "unlocking the repository", async (limited) => {
-        const restic = new Restic(limited, await connect(limited, successor, repository));
+        const helper = await connect(limited, successor, repository, temporaryFiles);
+        const restic = new Restic(limited, helper);
         // Process ids begin again in each container, so one run may itself have the id in the lock.
         await restic.unlock();
         await restic.unlock();
@@ -135,9 +144,14 @@ export class ResticHelpers {
   }
 }
 
-async function connect(work: Work, id: ServiceId, repository: Repository): Promise<ResticHelper> {
+async function connect(
+  work: Work,
+  id: ServiceId,
+  repository: Repository,
+  temporaryFiles: TemporaryFiles,
+): Promise<ResticHelper> {
   const container = await untilRunning(work, id, "restic");
-  const helper = { container, repository, mayHaveLock: false, isOpen: false };
+  const helper = { container, repository, temporaryFiles, mayHaveLock: false, isOpen: false };
   await new Restic(work, helper).writeCredentials();
   return helper;
 }

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { acceptUpgrade, sendJson } from "../../shared/http-proxy.js";
+import type { NodeRoom } from "../../shared/model/disk-room.js";
 import type { ServiceId, TaskId } from "../../shared/model/ids.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import {
@@ -24,6 +25,7 @@ import { change } from "../../test/store/writes.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { Store } from "../store/store.js";
 import type { StorageJob, Upload } from "./backup-storage.js";
+import { NoRoomError } from "./core/no-room-error.js";
 import { RepositoryError } from "./core/repository-error.js";
 import { putRepository } from "./repository.js";
 import { ResticStorage } from "./restic-storage.js";
@@ -59,6 +61,8 @@ let failing: string;
 let exitCode: number;
 /** Where the failing command prints: 1 is the standard output, 2 the error output. */
 let failureStream: number;
+/** What the node answers about its disk. */
+let room: NodeRoom | undefined;
 let execs: { Cmd: string[]; Env: string[] }[];
 
 beforeEach(async () => {
@@ -66,12 +70,16 @@ beforeEach(async () => {
   exitCode = 1;
   failureStream = 2;
   execs = [];
+  room = undefined;
   helpers = [];
   const execOf = (url = "") => execs[Number(url.split("/")[2])]!;
+  // No dump of these tests is confirmed.
+  const statusOf = (words: string[]) =>
+    words.includes(failing) ? exitCode : Number(words.includes("--stdin-from-command"));
   engine = createServer((request, response) => {
     if (request.method === "GET")
       sendJson(response, 200, {
-        ExitCode: execOf(request.url).Cmd.includes(failing) ? exitCode : 0,
+        ExitCode: statusOf(execOf(request.url).Cmd),
       });
     else
       void json(request).then((exec) =>
@@ -82,9 +90,13 @@ beforeEach(async () => {
     const [stream, text] = Cmd.includes(failing)
       ? [failureStream, [...Cmd.slice(-2), ...Env].join()]
       : [1, Cmd.includes("backup") ? "snapshot 0123abcd saved" : "[]"];
+    const frame = (number: number, content: string) =>
+      Buffer.from([number, 0, 0, 0, 0, 0, 0, content.length, ...Buffer.from(content)]);
     acceptUpgrade(socket.resume().on("error", () => undefined));
-    if (Cmd.includes("/dump")) return;
-    socket.end(Buffer.from([stream, 0, 0, 0, 0, 0, 0, text.length, ...Buffer.from(text)]));
+    if (Cmd.includes("--stdin-from-command")) {
+      socket.write(frame(1, "reading\n"));
+      socket.once("end", () => socket.end(frame(2, "its input is incomplete")));
+    } else socket.end(frame(stream, text));
   });
   await once(engine.listen(0, "127.0.0.1"), "listening");
   store = createMemoryStore({ clock: patientClock }).store;
@@ -149,8 +161,14 @@ function update(Mounts: Mount[], labels = {}): Promise<void> {
 
 function newStorage(): ResticStorage {
   const open = () => Promise.resolve(connect((engine.address() as AddressInfo).port, "127.0.0.1"));
-  const options = { clock: patientClock, random, store, tunnels: { open } };
+  const rooms = { read: () => Promise.resolve(room) };
+  const options = { clock: patientClock, random, rooms, store, tunnels: { open } };
   return new ResticStorage(options as unknown as StorageOptions);
+}
+
+function roomWith(spareBytes: number): NodeRoom {
+  const disk = { Path: "/docker", FreeBytes: 100 + spareBytes, ReserveBytes: 100 };
+  return { Volumes: disk, Containers: disk };
 }
 
 const dump = () => storage.upload(JOB, { ...FILES, source: { content: "dump" } }).catch(String);
@@ -256,6 +274,30 @@ test("a failed check is a result of a verification, and a failed download is non
   await expect(verify()).rejects.toThrow("restic restore failed");
 });
 
+test("a check that its node has stopped is no result of a verification", async () => {
+  const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "files" } as const;
+  const verify = () => storage.verify(JOB, [{ key: "data", into: "scratch", snapshot }]);
+  room = { ...roomWith(0), LastStop: { AgeMs: 0, Reason: "the disk is short" } };
+  await expect(verify()).rejects.toThrow(NoRoomError);
+  room = { ...roomWith(0), LastStop: { AgeMs: 3_600_000, Reason: "the disk was short" } };
+  expect((await verify()).get("data")).toContain("the check failed");
+});
+
+test.each([
+  [2 ** 30, "writer", []],
+  [2 ** 30 - 1, "reader", ["--no-cache", "/tmp"]],
+])("with %i bytes to spare, restic is a %s with %j", async (spare, work, inMemory) => {
+  room = roomWith(spare);
+  await storage.upload(JOB, FILES);
+  const helper = store.committed.services().find(({ id }) => id !== DB)!;
+  const { Labels, Mounts = [] } = store.committed.revision(helper.id, 1)!.template.ContainerSpec!;
+  expect(Labels).toEqual({ "skep.disk-guard": work });
+  expect([
+    ...argumentsOf("backup")!.filter((word) => word === "--no-cache"),
+    ...Mounts.filter(({ Type }) => Type === "tmpfs").map(({ Target }) => Target),
+  ]).toEqual(inMemory);
+});
+
 test("a failed dump quotes no password of its task or its command", async () => {
   await update([DATA], { "skep.backup.data.dump": "dump hunter4 --pass=hunter5 hunter6 -" });
   await runTask(DB);
@@ -267,7 +309,9 @@ test("a failed load quotes no password of its task or its command", async () => 
   await runTask(DB);
   const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
   const target = { content: "dump", taskId: `of-${DB}` as TaskId } as const;
-  await expect(storage.overwrite(JOB, { key: "data", snapshot, target })).rejects.toThrow(
+  await expect(
+    storage.overwrite(JOB, { key: "data", snapshot, target, disks: [] }),
+  ).rejects.toThrow(
     "loading the dump failed with status 1: load ${DB_PASSWORD} --pass=(hidden) (hidden) -",
   );
 });

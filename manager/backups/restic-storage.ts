@@ -1,15 +1,17 @@
 /** The repository of backups, through restic in short-lived services on the nodes. */
 import { childController } from "../../shared/async/signals.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
-import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
+import type { Snapshot } from "../../shared/records/backups.js";
 import type { BackupStorage, Download, StorageJob, Upload, Uploaded } from "./backup-storage.js";
+import { NoRoomError, stoppedForRoom } from "./core/no-room-error.js";
 import { planStandIns } from "./core/policy-commands.js";
 import { shareProblem } from "./core/share-mount.js";
 import { CONTENT_PATHS, describeSnapshot, type Snapshots } from "./core/snapshots.js";
 import type { Overwrite } from "./core/transfers.js";
-import { loadDump, writeDump } from "./dump.js";
+import { loadDump, uploadDump } from "./dump.js";
 import { imagesOnlyOf } from "./image-snapshots.js";
 import { putRepository, readRepository } from "./repository.js";
 import type { Restic } from "./restic.js";
@@ -53,8 +55,8 @@ export class ResticStorage implements BackupStorage {
     return this.#withRestic(job, { key, volumes }, async (restic, work) => {
       await restic.open();
       if (source.content === "state") return await uploadState(work, restic, upload);
-      if (source.content === "dump") await writeDump(work, restic, upload, source.taskId);
-      if (source.content === "files" && source.share) {
+      if (source.content === "dump") return await uploadDump(work, restic, upload, source.taskId);
+      if ("share" in source) {
         await checkShare(restic, CONTENT_PATHS.files, source.share);
         if (upload.mayBeEmpty !== true && !(await restic.hasFiles(CONTENT_PATHS.files)))
           throw new FailedPreconditionError(
@@ -65,21 +67,25 @@ export class ResticStorage implements BackupStorage {
     });
   }
 
+  storedBytes(job: StorageJob, snapshot: Snapshot): Promise<number> {
+    return this.#withRestic(job, {}, (restic) => restic.storedBytes(snapshot));
+  }
+
   download(job: StorageJob, downloads: readonly Download[]): Promise<void> {
     return this.#restore(job, downloads, "restore", (_key, error) => {
       throw error;
     });
   }
 
-  overwrite(job: StorageJob, { key, snapshot, target }: Overwrite): Promise<void> {
+  overwrite(job: StorageJob, overwrite: Overwrite): Promise<void> {
+    const { key, snapshot, target } = overwrite;
     const path = RESTORE_FOLDER + CONTENT_PATHS.files;
     const volumes =
       target.content === "files" ? [{ ...target, path, access: "write" } as const] : [];
     return this.#withRestic(job, { key, volumes }, async (restic, work) => {
       await restic.open();
       if (target.content === "dump") {
-        await restic.restore(snapshot);
-        await loadDump(work, restic, key, target.taskId);
+        await loadDump(work, restic, overwrite, target.taskId);
         return;
       }
       await checkShare(restic, path, target.share);
@@ -93,6 +99,7 @@ export class ResticStorage implements BackupStorage {
     downloads: readonly Download[],
   ): Promise<ReadonlyMap<string, string>> {
     const failures = new Map<string, string>();
+    const startedMs = this.#options.clock.nowMs();
     const state = downloads.find(({ key }) => key === CLUSTER_BACKUP);
     if (state === undefined)
       await this.#restore(job, downloads, "verify", (key, { message }) => {
@@ -104,6 +111,7 @@ export class ResticStorage implements BackupStorage {
         const failure = await verifyState(work, restic, state.snapshot);
         if (failure !== undefined) failures.set(state.key, failure);
       });
+    if (failures.size > 0) await this.#checkNotStopped(job, startedMs);
     return failures;
   }
 
@@ -148,9 +156,11 @@ export class ResticStorage implements BackupStorage {
       );
     await this.#withRestic(job, { volumes }, async (restic, work) => {
       await restic.open();
-      for (const { key, snapshot } of downloads) await restic.restore(snapshot, folderOf(key));
-      const dumpOf = (key: string): AsyncIterable<Uint8Array> =>
-        restic.readFile(folderOf(key) + CONTENT_PATHS.dump);
+      for (const { key, snapshot } of downloads)
+        if (snapshot.content === "files") await restic.restore(snapshot, folderOf(key));
+      async function* dumpOf(key: string): AsyncIterable<Uint8Array> {
+        for (const one of downloads) if (one.key === key) yield* restic.readDump(one.snapshot);
+      }
       for (const standIn of planStandIns(work.store.committed, job.nodeId, downloads, purpose))
         await runStandIn(work, standIn, { dumpOf, onFailure });
       if (purpose === "restore") await restic.sync(volumes.map(({ path }) => path));
@@ -165,12 +175,25 @@ export class ResticStorage implements BackupStorage {
   ): Promise<T> {
     using ending = childController(job.signal);
     const work = { ...this.#options, ...job, signal: ending.signal };
+    const startedMs = work.clock.nowMs();
     try {
       return await call(await this.#helpers.provide(work, needs), work);
+    } catch (error) {
+      if (error instanceof ClusterError && !(error instanceof NoRoomError) && !job.signal.aborted)
+        await this.#checkNotStopped(job, startedMs);
+      throw error;
     } finally {
       // If one end of a pipe fails, the connection to the other is still open.
       ending.abort(new FailedPreconditionError("the operation has ended"));
     }
+  }
+
+  /** A command whose container the node has killed fails without a cause. @throws NoRoomError */
+  async #checkNotStopped({ nodeId, signal }: StorageJob, sinceMs: number): Promise<void> {
+    const { clock, rooms } = this.#options;
+    const { LastStop: stop } = (await rooms.read({ nodeId }, signal)) ?? {};
+    if (stop !== undefined && stop.AgeMs <= clock.nowMs() - sinceMs)
+      throw stoppedForRoom("it", stop.Reason);
   }
 }
 

@@ -4,10 +4,10 @@ import { ClusterError, FailedPreconditionError } from "../../shared/errors/clust
 import type { Snapshot } from "../../shared/records/backups.js";
 import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
 import type { Upload, Uploaded } from "./backup-storage.js";
-import { repositoryInHelper } from "./core/helper-templates.js";
+import { repositoryInHelper, type TemporaryFiles } from "./core/helper-templates.js";
 import { IMAGES_HOST, type ImageSnapshots, parseImageSnapshots } from "./core/image-archives.js";
 import { RepositoryError } from "./core/repository-error.js";
-import { forgettingIncomplete } from "./core/shell-command.js";
+import { forgettingIncomplete, storingConfirmedInput } from "./core/shell-command.js";
 import {
   CONTENT_PATHS,
   describeSnapshot,
@@ -17,7 +17,14 @@ import {
   type Snapshots,
   snapshotTags,
 } from "./core/snapshots.js";
-import { CommandFailedError, type HelperCommand, run, stream } from "./helper-commands.js";
+import { DumpInput } from "./dump-input.js";
+import {
+  AwaitedLine,
+  CommandFailedError,
+  type HelperCommand,
+  run,
+  stream,
+} from "./helper-commands.js";
 import type { Repository } from "./repository.js";
 import { within, type Work } from "./work.js";
 
@@ -37,6 +44,7 @@ const EXISTS = /already (?:exists|initialized)/;
 const OPEN_LIMIT_MS = MINUTE_MS;
 /** In memory, and the container's own. */
 const FILES = { sshKey: "/dev/shm/key", knownHosts: "/dev/shm/hosts", caCerts: "/dev/shm/ca" };
+const DUMP_SIZE_FILE = "/dev/shm/size";
 const SSH_ARGS = `-i ${FILES.sshKey} -o UserKnownHostsFile=${FILES.knownHosts} -o StrictHostKeyChecking=yes -o BatchMode=yes -o ServerAliveInterval=15`;
 
 type ResticWork = Pick<Work, "clock" | "onStep" | "signal" | "tunnels">;
@@ -44,6 +52,7 @@ type ResticWork = Pick<Work, "clock" | "onStep" | "signal" | "tunnels">;
 export interface ResticHelper {
   readonly container: TaskContainer;
   readonly repository: Repository;
+  readonly temporaryFiles: TemporaryFiles;
   /** A command that locks the repository has begun, and was not seen to end by itself. */
   mayHaveLock: boolean;
   /** The repository has answered. */
@@ -125,24 +134,32 @@ export class Restic {
     return parseSnapshots(await this.#read(["snapshots", "--json", `--tag=${SNAPSHOT_TAG}`]));
   }
 
-  async backUp(upload: Upload): Promise<Uploaded> {
-    const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
-    const flags = ["--retry-lock=10s", `--host=${upload.key}`, timeFlag(upload.atMs), ...tags];
-    const backup = this.#command(["backup", ...flags, CONTENT_PATHS[upload.source.content]]);
+  backUp(upload: Upload): Promise<Uploaded> {
+    const backup = this.#backupCommand(upload, CONTENT_PATHS[upload.source.content]);
     const command = forgettingIncomplete(upload.key, backup.command);
     this.#work.onStep("uploading");
-    for (;;) {
-      try {
-        return { id: savedId(await this.#run({ ...backup, command })) };
-      } catch (error) {
-        if (error instanceof CommandFailedError && error.exitCode === STATUS.incomplete)
-          return { id: savedId(error.output), incomplete: error.message };
-        if (error instanceof CommandFailedError && error.exitCode === STATUS.fatal)
-          throw new RepositoryError(error);
-        statusOf(error, STATUS.locked);
-        this.#work.onStep("waiting for a lock on the repository");
-        await this.unlock();
-      }
+    return this.#store(() => ({ ...backup, command }));
+  }
+
+  /**
+   * The dump needs no room on the node. It begins once restic has its lock, and is stored only if it ends well.
+   * @returns undefined if the dump is empty; nothing is stored then
+   * @throws what the dump throws
+   */
+  async backUpDump(upload: Upload, dump: AsyncIterable<Uint8Array>): Promise<Uploaded | undefined> {
+    const backup = this.#backupCommand(upload, `--stdin-filename=${CONTENT_PATHS.dump}`);
+    const command = storingConfirmedInput(backup.command, DUMP_SIZE_FILE);
+    const input = new DumpInput(dump, (bytes) =>
+      this.writeFile(DUMP_SIZE_FILE, [Buffer.from(String(bytes))]),
+    );
+    try {
+      return await this.#store(() => {
+        const awaitedLine = new AwaitedLine(/^reading\n/m);
+        return { ...backup, command, input: input.read(awaitedLine.found), awaitedLine };
+      });
+    } catch (error) {
+      if (input.isEmpty && error instanceof RepositoryError) return undefined;
+      throw input.failure ?? error;
     }
   }
 
@@ -163,6 +180,42 @@ export class Restic {
   dump(id: string, path: string): AsyncIterable<Uint8Array> {
     const dump = this.#command(["dump", "--no-lock", id, path]);
     return stream(this.#work, this.#helper.container, dump);
+  }
+
+  /**
+   * A dump as it is read from the repository. The lock of a lost host must not prevent that.
+   * @throws FailedPreconditionError before any damaged part of it
+   */
+  async *readDump({ id }: Snapshot): AsyncIterable<Uint8Array> {
+    const read = (flag: string): AsyncIterable<Uint8Array> =>
+      this.#stream(this.#command(["dump", flag, id, CONTENT_PATHS.dump]));
+    try {
+      try {
+        yield* read("--retry-lock=5s");
+      } catch (error) {
+        statusOf(error, STATUS.locked);
+        yield* read("--no-lock");
+      }
+    } catch (error) {
+      if (!(error instanceof CommandFailedError)) throw error;
+      // It would pass for a failure of the command that reads the dump.
+      throw new FailedPreconditionError(error.message, { cause: error });
+    }
+  }
+
+  /** Reads a dump and keeps none of it. @throws CommandFailedError it is damaged */
+  async checkDump(snapshot: Snapshot): Promise<void> {
+    this.#work.onStep(`reading ${describeSnapshot(snapshot)}`);
+    const dump = this.#command(["dump", "--no-lock", snapshot.id, CONTENT_PATHS.dump]);
+    const command = ["sh", "-c", 'exec "$@" >/dev/null', "sh", ...dump.command];
+    await run(this.#work, this.#helper.container, { ...dump, command });
+  }
+
+  /** What the snapshot takes in the repository, where it is compressed and has each block once. */
+  async storedBytes({ id }: Snapshot): Promise<number> {
+    const stats = this.#command(["stats", "--no-lock", "--json", "--mode=raw-data", id]);
+    const output = await run(this.#work, this.#helper.container, stats);
+    return Number(/"total_size": ?(\d+)/.exec(output)?.[1] ?? 0);
   }
 
   /** @param keep the flags that say which backups are kept */
@@ -188,7 +241,7 @@ export class Restic {
   }
 
   /** Restores the snapshot's path below a folder of the container. The lock of a lost host must not prevent that. */
-  async restore(snapshot: Snapshot, folder = "/", flags = ["--sparse"]): Promise<void> {
+  async restore(snapshot: Snapshot, folder: string, flags = ["--sparse"]): Promise<void> {
     this.#work.onStep(`downloading ${describeSnapshot(snapshot)}`);
     const restore = ["restore", "--quiet", ...flags, `--target=${folder}`, snapshot.id];
     try {
@@ -218,9 +271,27 @@ export class Restic {
     );
   }
 
-  readFile(path: string): AsyncIterable<Uint8Array> {
-    const read = { title: `reading ${path}`, command: ["cat", path] };
-    return stream(this.#work, this.#helper.container, read);
+  #backupCommand(upload: Upload, source: string): HelperCommand {
+    const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
+    const flags = ["--retry-lock=10s", `--host=${upload.key}`, timeFlag(upload.atMs), ...tags];
+    return this.#command(["backup", ...flags, source]);
+  }
+
+  /** Repeats a backup for as long as the repository is locked. */
+  async #store(backup: () => HelperCommand): Promise<Uploaded> {
+    for (;;) {
+      try {
+        return { id: savedId(await this.#run(backup())) };
+      } catch (error) {
+        if (error instanceof CommandFailedError && error.exitCode === STATUS.incomplete)
+          return { id: savedId(error.output), incomplete: error.message };
+        if (error instanceof CommandFailedError && error.exitCode === STATUS.fatal)
+          throw new RepositoryError(error);
+        statusOf(error, STATUS.locked);
+        this.#work.onStep("waiting for a lock on the repository");
+        await this.unlock();
+      }
+    }
   }
 
   async #read(args: readonly string[]): Promise<string> {
@@ -261,10 +332,25 @@ export class Restic {
     return output;
   }
 
+  /** As `#run`, for a command whose output is read as it comes. An earlier one may have lost its reader. */
+  async *#stream(command: HelperCommand): AsyncIterable<Uint8Array> {
+    const hadLock = this.#helper.mayHaveLock;
+    this.#helper.mayHaveLock = true;
+    try {
+      yield* stream(this.#work, this.#helper.container, command);
+    } catch (error) {
+      if (error instanceof CommandFailedError)
+        this.#helper.mayHaveLock = hadLock || error.exitCode >= KILLED;
+      throw error;
+    }
+    this.#helper.mayHaveLock = hadLock;
+  }
+
   #command(args: readonly string[], password = this.repository.nodeKey): HelperCommand {
     const { caCerts, env, nodeKey, settings } = this.repository;
     // Other kinds of storage ignore the option.
     const command = ["restic", `--option=sftp.args=${SSH_ARGS}`, ...args];
+    if (this.#helper.temporaryFiles === "memory") command.push("--no-cache");
     return {
       title: `restic ${args[0] ?? ""}`,
       command,

@@ -8,7 +8,14 @@ import { text } from "node:stream/consumers";
 
 import { expect, onTestFinished, test } from "vitest";
 
-import { forgettingIncomplete, shellCommand, whileInputIsOpen } from "./core/shell-command.js";
+import {
+  endingProcess,
+  forgettingIncomplete,
+  printingProcessId,
+  shellCommand,
+  storingConfirmedInput,
+  whileInputIsOpen,
+} from "./core/shell-command.js";
 
 /** As in a container, the command has a process group of its own. */
 function start(line: string): ChildProcessWithoutNullStreams {
@@ -33,6 +40,42 @@ test("a silent command ends with its input, and that is no success", async () =>
   child.stdin.end();
   expect(await once(child, "close")).toEqual([null, "SIGKILL"]);
   expect(() => process.kill(Number(pid), 0)).toThrow("ESRCH");
+});
+
+test("a load that is ended does not see the end of its input, and can clean up", async () => {
+  const line =
+    "trap 'echo cleaned' EXIT; cat | sh -c 'echo loading; while read -r row; do :; done; echo committed'";
+  const [program = "", ...args] = printingProcessId(shellCommand(line));
+  const load = spawn(program, args);
+  let output = "";
+  load.stdout.on("data", (chunk) => (output += String(chunk)));
+  while (!output.includes("loading")) await once(load.stdout, "data");
+  const [shell = "", ...words] = endingProcess(output.split("\n")[0]!);
+  const watcher = spawn(shell, words);
+  expect(String(await once(watcher.stdout, "data"))).toBe("watching\n");
+  expect(load.exitCode).toBeNull();
+  watcher.stdin.end();
+  expect(await once(load, "close")).toEqual([143, null]);
+  expect(output).toMatch(/^\d+\nloading\ncleaned\n$/);
+});
+
+test.each([
+  ["whole", "echo 5 >size", 0],
+  ["cut off after its confirmation", "echo 6 >size", 1],
+  ["not confirmed, after one that was", "true", 1],
+])("an input that is %s: %s gives the status %i", (_input, confirm, status) => {
+  const folder = mkdtempSync(join(tmpdir(), "restic-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "size"), "5");
+  // As restic, this gives its command no input, and takes its output.
+  const restic = ["sh", "-c", `shift 2; ${confirm}; rows=$("$@" </dev/null) && echo $rows`, "sh"];
+  const [program = "", ...args] = storingConfirmedInput(restic, "size");
+  expect(
+    spawnSync(program, args, { cwd: folder, encoding: "utf8", input: "rows\n" }),
+  ).toMatchObject({
+    status,
+    stdout: status === 0 ? "reading\nrows\n" : "reading\n",
+  });
 });
 
 test.each([

@@ -6,6 +6,7 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { ImageStore } from "../images/image-store.js";
+import type { NodeRooms } from "../node-access/tunnels/node-rooms.js";
 import type { Tunnels } from "../node-access/tunnels/tunnels.js";
 import type { StoreAccess } from "../store/store-access.js";
 import type { StorageJob } from "./backup-storage.js";
@@ -13,6 +14,7 @@ import type { StorageJob } from "./backup-storage.js";
 export interface StorageOptions {
   readonly store: StoreAccess;
   readonly tunnels: Pick<Tunnels, "open">;
+  readonly rooms: NodeRooms;
   /** The state of the cluster as a backup, unencrypted. */
   readonly state: () => AsyncIterable<Uint8Array>;
   readonly images: Pick<ImageStore, "read">;

@@ -56,6 +56,14 @@ test("a failed move leaves the node active", async () => {
   expect(availability()).toBe("active");
 });
 
+test("a volume goes to a node that has room for it, and not to one that is leaving", async () => {
+  world.ports.freeBytes = { n2: 0, n3: 1_000, n4: 1_000 };
+  const { status, stdout } = await world.skep(`${DRAIN} n3`);
+  expect(status).toBe(0);
+  expect(stdout).toMatch(/volume a has moved to n4\n[^]*volume b has moved to n4/);
+  expect(world.disks).toEqual(["n4 a=old", "n4 b=old"]);
+});
+
 test("Ctrl-C stops a drain before its next move", async () => {
   const interruption = new AbortController();
   let finishPass = (): void => undefined;

@@ -5,12 +5,14 @@ import type { Mount } from "../../shared/docker-api/mount.js";
 import type { BackupSettings } from "../../shared/model/backup-policy.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import { PRIMARY } from "../../shared/model/settings/table/primary.js";
+import { READY } from "../../shared/model/settings/table/ready.js";
 import { N1, N2, OperationWorld } from "../../test/backups/operation-world.js";
 import { labelsOf, volumeMount } from "../../test/backups/policies.js";
 import { sampleService, sampleTask } from "../../test/samples/objects.js";
 import { showBackups } from "../api/backups/core/show-backups.js";
 import { explainVolumes } from "../api/explain/core/explain-volumes.js";
 import { checkBackupPolicies } from "../backups/core/check-policies.js";
+import { stoppedForRoom } from "../backups/core/no-room-error.js";
 import { backupKeyOf } from "../volumes/core/read-volumes.js";
 
 const APP = "app" as ServiceId;
@@ -25,9 +27,13 @@ const withOptions = (Options: Record<string, string>): Mount => ({
 const NFS = withOptions({ type: "nfs", device: ":/a" });
 
 /** The service `app` has a task on each node, and that on n2 is its primary. */
-async function start(policy: BackupSettings, mount = volumeMount("a")): Promise<OperationWorld> {
+async function start(
+  policy: BackupSettings,
+  mount = volumeMount("a"),
+  checks = {},
+): Promise<OperationWorld> {
   const world = await OperationWorld.start({});
-  const ContainerSpec = { Mounts: [mount], Labels: { [PRIMARY.labels.cmd]: "true" } };
+  const ContainerSpec = { Mounts: [mount], Labels: { ...checks, [PRIMARY.labels.cmd]: "true" } };
   const { revision, service } = sampleService({ id: APP, name: APP, template: { ContainerSpec } });
   const frame = {
     ...service.frame,
@@ -115,6 +121,43 @@ describe("replicated data", () => {
       /^completed: backup 00000001 is stored.*is down$/,
     );
     expect(transfers(world)).toEqual(["upload on n2", "upload on n1"]);
+  });
+
+  test.each([
+    [{ [READY.labels.cmd]: "follows" }, "n1"],
+    [{ [READY.labels.port]: "5432" }, "n2"],
+  ])("with the readiness check %j is dumped on %s", async (checks, node) => {
+    const world = await start(REPLICATED, undefined, checks);
+    await world.run("backup", GROUP);
+    expect(transfers(world)).toEqual([`upload on ${node}`]);
+  });
+
+  test("is dumped by the primary if the standby fails, and before a restore", async () => {
+    const world = await start(REPLICATED, undefined, { [READY.labels.cmd]: "follows" });
+    world.ports.refuse("upload on n1", "conflict with recovery");
+    expect(await world.run("backup", GROUP)).toMatch(/^completed.*conflict with recovery/);
+    expect(transfers(world)).toEqual(["upload on n1", "upload on n2"]);
+    await world.run("restore", GROUP);
+    expect(transfers(world)).toEqual(["upload on n2", "overwrite on n2"]);
+  });
+
+  test("is not dumped by another member if the first has run out of room", async () => {
+    const world = await start(REPLICATED);
+    world.ports.during("upload", () => Promise.reject(stoppedForRoom("it", "n2 is short")));
+    expect(await world.run("backup", GROUP)).toMatch(/^failed: .*lack of room: n2 is short$/);
+    expect(transfers(world)).toEqual(["upload on n2"]);
+  });
+
+  test("is not loaded if a standby lacks room, and is verified where there is room", async () => {
+    const world = await withBackup(HOURLY);
+    world.ports.freeBytes = { n1: 100, n2: 101 };
+    expect(await world.run("restore", GROUP)).toBe(
+      "failed: there is no room for the restore, which needs 1B: node n1 has 100B free in /docker, and Skep leaves 100B to the services",
+    );
+    expect([transfers(world), world.ports.live]).toEqual([[], "new"]);
+    expect(listed(world).join()).not.toContain("unfinished");
+    expect(await world.run("verify", GROUP)).toMatch(/^completed/);
+    expect(await world.run("verify", { ...GROUP, nodeId: N1 })).toContain("there is no room");
   });
 
   test("is restored through the primary, and reverted even after later backups", async () => {

@@ -1,9 +1,10 @@
-/** Carries out the planner's effects on the two ports, and shows users how far they are. */
+/** Carries out the planner's effects on the ports, and shows users how far they are. */
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { CopyProgress } from "../../shared/model/volume-orders.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { BackupStorage } from "../backups/backup-storage.js";
+import type { NodeRooms } from "../node-access/tunnels/node-rooms.js";
 import type { NodeVolumes } from "../node-access/volumes/node-volumes.js";
 import { findRecord } from "../records/core/read-records.js";
 import { type ChangedFacts, updateRecord } from "../records/write-records.js";
@@ -17,6 +18,7 @@ const PROGRESS_PERIOD_MS = SECOND_MS;
 export interface EffectOptions {
   readonly store: StoreAccess;
   readonly nodes: NodeVolumes;
+  readonly rooms: Pick<NodeRooms, "read" | "sizeOf">;
   readonly storage: BackupStorage;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -29,7 +31,7 @@ export async function carryOut(
   signal: AbortSignal,
   operationId: string,
 ): Promise<Answer> {
-  const { clock, nodes, storage, store } = options;
+  const { clock, nodes, rooms, storage, store } = options;
   if (effect.kind === "close") {
     await storage.close(operationId, signal);
     return {};
@@ -49,6 +51,12 @@ export async function carryOut(
       await nodes.carryOut(effect.nodeId, effect.order, { signal, onProgress });
       return { copiedBytes };
     }
+    case "room":
+      return { room: (await rooms.read(effect, signal))?.Volumes };
+    case "size":
+      return { sizeBytes: await rooms.sizeOf(effect, signal) };
+    case "stored-size":
+      return { sizeBytes: await storage.storedBytes(job, effect.snapshot) };
     case "set-up":
       await storage.setUp(job);
       await store.update(showSettings);

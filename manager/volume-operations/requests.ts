@@ -31,11 +31,12 @@ export function beginOperation(tx: Transaction, request: OperationRequest, rando
   const { atMs, view } = tx;
   const { joins, warnings, ...scope } = previewOperation(view, request);
   const named = [...new Set([...(joins?.named ?? []), ...request.volumes])];
+  const isChosen = request.nodeId === undefined && scope.nodeId !== undefined;
   const operation = joins
     ? { ...joins, named, ...(request.ignoresMinimum && { ignoresMinimum: true }) }
     : newOperation(
         { atMs, view, newId: () => newId(random) },
-        { ...request, ...scope, by: "user", named },
+        { ...request, ...scope, by: "user", named, ...(isChosen && { mayChangeNode: true }) },
       );
   storeOperation(tx, operation);
   return { operation, warnings };

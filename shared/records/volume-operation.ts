@@ -45,6 +45,8 @@ export const VolumeOperation = Type.Object({
   volumes: TextList,
   /** Where it runs, or puts the volumes. */
   nodeId: Type.Optional(Type.Unsafe<NodeId>(Text)),
+  /** The user has named no node, so another one takes over if this one has no room. */
+  mayChangeNode: Type.Optional(Type.Boolean()),
   /** What it does now, for users. */
   step: Text,
   progress: Type.Optional(Type.Object({ bytes: Type.Number(), totalBytes: Type.Number() })),

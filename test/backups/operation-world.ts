@@ -183,6 +183,7 @@ export class OperationWorld {
       random: this.#random,
       logger: testLogger,
       nodes: ports,
+      rooms: ports.rooms,
       storage: ports,
     };
     for (const Loop of [Orchestrator, Scheduler, VolumeKeeper])

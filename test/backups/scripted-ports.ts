@@ -5,6 +5,7 @@ import { text as readText } from "node:stream/consumers";
 import type { BackupStorage, StorageJob } from "../../manager/backups/backup-storage.js";
 import type { Download, Overwrite, Upload } from "../../manager/backups/core/transfers.js";
 import type { NodeVolumes, OrderContext } from "../../manager/node-access/volumes/node-volumes.js";
+import type { EffectOptions } from "../../manager/volume-operations/effects.js";
 import { abortable } from "../../shared/async/signals.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { NodeOrder } from "../../shared/model/volume-orders.js";
@@ -27,6 +28,19 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   /** The text of replicated or shared data. */
   live = "old";
   readonly calls: string[] = [];
+  /** By node. One that is left out cannot tell, as a node of release 0.4.0. Each disk has a reserve of 100 bytes. */
+  freeBytes: Record<string, number> = {};
+  /** Of every volume on its disk, and of every new backup as it is read and as it is stored. */
+  sizes = { volume: 1, backup: 1, stored: 1 };
+  readonly rooms: EffectOptions["rooms"] = {
+    read: ({ nodeId }) => {
+      const FreeBytes = this.freeBytes[nodeId];
+      if (FreeBytes === undefined) return Promise.resolve(undefined);
+      const room = { Path: "/docker", FreeBytes, ReserveBytes: 100 };
+      return Promise.resolve({ Volumes: room, Containers: room });
+    },
+    sizeOf: () => Promise.resolve(this.sizes.volume),
+  };
   onChange = (): void => undefined;
   readonly #hooks = new Map<string, () => unknown>();
   readonly #open = new Set<string>();
@@ -115,9 +129,13 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
       key,
       text,
       isByOperator,
-      snapshot: { id, atMs, lineage, content: source.content, bytes: 1 },
+      snapshot: { id, atMs, lineage, content: source.content, bytes: this.sizes.backup },
     });
     return { id, ...(text === "unreadable" && { incomplete: "a file is unreadable" }) };
+  }
+
+  storedBytes() {
+    return Promise.resolve(this.sizes.stored);
   }
 
   async download(job: StorageJob, downloads: readonly Download[]) {

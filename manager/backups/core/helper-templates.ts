@@ -1,9 +1,11 @@
 /** The containers in which an operation runs its commands. Each is the one task of a short-lived service. */
+import { GIB } from "../../../shared/core/bytes.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { ANONYMOUS_VOLUMES_LABEL } from "../../../shared/model/anonymous-volumes.js";
 import type { RepositorySettings } from "../../../shared/model/backup.js";
+import { DISK_GUARD_LABEL, type NodeRoom, spareBytes } from "../../../shared/model/disk-room.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 
@@ -42,6 +44,23 @@ export interface HelperVolume {
   readonly share?: Mount | undefined;
 }
 
+/** The packs that restic is uploading, and its cache for a repository of usual size. */
+const TEMPORARY_BYTES = GIB;
+
+/** Where restic has its temporary files. In memory, it does without a cache. */
+export type TemporaryFiles = "disk" | "memory";
+
+/** A disk that runs short is a reason for a backup, and must not prevent it. */
+export function temporaryFilesFor(room: NodeRoom | undefined): TemporaryFiles {
+  return room !== undefined && spareBytes(room.Containers) < TEMPORARY_BYTES ? "memory" : "disk";
+}
+
+export interface ResticPlace {
+  readonly nodeId: NodeId;
+  readonly key: string;
+  readonly temporaryFiles: TemporaryFiles;
+}
+
 /**
  * On the host's network, restic reaches what the host reaches, and operators cannot enter its container.
  * restic removes a lock of its own host name if it sees no such process. So only helpers that never run at
@@ -49,7 +68,7 @@ export interface HelperVolume {
  */
 export function resticTemplate(
   settings: RepositorySettings,
-  { nodeId, key }: { readonly nodeId: NodeId; readonly key: string },
+  { nodeId, key, temporaryFiles }: ResticPlace,
   volumes: readonly HelperVolume[],
 ): TaskSpec {
   const Mounts = repositoryMounts(settings);
@@ -58,9 +77,13 @@ export function resticTemplate(
     const VolumeOptions = { NoCopy: true, DriverConfig, ...(Labels && { Labels }) };
     Mounts.push({ Type: "volume", Source, Target, ReadOnly: access === "read", VolumeOptions });
   }
+  if (temporaryFiles === "memory") Mounts.push({ Type: "tmpfs", Target: "/tmp" });
+  const fillsVolume = volumes.some(({ access, share }) => access === "write" && !share);
+  const work = fillsVolume || temporaryFiles === "disk" ? "writer" : "reader";
   return {
     ContainerSpec: {
       Image: settings.image,
+      Labels: { [DISK_GUARD_LABEL]: work },
       Command: ["sh", "-c", IDLE],
       Hostname: `skep-${nodeId}-${formatHash(stableHash(key))}`,
       User: "0",
@@ -89,7 +112,8 @@ export interface StandInCopy {
 
 /**
  * The service's own container on restored copies. It has no network and writes to no other storage, so
- * it cannot act on the real data. It reserves nothing, because it runs beside the real one.
+ * it cannot act on the real data. It reserves nothing, because it runs beside the real one. Its node
+ * removes it when a disk runs short.
  */
 export function standInTemplate(
   { ContainerSpec = {}, Resources }: TaskSpec,
@@ -108,7 +132,11 @@ export function standInTemplate(
     const { DriverConfig: _driver, Labels: _labels, ...VolumeOptions } = mount.VolumeOptions ?? {};
     return { ...(copy.hasCommand ? writable : mount), Source: copy.name, VolumeOptions };
   });
-  const Labels = { ...ContainerSpec.Labels, [ANONYMOUS_VOLUMES_LABEL]: "renew" };
+  const Labels = {
+    ...ContainerSpec.Labels,
+    [ANONYMOUS_VOLUMES_LABEL]: "renew",
+    [DISK_GUARD_LABEL]: "writer",
+  };
   return {
     ContainerSpec: { ...ContainerSpec, Labels, Mounts },
     ...(Resources?.Limits && { Resources: { Limits: Resources.Limits } }),

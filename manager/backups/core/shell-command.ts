@@ -18,13 +18,18 @@ export function shellCommand(line: string): readonly string[] {
 }
 
 /**
- * The engine cannot end a command, but closes its input when the connection ends. Children are ended before
- * their parents: the container's first process inherits orphans, and PostgreSQL restarts if one is killed.
+ * Children are ended before their parents: the container's first process inherits orphans, and PostgreSQL
+ * restarts if one is killed. The youngest comes first, so that the end of a pipeline never sees the end of its input.
  */
-const SUPERVISOR = `end() {
-  set -- $1 $(cat /proc/$1/task/*/children)
-  if [ $# = 1 ]; then kill -$signal $1; else shift; for child do end $child; done; fi
-}
+const END_PROCESS = `end() {
+  children=
+  for child in $(cat /proc/$1/task/*/children); do children="$child $children"; done
+  [ -n "$children" ] || kill -$signal $1
+  for child in $children; do end $child; done
+}`;
+
+/** The engine cannot end a command, but closes its input when the connection ends. */
+const SUPERVISOR = `${END_PROCESS}
 exec 3<&0
 "$@" </dev/null 3<&- & command=$!
 exec >/dev/null 2>&1
@@ -40,6 +45,44 @@ exit $status`;
 /** The command and its children end when the input does. */
 export function whileInputIsOpen(command: readonly string[]): readonly string[] {
   return ["sh", "-c", SUPERVISOR, "sh", ...command];
+}
+
+/** The first line of the output is the id of the command's process. */
+export function printingProcessId(command: readonly string[]): readonly string[] {
+  return ["sh", "-c", 'echo $$; exec "$@"', "sh", ...command];
+}
+
+/** The directory of a process that has ended stays empty, even if another process gets its id. */
+const WATCHER = `${END_PROCESS}
+cd "/proc/$0" 2>/dev/null || cd /proc/self/fd
+echo watching; read -r line
+exec >/dev/null 2>&1
+for signal in TERM TERM TERM KILL KILL KILL; do [ -e stat ] || exit 0; end $0; sleep 1; done
+[ ! -e stat ] || kill -KILL $0`;
+
+/** Prints `watching`, waits for the end of its input, and then ends that process and its children. */
+export function endingProcess(id: string): readonly string[] {
+  return ["sh", "-c", WATCHER, id];
+}
+
+const PASS_CONFIRMED = `exec 5>&1
+echo reading >&4
+size=$(tee /dev/fd/5 <&3 | wc -c)
+[ -e "$0" ] && [ $size = "$(cat "$0")" ] && exit
+echo "its input is incomplete" >&2; exit 1`;
+
+/**
+ * Lets restic store its input only if that is whole. The end of the input proves nothing, because a lost
+ * connection ends it too. So the sender first writes the size into a file. The line `reading` says that
+ * restic has its lock.
+ * @param backup restic with the arguments of a backup
+ */
+export function storingConfirmedInput(
+  backup: readonly string[],
+  sizeFile: string,
+): readonly string[] {
+  const source = ["--stdin-from-command", "--", "sh", "-c", PASS_CONFIRMED, sizeFile];
+  return ["sh", "-c", 'rm -f "$0"; exec "$@" 3<&0 4>&1', sizeFile, ...backup, ...source];
 }
 
 const FORGET_INCOMPLETE = `output=$("$@"); status=$?

@@ -1,5 +1,6 @@
 /** What goes to the repository, and what comes from it. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
+import type { DiskPlace } from "../../../shared/model/disk-room.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
 
@@ -12,6 +13,8 @@ export interface Overwrite {
   readonly key: string;
   readonly snapshot: Snapshot;
   readonly target: LiveData;
+  /** The volumes of all members, which a load fills through replication. A share has none. */
+  readonly disks: readonly DiskPlace[];
 }
 
 export interface Upload {

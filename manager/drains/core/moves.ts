@@ -26,13 +26,21 @@ export type DrainStep = Step<DrainWrites>;
 
 /**
  * A move to the same node that is running already is followed.
+ * @param choice `any`: another node takes the volume if the target has no room for it
  * @returns the step, or why the move cannot begin now
  */
-export function beginMove(input: DrainInput, key: string, target: Node): DrainStep | string {
+export function beginMove(
+  input: DrainInput,
+  key: string,
+  target: Node,
+  choice: "any" | "only",
+): DrainStep | string {
   const running = operationOf(input.view, key);
   const isBegun = running?.operation === "move" && running.nodeId === target.id;
   try {
-    const move = isBegun ? running : newMove(input, key, target);
+    const move = isBegun
+      ? running
+      : { ...newMove(input, key, target), ...(choice === "any" && { mayChangeNode: true }) };
     const awaitedMove = { id: move.id, key, to: nodeHostname(target) };
     return { kind: "change", name: "move", move, facts: { awaitedMove } };
   } catch (error) {

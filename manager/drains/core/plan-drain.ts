@@ -5,7 +5,7 @@
 import { MINUTE_NS, NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { DrainRequest } from "../../../shared/docker-api/maintenance.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import type { Node } from "../../../shared/model/node.js";
+import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { AwaitedMove } from "../../../shared/records/node-operations.js";
 import type { OperationFacts } from "../../../shared/records/operation.js";
 import { showAndWait } from "../../operations/core/record-step.js";
@@ -39,7 +39,7 @@ export function nextDrainStep(input: DrainInput, facts: DrainFacts): DrainStep {
   const { moves, obstacles } = drainedVolumes(input.view, nodes, drain);
   if (obstacles[0] !== undefined) return awaitObstacle(input, facts, obstacles[0]);
   if (moves[0] !== undefined) {
-    const begun = beginMove(input, moves[0].Keys[0] ?? "", nodeOf(moves[0].ToID));
+    const begun = beginMove(input, moves[0].Keys[0] ?? "", nodeOf(moves[0].ToID), "any");
     return typeof begun === "string" ? awaitObstacle(input, facts, begun) : begun;
   }
   const message = `${operation.Subject}: the volumes have moved, and the drain has begun`;
@@ -60,6 +60,9 @@ function awaitMove(input: DrainInput, facts: DrainFacts, awaited: AwaitedMove): 
     const log = [{ Text: `${Subject}: the volume ${awaited.key} has moved to ${awaited.to}` }];
     return { kind: "change", facts: { awaitedMove: undefined }, log, rows: [] };
   }
+  const target = move.nodeId && input.view.node(move.nodeId);
+  if (target && nodeHostname(target) !== awaited.to)
+    return { kind: "change", facts: { awaitedMove: { ...awaited, to: nodeHostname(target) } } };
   // A repeated request may add the override while the move waits.
   if (facts.drain.IgnoreMinAvailable && !move.ignoresMinimum)
     return { kind: "change", name: "override", move: { ...move, ignoresMinimum: true } };

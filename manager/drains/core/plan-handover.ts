@@ -39,7 +39,7 @@ export function nextHandoverStep(
     (one) => homeOf(view, volumeOf(view, one))?.id !== successor.id,
   );
   if (key !== undefined) {
-    const begun = beginMove(input, key, successor);
+    const begun = beginMove(input, key, successor, "only");
     return typeof begun === "string" ? endGroup(view, handover, key, begun) : begun;
   }
   if (handover.failures.length > 0) fail(handover.failures.join("\n"));

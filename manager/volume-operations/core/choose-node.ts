@@ -34,6 +34,7 @@ export type Intent = Pick<
   VolumeOperation,
   | "by"
   | "copy"
+  | "mayChangeNode"
   | "mayStop"
   | "named"
   | "nodeId"
@@ -48,8 +49,13 @@ export function firstKey({ named, volumes }: Pick<Intent, "named" | "volumes">):
   return (named ?? volumes)[0] ?? "";
 }
 
-/** @throws FailedPreconditionError */
-export function chooseNode(view: StoreView, intent: Intent): NodeId {
+/** @param excluded nodes that are not chosen for new copies @throws FailedPreconditionError */
+export function chooseNode(
+  view: StoreView,
+  intent: Intent,
+  excluded: readonly NodeId[] = [],
+): NodeId {
+  const isOpen = ({ id }: Node): boolean => !excluded.includes(id);
   const key = firstKey(intent);
   if (key === CLUSTER_BACKUP) {
     // Setting up hands the repository's password to the node, so managers come first.
@@ -61,14 +67,19 @@ export function chooseNode(view: StoreView, intent: Intent): NodeId {
   }
   const data = findDistributed(view, key);
   if (data !== undefined && intent.nodeId === undefined)
-    return firstFit(eligibleNodes(view, data), orderObstacle, `no node can verify ${key}`);
+    return firstFit(
+      eligibleNodes(view, data).filter(isOpen),
+      orderObstacle,
+      `no node can verify ${key}`,
+    );
   if (intent.operation === "backup") {
     const home = requireHome(view, volumeOf(view, key));
     const stops = intent.volumes.some((one) => stopLimitOf(view, one) !== undefined);
     refuse(stops ? orderObstacle(home) : resticObstacle(home));
     return home.id;
   }
-  if (intent.nodeId === undefined) return chooseTarget(view, intent, candidates(view, intent));
+  if (intent.nodeId === undefined)
+    return chooseTarget(view, intent, candidates(view, intent).filter(isOpen));
   refuse(targetObstacle(view, intent, view.node(intent.nodeId) ?? fail("the node was removed")));
   return intent.nodeId;
 }

@@ -1,18 +1,23 @@
 /** The tasks and the nodes through which an operation reaches replicated or shared data. */
 import { isAvailable } from "../../../shared/model/availability.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
+import type { DiskPlace } from "../../../shared/model/disk-room.js";
 import {
+  isDown,
   isUnconfirmed,
   type Node,
   nodeAvailability,
   nodeHostname,
 } from "../../../shared/model/node.js";
 import { hasPrimaryCheck, primaryOf } from "../../../shared/model/primary.js";
+import { readinessCheck } from "../../../shared/model/readiness.js";
+import { holdsResources } from "../../../shared/model/resources.js";
 import { serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { fail } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { mountOf, tasksOnShare } from "../../volumes/core/distributed.js";
+import { mountedName } from "../../volumes/core/mounts.js";
 import type { DistributedData } from "../../volumes/core/read-volumes.js";
 import { reportOf } from "../../volumes/core/reports.js";
 
@@ -38,6 +43,40 @@ export function readyMembers(view: StoreView, data: DistributedData): readonly R
     .flatMap((task) => {
       const node = task.nodeId && view.node(task.nodeId);
       return node && isAvailable(task, node) ? { node, task } : [];
+    });
+}
+
+/**
+ * The members that a backup tries. A standby comes first, which spares the primary, but only where a readiness
+ * command or path can tell that it follows. The primary is next, because a standby may end a long query.
+ */
+export function dumpingMembers(
+  view: StoreView,
+  data: DistributedData,
+): readonly Required<Access>[] {
+  const members = readyMembers(view, data);
+  if (primaryOf(view, data.service.id) === undefined) return members;
+  const standby = members.find(({ task }) => {
+    const { template = {} } = view.revision(task.serviceId, task.revision) ?? {};
+    const { probes = [] } = readinessCheck(template) ?? {};
+    return task.status.role?.claim === "standby" && probes.some(({ kind }) => kind !== "tcp");
+  });
+  return standby === undefined ? members : [standby, ...members.filter((one) => one !== standby)];
+}
+
+/** The volumes of the members whose nodes are up, also of those that are not ready. A share has none. */
+export function memberVolumes(view: StoreView, data: DistributedData): readonly DiskPlace[] {
+  const { kind, service, source } = data;
+  if (kind === "shared") return [];
+  return view
+    .tasksOfService(service.id)
+    .filter((task) => holdsResources(task) && mountOf(view, service, source, task.revision))
+    .sort((a, b) => a.slot - b.slot || (a.id < b.id ? -1 : 1))
+    .flatMap(({ nodeId, slot }) => {
+      const node = nodeId && view.node(nodeId);
+      if (node === undefined || isDown(node)) return [];
+      const volume = mountedName(source, { service, slot }, node);
+      return volume === undefined ? [] : { nodeId: node.id, volume };
     });
 }
 

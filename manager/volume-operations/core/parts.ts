@@ -13,6 +13,7 @@ import { nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { reportOf } from "../../volumes/core/reports.js";
 import { copyOfPart, liveNodeOf, requireHome, untilConnected, volumeOf } from "./copies.js";
 import { listedSnapshots } from "./listing.js";
+import { untilRoomForCopies } from "./room.js";
 import { attempt, change, ordering, perform, type Run, type Situation, type Step } from "./step.js";
 
 /** For the scratch copies of an earlier operation to go, whose room this one may need. */
@@ -30,8 +31,12 @@ export function planParts(run: Run, choose: () => readonly Source[]): Step | und
   if (operation.parts !== undefined) return undefined;
   const unsettled = untilSettled(run);
   if (unsettled !== undefined) return unsettled;
+  const sources = choose();
+  const copied = sources.filter(({ kept }) => kept === undefined);
+  const measuring = untilRoomForCopies(run, copied);
+  if (measuring !== undefined) return measuring;
   const volumes: Volume[] = [];
-  const parts = choose().map(({ kept, key, snapshot }): Part => {
+  const parts = sources.map(({ kept, key, snapshot }): Part => {
     const volume = volumeOf(view, key);
     const former = currentCopy(volume);
     const copy = kept ?? newScratch(run, volume, snapshot);

@@ -1,10 +1,11 @@
 /** What the planner reads, and the steps that it answers with. */
 import { backOffMs } from "../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
+import type { DiskRoom } from "../../../shared/model/disk-room.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { NodeOrder } from "../../../shared/model/volume-orders.js";
-import type { BackupLog, RepositoryFacts } from "../../../shared/records/backups.js";
+import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { Snapshots } from "../../backups/core/snapshots.js";
@@ -36,12 +37,14 @@ export interface Writes {
 
 export type ChangeStep = Extract<Step, { kind: "change" }>;
 
-/** `order` is for a node, and the others are the methods of `BackupStorage`. */
+/** `order`, `room` and `size` are for a node, and the others are the methods of `BackupStorage`. */
 export type Effect = { readonly kind: "close" } | (Call & { readonly nodeId: NodeId });
 
 export type Call =
   | { readonly kind: "order"; readonly order: NodeOrder }
+  | { readonly kind: "room" | "size"; readonly volume?: string }
   | { readonly kind: "set-up" | "list" }
+  | { readonly kind: "stored-size"; readonly snapshot: Snapshot }
   | { readonly kind: "upload"; readonly upload: Upload }
   | { readonly kind: "download" | "verify"; readonly downloads: readonly Download[] }
   | { readonly kind: "overwrite"; readonly overwrite: Overwrite }
@@ -55,6 +58,9 @@ export interface Answer {
   readonly failedChecks?: ReadonlyMap<string, string>;
   readonly expired?: readonly string[];
   readonly copiedBytes?: number;
+  /** Undefined if the node cannot tell. */
+  readonly room?: DiskRoom | undefined;
+  readonly sizeBytes?: number | undefined;
 }
 
 export interface Situation extends PlanningInput<Answer> {

@@ -9,6 +9,7 @@ import { listedSnapshots, listRepository } from "./listing.js";
 import { withSnapshots } from "./log-limits.js";
 import { type Backup, chooseBackups } from "./moments.js";
 import { downloadParts, downloadsOf, planParts } from "./parts.js";
+import { untilRoomForCopies } from "./room.js";
 import { changeOnce, perform, type Run, type Step } from "./step.js";
 
 export function planVerification(run: Run): Step {
@@ -23,7 +24,12 @@ export function planVerification(run: Run): Step {
       planParts(run, choose) ?? downloadParts(run, "verify") ?? conclude(run, downloadsOf(run))
     );
   const downloads = choose().map((backup) => ({ ...backup, into: "" }));
-  return perform(run, "verify", { kind: "verify", nodeId, downloads }) ?? conclude(run, downloads);
+  const loaded = downloads.filter(({ key }) => key !== CLUSTER_BACKUP);
+  return (
+    untilRoomForCopies(run, loaded) ??
+    perform(run, "verify", { kind: "verify", nodeId, downloads }) ??
+    conclude(run, downloads)
+  );
 }
 
 function conclude(run: Run, backups: readonly Backup[]): Step {

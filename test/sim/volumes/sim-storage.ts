@@ -81,6 +81,10 @@ export class SimStorage implements BackupStorage {
     });
   }
 
+  storedBytes(job: StorageJob, { bytes, id }: Snapshot): Promise<number> {
+    return this.#run(job, `measure ${id}`, () => bytes);
+  }
+
   async download(job: StorageJob, downloads: readonly Download[]): Promise<void> {
     for (const backup of await this.#fetch(job, downloads))
       this.#repository.events.emit("downloaded", backup, job.operationId);

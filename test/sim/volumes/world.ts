@@ -20,6 +20,7 @@ import type { Violation } from "../whole/check-context.js";
 import type { Copy, Happenings } from "./facts.js";
 import { type CallConditions, type CallContext, GOOD_CONDITIONS, NodeCalls } from "./node-calls.js";
 import { simulatedNodeVolumes } from "./sim-node-volumes.js";
+import { simulatedRooms } from "./sim-rooms.js";
 import { type SimRepository, SimStorage } from "./sim-storage.js";
 import { VolumeHost } from "./volume-host.js";
 
@@ -38,8 +39,9 @@ export function volumeLoops(
   const own = { ...term, random: term.random.fork("calls") };
   const calls = new NodeCalls(context, manager, own);
   const storage = new SimStorage(context.repository, calls, own);
+  const rooms = simulatedRooms(calls, context.conditions, own);
   return [
-    volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), storage }),
+    volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), rooms, storage }),
     drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkWritesOf }),
   ];
 }

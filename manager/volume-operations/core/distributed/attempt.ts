@@ -5,6 +5,7 @@ import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { NoRoomError } from "../../../backups/core/no-room-error.js";
 import { fail, waitUpTo } from "../../../operations/core/step.js";
 import {
   type DistributedData,
@@ -17,8 +18,8 @@ import {
   type Access,
   checkTasksUseShare,
   describeNoMember,
+  dumpingMembers,
   eligibleNodes,
-  readyMembers,
   writingMembers,
 } from "../distributed-access.js";
 import { change, type Run, type Situation, type Step } from "../step.js";
@@ -52,11 +53,13 @@ export function planAttempt(
 
 /** Plans steps that change no data, so that another task or node can repeat them. */
 export function orElsewhere(attempt: Attempt, plan: () => Step | undefined): Step | undefined {
-  const { nodeId, operation, view } = attempt;
+  const { nodeId, operation, results, view } = attempt;
   try {
     return untilConnected(attempt, nodeId) ?? plan();
   } catch (error) {
     if (!(error instanceof FailedPreconditionError)) throw error;
+    // The members have the same data, and mostly the same disks.
+    if ([...results.values()].some((one) => one.error?.cause instanceof NoRoomError)) throw error;
     const { access, momentMs: _moment, nodeId: _node, ...rest } = operation;
     const node = view.node(nodeId);
     const place = `node ${node ? nodeHostname(node) : nodeId}`;
@@ -70,7 +73,7 @@ function chooseAccess(now: Situation, operation: VolumeOperation, data: Distribu
   const { view } = now;
   const { failures = [] } = operation.access ?? {};
   const hasDump = policyOf(view, data.volume.key)?.policy.dump !== undefined;
-  const members = operation.operation === "backup" ? readyMembers : writingMembers;
+  const members = operation.operation === "backup" ? dumpingMembers : writingMembers;
   const all: readonly Access[] = hasDump
     ? members(view, data)
     : eligibleNodes(view, data).map((node) => ({ node }));

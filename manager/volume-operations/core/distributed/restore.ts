@@ -14,10 +14,11 @@ import { fail, waitUpTo } from "../../../operations/core/step.js";
 import { haveStopped } from "../../../orchestration/orchestrator/core/volume-stops.js";
 import { mountOf, servicesOnShare } from "../../../volumes/core/distributed.js";
 import { untilConnected } from "../copies.js";
-import { readyMembers, writingMembers } from "../distributed-access.js";
+import { memberVolumes, readyMembers, writingMembers } from "../distributed-access.js";
 import { describeKept, end } from "../ending.js";
 import { listedSnapshots, listRepository } from "../listing.js";
 import { backupWarnings, chooseBackups } from "../moments.js";
+import { untilRoomToLoad } from "../room.js";
 import { change, perform, type Step } from "../step.js";
 import { holdIdOf, released } from "../stop.js";
 import { type Attempt, orElsewhere, stepName } from "./attempt.js";
@@ -41,12 +42,13 @@ export function planDistributedRestore(attempt: Attempt): Step {
   if (overwrite !== undefined) return write(attempt, overwrite);
   const listing = orElsewhere(attempt, () => listRepository(attempt, stepName(attempt, "list")));
   if (listing !== undefined) return listing;
-  const { operation } = attempt;
+  const { data, operation, view } = attempt;
   const snapshot = chooseBackup(attempt);
   // A later attempt must not choose the backup that this one is about to take.
   if (operation.snapshotId !== snapshot.id)
     return change({ operation: { ...operation, snapshotId: snapshot.id } });
   return (
+    untilRoomToLoad(attempt, { key: data.volume.key, snapshot }, memberVolumes(view, data)) ??
     untilStopped(attempt) ??
     orElsewhere(attempt, () => keepPresent(attempt, snapshot)) ??
     beginWriting(attempt, snapshot)
@@ -139,7 +141,7 @@ function write(attempt: Attempt, overwrite: Overwrite): Step {
   const writing = perform(attempt, "write", {
     kind: "overwrite",
     nodeId,
-    overwrite: { key, snapshot, target },
+    overwrite: { key, snapshot, target, disks: memberVolumes(view, data) },
   });
   if (writing !== undefined) return writing;
   // A load can keep a task too busy for its checks.

@@ -1,0 +1,73 @@
+/** Runs a load in a task of the real service, whose container cannot be removed to end it. */
+import { childController, whenAborted } from "../../shared/async/signals.js";
+import type { DiskPlace } from "../../shared/model/disk-room.js";
+import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
+import { stoppedForRoom } from "./core/no-room-error.js";
+import { endingProcess, printingProcessId } from "./core/shell-command.js";
+import { AwaitedLine, type HelperCommand, run } from "./helper-commands.js";
+import type { Work } from "./work.js";
+
+export interface Load extends Omit<HelperCommand, "input"> {
+  readonly input: AsyncIterable<Uint8Array>;
+  /** The disks that it fills, also through replication. */
+  readonly disks: readonly DiskPlace[];
+}
+
+/**
+ * A second command ends the load when its own input ends, which also happens if the leader is lost. The end of
+ * the load's input would not do: a load may commit what it has got, or go on to build indexes.
+ * @throws NoRoomError a disk has reached its reserve; what the input or the load throws
+ */
+export async function loadInPlace(
+  work: Work,
+  container: TaskContainer,
+  { disks, input, ...load }: Load,
+): Promise<void> {
+  using stopping = childController(work.signal);
+  const stop = (cause: unknown): void => stopping.abort(cause);
+  for (const disk of disks)
+    work.rooms
+      .untilShort(disk, stopping.signal)
+      .then((shortage) => stop(stoppedForRoom("the load", shortage)), stop);
+
+  const processId = new AwaitedLine(/^\d+\n/);
+  const watching = new AwaitedLine(/^watching\n/);
+  const ended = processId.found
+    .then((id) =>
+      run(work, container, {
+        title: "watching the load",
+        command: endingProcess(id),
+        input: emptyUntil(stopping.signal),
+        awaitedLine: watching,
+      }),
+    )
+    .catch(stop);
+  async function* watchedInput(): AsyncIterable<Uint8Array> {
+    try {
+      await Promise.race([watching.found, ended]);
+      for await (const chunk of input) {
+        stopping.signal.throwIfAborted();
+        yield chunk;
+      }
+    } catch (error) {
+      stop(error);
+      await ended;
+      throw error;
+    }
+  }
+  const command = printingProcessId(load.command);
+  try {
+    await run(work, container, { ...load, command, input: watchedInput(), awaitedLine: processId });
+    // A load of several commands can succeed although one of them was ended.
+    stopping.signal.throwIfAborted();
+  } catch (error) {
+    throw stopping.signal.aborted && !work.signal.aborted ? stopping.signal.reason : error;
+  } finally {
+    stopping.abort();
+  }
+}
+
+// oxlint-disable-next-line require-yield -- only the end of this input has a meaning
+async function* emptyUntil(signal: AbortSignal): AsyncIterable<Uint8Array> {
+  await whenAborted(signal);
+}
