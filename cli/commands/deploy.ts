@@ -29,6 +29,7 @@ export const deployCommand = defineCommand({
       throw new UsageError("the argument names the stack, as -p does: give only one of them");
     const stackName = argument ?? flags["project-name"];
     // Help and completion start faster without what reads Compose files.
+    const { checkRecipes } = await import("../recipes/check-recipes.js");
     const { checkRenamedStack, checkStackName } = await import("../stack/check-stack-name.js");
     const { buildStack, deploy } = await import("../stack/deploy.js");
     const { readProject } = await import("../stack/read-project.js");
@@ -38,6 +39,7 @@ export const deployCommand = defineCommand({
     let built: BuiltStack;
     try {
       const project = readProject(context, flags, reading);
+      checkRecipes(context, project.composePaths, flags);
       if (argument !== undefined) await checkStackName(context, project, flags);
       if (stackName === undefined) await checkRenamedStack(context, project, flags);
       built = await buildStack(context, project, flags);

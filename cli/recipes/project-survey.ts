@@ -1,12 +1,15 @@
-/** Finds where a recipe goes in a project, and which of its names are taken. */
+/** Finds where a recipe goes or is in a project, and which of its names are taken. */
 import { join, resolve } from "node:path";
 
 import type { CommandContext } from "../context.js";
-import { Problems } from "../stack/core/problems.js";
+import { BadValueError } from "../errors.js";
+import { ComposeFileError, Problems } from "../stack/core/problems.js";
 import { entryOf, type YamlNode } from "../stack/core/yaml-tree.js";
-import { type FileChoice, findFiles } from "../stack/find-files.js";
+import { type FileChoice, findFiles, type FoundFiles } from "../stack/find-files.js";
 import { FileLoader } from "../stack/load-files.js";
 import { ProjectFiles } from "../stack/project-files.js";
+import { copiesAmong } from "./recipe-copy.js";
+import type { Recipe } from "./recipes.js";
 
 interface Survey {
   /** The first Compose file, which may not exist yet. */
@@ -32,20 +35,43 @@ export function surveyProject(
   const found = findFiles(choice, new ProjectFiles((path) => context.readText(path), problems));
   const { folder, paths } = found;
   const [original, copy] = [join(recipes, entry), join(folder, entry)];
-  const read = new Set<string>();
-  const files = new ProjectFiles((path) => {
-    read.add(resolve(path));
-    return context.readText(resolve(path) === copy ? original : path);
-  }, problems);
-  const options = { files, problems, keepsVariables: true, activeProfiles: () => [] };
-  const loader = new FileLoader({ ...options, dialect: "compose" });
-  const documents = paths.flatMap((path) => files.documents(path));
-  const own =
-    paths.length === 0 ? [] : namesIn(loader.load({ ...found, documents, includedBy: [] }));
-  const isIncluded = read.has(copy);
+  const readText = (path: string) => context.readText(resolve(path) === copy ? original : path);
+  const files = new ProjectFiles(readText, problems);
+  const own = paths.length === 0 ? [] : namesIn(load(found, files, problems));
+  const isIncluded = files.composePaths.includes(copy);
   const needed = isIncluded ? [] : files.documents(original).flatMap(namesIn);
   const taken = needed.filter((name) => own.includes(name));
   return { file: paths[0] ?? join(folder, "compose.yaml"), folder, isIncluded, taken };
+}
+
+/**
+ * The folders of the project's copies, under whatever names. The Compose file of a copy may be unreadable,
+ * as it is with a conflict.
+ * @throws ComposeFileError, BadValueError
+ */
+export function findCopies(
+  context: Pick<CommandContext, "readText">,
+  choice: FileChoice,
+  recipe: Recipe,
+): string[] {
+  const problems = new Problems();
+  const files = new ProjectFiles((path) => context.readText(path), problems);
+  const found = findFiles(choice, files);
+  try {
+    if (found.paths.length > 0) load(found, files, problems);
+  } catch (error) {
+    const isOfFiles = error instanceof ComposeFileError || error instanceof BadValueError;
+    if (!isOfFiles || copiesAmong(files.composePaths, recipe).length === 0) throw error;
+  }
+  const usualFile = join(found.folder, recipe.name, "compose.yaml");
+  return copiesAmong([...files.composePaths, usualFile], recipe);
+}
+
+function load(found: FoundFiles, files: ProjectFiles, problems: Problems): YamlNode {
+  const options = { files, problems, keepsVariables: true, activeProfiles: () => [] };
+  const loader = new FileLoader({ ...options, dialect: "compose" });
+  const documents = found.paths.flatMap((path) => files.documents(path));
+  return loader.load({ ...found, documents, includedBy: [] });
 }
 
 /** The default network is meant to be shared, and a project's own secret replaces a generated one. */

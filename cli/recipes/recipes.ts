@@ -1,17 +1,26 @@
-/** What `skep add` says about each recipe. Their files are in `deploy/recipes/`. */
+/** What `skep add` knows about each recipe. Their files are in `deploy/recipes/`. */
 import { docsCommand } from "../../shared/model/docs-command.js";
+import { UsageError } from "../errors.js";
+import { POSTGRES_CHANGES } from "./postgres-changes.js";
+import { isPostgresCopy, isPostgresOfFirstRelease } from "./postgres-copies.js";
+import type { RecipeChange } from "./recipe-change.js";
 
-interface Recipe {
+export interface Recipe {
+  readonly name: string;
   readonly usage: string;
   /** For a project that has one of the recipe's names. */
   readonly ifTaken: string;
+  readonly changes: readonly RecipeChange[];
+  /** Recognizes a copy that has no record. */
+  isCopy(folder: string): boolean;
+  /** Whether a copy has the files of the first release, which wrote no record. */
+  isOfFirstRelease(folder: string, recordPath: string): boolean;
 }
 
-export const RECIPES: ReadonlyMap<string, Recipe> = new Map([
-  [
-    "postgres",
-    {
-      usage: `Give each service that uses the database these settings, in the form that its driver expects:
+export const RECIPES: readonly Recipe[] = [
+  {
+    name: "postgres",
+    usage: `Give each service that uses the database these settings, in the form that its driver expects:
 
     environment:
       PGHOST: db
@@ -24,7 +33,17 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map([
 
 A service that lists its networks also needs \`default\`. Then run \`skep deploy\` on a cluster with at least three managers.
 The files are yours to read and to change. ${docsCommand("guides/postgres")} covers backups, upgrades and failures.`,
-      ifTaken: `If that is a database with data, first follow ${docsCommand("guides/postgres moving-a-database-in")}.`,
-    },
-  ],
-]);
+    ifTaken: `If that is a database with data, first follow ${docsCommand("guides/postgres moving-a-database-in")}.`,
+    changes: POSTGRES_CHANGES,
+    isCopy: isPostgresCopy,
+    isOfFirstRelease: isPostgresOfFirstRelease,
+  },
+];
+
+/** @throws UsageError */
+export function recipeNamed(name: string): Recipe {
+  const recipe = RECIPES.find((known) => known.name === name);
+  if (recipe !== undefined) return recipe;
+  const names = RECIPES.map((known) => known.name);
+  throw new UsageError(`there is no recipe "${name}": choose ${names.join(", ")}`);
+}

@@ -17,6 +17,7 @@ import {
 
 import { missingQuotes } from "../../shared/yaml-hints.js";
 import { isNestedTooDeeply } from "../../shared/yaml-nesting.js";
+import { conflictLine, UNRESOLVED_CONFLICT } from "./core/conflict-markers.js";
 import { hasTags } from "./core/merge-tags.js";
 import { ComposeFileError, located, noBreakSpaceHint, Problems } from "./core/problems.js";
 import {
@@ -61,6 +62,10 @@ export function parseYaml(text: string, file: string, problems = new Problems())
     throw new ComposeFileError(`${file} is larger than ${TEXT_LENGTH_MAX / 2 ** 20} MiB`);
   }
   if (isNestedTooDeeply(text)) throw new ComposeFileError(`${file} is nested too deeply`);
+  // Markers can be valid YAML, and otherwise give errors that hide the cause.
+  const conflict = conflictLine(text);
+  if (conflict !== undefined)
+    throw new ComposeFileError(located({ file, line: conflict }, UNRESOLVED_CONFLICT));
   const lineCounter = new LineCounter();
   const reader = new TreeReader(file, lineCounter, problems);
   const documents = parseAllDocuments(text, {

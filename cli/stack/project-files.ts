@@ -18,11 +18,17 @@ export class ProjectFiles {
   readonly #readText: (path: string) => string;
   readonly #problems: Problems;
   readonly #shared = new Map<string, string>();
+  readonly #composePaths = new Set<string>();
   #filesRead = 0;
 
   constructor(readText: (path: string) => string, problems: Problems) {
     this.#readText = readText;
     this.#problems = problems;
+  }
+
+  /** The absolute paths of the Compose files that have been asked for so far. */
+  get composePaths(): string[] {
+    return [...this.#composePaths];
   }
 
   /** One that cannot be read or decoded exists: its error follows when it is used. */
@@ -41,6 +47,7 @@ export class ProjectFiles {
    * @throws ComposeFileError, BadValueError if the file cannot be read
    */
   documents(path: string, label = path === STDIN ? "standard input" : path): YamlNode[] {
+    if (path !== STDIN) this.#composePaths.add(resolve(path));
     return parseYaml(this.#text(path), label, this.#problems);
   }
 

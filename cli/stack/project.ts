@@ -33,6 +33,8 @@ export interface Project {
   readonly readAs: Dialect;
   /** The absolute paths of the merged files; `-` is the standard input. */
   readonly files: readonly string[];
+  /** The absolute paths of all Compose files, also of those that `include` and `extends` name. */
+  readonly composePaths: readonly string[];
   /** The absolute paths of the env files that were named in place of `.env`. */
   readonly envFiles: readonly string[];
   /** The active profiles. */
@@ -106,6 +108,7 @@ export function loadProject(source: FileSource, profiles: readonly string[]): Pr
     name,
     readAs: dialect,
     files: paths.map(absolute),
+    composePaths: files.composePaths,
     envFiles: found.envFiles.map(absolute),
     profiles: activeProfiles(merged),
     serviceKeys: services?.kind === "map" ? [...services.entries.keys()] : [],

@@ -19,6 +19,7 @@ import { parsePublish } from "../../cli/flags/publish.js";
 import { shellWords } from "../../cli/flags/shell-words.js";
 import { inputsOf } from "../../cli/images/core/dockerfile.js";
 import { parseIgnoreRules } from "../../cli/images/core/path-patterns.js";
+import { parseRecord } from "../../cli/recipes/recipe-record.js";
 import { commandWords } from "../../cli/stack/core/command-words.js";
 import { parseEnvFile } from "../../cli/stack/core/env-file.js";
 import { InterpolationError, substitute } from "../../cli/stack/core/interpolate.js";
@@ -281,6 +282,11 @@ export const PARSERS: readonly ParserCase[] = [
     name: "ignore rules",
     parts: `* ** ? [ ] ^ - ( \\ / . ! # a \n`,
     parse: (text) => parseIgnoreRules(text, "file"),
+  },
+  {
+    name: "records of recipes",
+    parts: `skep:␣ 0.4.0 changes:␣ [] content:␣ H4sIAAAAAAAAA6uuBQBDv6ajAgAAAA== | - * ␣ ⏎`,
+    parse: (text) => parseRecord(text, "file"),
   },
   {
     name: "tar archives",

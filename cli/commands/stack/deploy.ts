@@ -13,11 +13,13 @@ export const deployCommand = defineCommand({
   flags: DEPLOY_FLAGS,
   async run(context, { flags, args: [stackName] }) {
     // The other commands for stacks start faster without what reads Compose files.
+    const { checkRecipes } = await import("../../recipes/check-recipes.js");
     const { buildStack, deploy } = await import("../../stack/deploy.js");
     const { readProject } = await import("../../stack/read-project.js");
     const { dockerReport } = await import("../../stack/releases/reports.js");
     const reading = { stackName, dialect: "stack", interpolation: "replace-variables" } as const;
     const project = readProject(context, flags, reading);
+    checkRecipes(context, project.composePaths, flags);
     const built = await buildStack(context, project, flags);
     await deploy(context, built, dockerReport(context, flags));
   },

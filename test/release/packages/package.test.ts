@@ -1,5 +1,6 @@
 // The npm package: installed in the documented ways, and used by an ordinary user.
 import { spawnSync } from "node:child_process";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -73,7 +74,12 @@ test.each(INSTALLATIONS)(
     const options = { cwd: project.path, encoding: "utf8" } as const;
     checked(spawnSync(join(programs, "skep"), ["add", "postgres"], options), "skep add");
     const recipe = fileURLToPath(new URL("../../../deploy/recipes/postgres", import.meta.url));
-    checked(spawnSync("diff", ["-r", recipe, "postgres"], options), "diff");
+    const generated = ["--exclude=.git*", "--exclude=skep-recipe.yaml"];
+    checked(spawnSync("diff", ["-r", ...generated, recipe, "postgres"], options), "diff");
+    // Without its record, an update needs the first release from the package.
+    rmSync(join(project.path, "postgres/skep-recipe.yaml"));
+    const update = ["add", "postgres", "--update"];
+    checked(spawnSync(join(programs, "skep"), update, options), "skep add --update");
     checked(
       spawnSync(join(programs, "skep"), ["docs", "--export", "manual"], options),
       "skep docs",

@@ -1,0 +1,51 @@
+/** What is new in the recipe for PostgreSQL since release 0.4.0, in the words that its users read. */
+import type { RecipeChange } from "./recipe-change.js";
+
+/** Projects store the ids, so an id is never changed or removed once it is released. */
+export const POSTGRES_CHANGES: readonly RecipeChange[] = [
+  {
+    id: "point-in-time",
+    kind: "feature",
+    summary: "The database can be restored as it was at any second, beside the live one.",
+  },
+  {
+    id: "programs-directory",
+    kind: "fix",
+    summary: "The scripts are in programs/, because many .gitignore files drop bin/.",
+  },
+  {
+    id: "etcd-identity",
+    kind: "fix",
+    summary: "A removed member of etcd can no longer join the members that replace it.",
+  },
+  {
+    id: "dump-room",
+    kind: "fix",
+    summary: "Dumps and restores no longer fill the database's disk, and dumps prefer a standby.",
+  },
+  {
+    id: "password-change",
+    kind: "fix",
+    summary: "The password changes with one command, and the application stays up.",
+  },
+  {
+    id: "setup-tried",
+    kind: "fix",
+    summary: "A mistake in setup.sql fails the deployment, instead of a later failover or restore.",
+  },
+  {
+    id: "settings-applied",
+    kind: "fix",
+    summary: "A setting such as max_connections takes effect, or is refused.",
+  },
+  {
+    id: "etcd-stall",
+    kind: "fix",
+    summary: "A short stall of etcd's leader no longer makes a healthy primary step down.",
+  },
+  {
+    id: "collation",
+    kind: "fix",
+    summary: "Moving a database in keeps its collation, or says that the order of rows changes.",
+  },
+];

@@ -1,0 +1,8 @@
+/** An entry in the list of what is new in a recipe. */
+
+export interface RecipeChange {
+  readonly id: string;
+  /** `skep deploy` mentions only the fixes that a project lacks. */
+  readonly kind: "fix" | "feature";
+  readonly summary: string;
+}

@@ -1,0 +1,30 @@
+/** What adding and updating a recipe have in common. */
+import type { CommandContext } from "../context.js";
+import { BadValueError, UsageError } from "../errors.js";
+import type { FileChoice } from "../stack/find-files.js";
+import { STDIN } from "../stack/project-files.js";
+import type { Recipe } from "./recipes.js";
+
+export interface RecipeRequest {
+  readonly recipe: Recipe;
+  readonly choice: FileChoice;
+  /** The folder that has a folder for each recipe. */
+  readonly recipes: string;
+}
+
+export type Surroundings = Pick<
+  CommandContext,
+  "env" | "interrupted" | "readText" | "stderr" | "stdout"
+>;
+
+/** @throws UsageError */
+export function checkRequest({ choice }: RecipeRequest): void {
+  if (choice.files?.includes(STDIN) === true)
+    throw new UsageError("the standard input cannot be changed: name a Compose file");
+}
+
+/** @returns the error to throw, in which a failed system call is no longer a bug */
+export function explainFileError(summary: string, error: unknown): unknown {
+  if (!(error instanceof Error && "syscall" in error)) return error;
+  return new BadValueError(`${summary}: ${error.message}`, { cause: error });
+}
