@@ -16,13 +16,20 @@ RUN mkdir /etc/postgresql-common \
  && rm -rf /var/lib/apt/lists/* \
  && install --directory --owner postgres --group postgres /data
 
+# The locales by which a database may sort its text, besides C.UTF-8. The official image uses en_US.UTF-8.
+ARG LOCALES="en_US.UTF-8"
+RUN for name in $LOCALES; do localedef --inputfile="${name%.*}" --charmap="${name#*.}" "$name" || exit; done
+
 COPY patroni.yaml postgresql.conf setup.sql /etc/db/
 COPY programs/ /usr/local/bin/
 RUN chmod 644 /etc/db/* && chmod 755 /usr/local/bin/* \
  && ln -s db-guard /usr/local/bin/guarded-pg_basebackup \
- && ln -s db-guard /usr/local/bin/guarded-pg_rewind
+ && ln -s db-guard /usr/local/bin/guarded-pg_rewind \
+ && printf '%s\n' 'auth required pam_exec.so expose_authtok quiet /usr/local/bin/db-check-password' \
+      'account required pam_permit.so' > /etc/pam.d/postgresql
 
 ENV PATH=/usr/lib/postgresql/17/bin:/usr/local/bin:/usr/bin LANG=C.UTF-8 \
     PGDATA=/data/postgres PATRONICTL_CONFIG_FILE=/tmp/patroni.json
 USER postgres
+RUN db-check-files
 CMD ["db-start"]

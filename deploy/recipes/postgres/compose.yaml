@@ -21,6 +21,7 @@ services:
     hostname: "db-{{.Task.Slot}}"
     environment:
       DB_NETWORK: *private-network
+      DB_FORMER_PASSWORD_MINUTES: ${DB_FORMER_PASSWORD_MINUTES:-30}
     networks: [db-private, default]
     secrets: [db_password, db_admin_password]
     volumes: ["db-member:/data"]

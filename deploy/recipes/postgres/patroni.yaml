@@ -4,7 +4,7 @@ etcd3: { hosts: ["db-etcd-1:2379", "db-etcd-2:2379", "db-etcd-3:2379"] }
 watchdog: { mode: "off" }
 log: { level: WARNING } # INFO explains each decision, with a line every second
 
-# Read once, when the database is created. Later, change `dcs` with `patronictl edit-config`.
+# A deployment applies a change of `dcs`. The rest is read once, when the database is created.
 bootstrap:
   initdb: [data-checksums, { encoding: UTF8 }]
   post_bootstrap: psql --file=/etc/db/setup.sql --set=database=app
@@ -18,7 +18,6 @@ bootstrap:
     check_timeline: true
     # Synchronous commit decides who may take over, however much was not yet acknowledged.
     maximum_lag_on_failover: 1099511627776
-    postgresql: { parameters: { max_connections: 100 } }
 
 postgresql:
   listen: "*:5432"

@@ -11,15 +11,15 @@ import type { CommandLine } from "../../setup/command-line.js";
 
 const DOCKERFILE = `FROM skep/busybox:1
 COPY stand-in /stand-in
-RUN mkdir -p /usr/local/bin /etc/dpkg/dpkg.cfg.d /data && ln -s /bin /usr/bin \\
+RUN mkdir -p /usr/local/bin /etc/dpkg/dpkg.cfg.d /etc/pam.d /data && ln -s /bin /usr/bin \\
  && echo postgres:x:5432:5432::/data:/bin/sh >>/etc/passwd && chown 5432 /data \\
- && for name in bash apt-get groupadd useradd install pg_dump pg_amcheck; do ln -sf /stand-in /bin/$name; done
+ && for name in bash python3 apt-get groupadd useradd install localedef pg_dump pg_amcheck; do ln -sf /stand-in /bin/$name; done
 `;
 
-/** As `bash`, it replaces the script that it should run. All other programs succeed. */
+/** As `bash` or `python3`, it replaces the script that it should run. All other programs succeed. */
 const STAND_IN = `#!/bin/sh
 name=$(basename "$0")
-[ "$name" != bash ] || name=$(basename "$1")
+case $name in bash | python3) name=$(basename "$1") ;; esac
 mkdir -p /tmp/www-$(id -u) && cd /tmp/www-$(id -u)
 case $name in
   db-start) [ "$(hostname)" != db-1 ] || touch primary; exec httpd -f -p 8008 ;;

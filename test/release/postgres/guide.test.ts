@@ -10,18 +10,15 @@ import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { HOSTS } from "../../e2e/cluster/test-cluster.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { APPLICATION, askAsApplication, inApplication } from "../../postgres/application.js";
+import { blocksOf } from "../../postgres/guide.js";
 import { isReady, RunningDatabase } from "../../postgres/running-database.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { expectSuccess, SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
-const PAGE = readFileSync(new URL("../../../docs/guides/postgres.md", import.meta.url), "utf8");
-
-function blocksOf(title: string, language: "sh" | "yaml"): string[] {
-  const section = PAGE.split(/^#+ /m).find((text) => text.startsWith(title))!;
-  return [...section.matchAll(/^```(\w+)\n([^`]*)```$/gm)].flatMap(([, kind, text]) =>
-    kind === language ? text! : [],
-  );
-}
+/** Prints why a login fails. */
+const LOG_IN_FOREVER = `while sleep 0.5; do
+  PGPASSWORD=$$(cat /run/secrets/db_password) psql -Atc "select 'logged in'"
+done`;
 
 describeWithLab("the guide to PostgreSQL", () => {
   const cluster = useOwnLab({ hosts: 3, managers: 1 });
@@ -43,10 +40,16 @@ describeWithLab("the guide to PostgreSQL", () => {
 
   function addToProject(title: string): void {
     const file = join(database.folder, "compose.yaml");
-    const [project, added] = [readFileSync(file, "utf8"), blocksOf(title, "yaml")[0]!];
-    writeFileSync(
-      file,
-      JSON.stringify({ ...(parse(project) as object), ...(parse(added) as object) }),
+    const project = parse(readFileSync(file, "utf8")) as { services: object };
+    const added = parse(blocksOf(title, "yaml")[0]!) as { services?: object };
+    const services = { ...project.services, ...added.services };
+    writeFileSync(file, JSON.stringify({ ...project, ...added, services }));
+  }
+
+  async function onAllMembers(sql: string): Promise<string[]> {
+    const members = await database.members();
+    return Promise.all(
+      members.map(({ task }) => database.skep("exec", task.ID, "--", "psql", "-Atc", sql)),
     );
   }
 
@@ -125,12 +128,22 @@ describeWithLab("the guide to PostgreSQL", () => {
       expect(await ask("show work_mem")).toBe("5MB");
     });
 
-    test("an error in setup.sql fails the deployment, while the database serves", async () => {
+    test("a mistake in setup.sql fails the deployment before any member is replaced", async () => {
+      const file = join(database.folder, "postgres/setup.sql");
+      const [script, before] = [readFileSync(file, "utf8"), await taskIds()];
+      appendFileSync(file, "create role reader;\n");
+      const { code, stderr } = await database.deploy();
+      writeFileSync(file, script);
+      expect([code, stderr]).toEqual([1, expect.stringContaining("when it runs a second time")]);
+      expect(await taskIds()).toEqual(before);
+    });
+
+    test("setup.sql that fails only on the data fails the deployment, while the database serves", async () => {
       const file = join(database.folder, "postgres/setup.sql");
       const script = readFileSync(file, "utf8");
-      appendFileSync(file, "create extension missing;\n");
+      appendFileSync(file, "select 1 / (to_regclass('orders') is null)::int;\n");
       const { code, stderr } = await database.deploy(["--timeout=90s"]);
-      expect([code, stderr]).toEqual([1, expect.stringContaining('"missing" is not available')]);
+      expect([code, stderr]).toEqual([1, expect.stringContaining("division by zero")]);
       await ask("update orders set item = item");
       writeFileSync(file, script);
       expectSuccess(await database.deploy());
@@ -157,6 +170,24 @@ describeWithLab("the guide to PostgreSQL", () => {
       expect(await ask("select to_regclass('orders')")).toBe("");
       await follow("Backups", 1);
       expect(await ask("table orders")).toBe("honey");
+    });
+
+    test("a second database has its own backups", async () => {
+      appendFileSync(
+        join(database.folder, "postgres/setup.sql"),
+        blocksOf("A second database", "sql")[0]!,
+      );
+      addToProject("A second database");
+      await shell("skep deploy");
+      const inReports = async (sql: string) =>
+        (await inApplication(database, "psql", "-qAtc", sql, "reports")).stdout;
+      await inReports("create table totals as select 7");
+      await shell("skep backup run shop_db-reports; skep backup verify shop_db-reports");
+      await inReports("drop table totals");
+      await ask("create table newer ()");
+      await shell("skep backup restore --yes shop_db-reports");
+      expect(await inReports("table totals")).toBe("7\n");
+      await ask("drop table newer");
     });
 
     test("two empty members wait, until they are told to go on with the third", async () => {
@@ -196,15 +227,40 @@ describeWithLab("the guide to PostgreSQL", () => {
       expect(await ask("select extname from pg_extension")).toContain("pageinspect");
     });
 
-    test("both passwords and a setting of Patroni change in one update", async () => {
-      await followFirstLine("Settings");
-      addToProject("Passwords");
+    test("a limit is raised and lowered on all members, and a value from edit-config stays", async () => {
+      await shell("skep exec db patronictl edit-config --force --pg max_wal_senders=12");
+      await follow("Settings");
+      expect(await onAllMembers("show max_connections")).toEqual(["200", "200", "200"]);
+      await shell("echo 'max_connections = 50' >> postgres/postgresql.conf; skep deploy");
+      expect(await onAllMembers("show max_connections")).toEqual(["50", "50", "50"]);
+      expect(await onAllMembers("show max_wal_senders")).toEqual(["12", "12", "12"]);
+    });
+
+    test("both passwords change while the application logs in, and the former one ends", async () => {
+      const logInWith = async (password: string) => {
+        const command = ["env", `PGPASSWORD=${password}`, "psql", "-Atc", "select current_user"];
+        const { stderr, stdout } = await inApplication(database, ...command);
+        return stdout + stderr;
+      };
+      const former = (await inApplication(database, "cat", "/run/secrets/db_password")).stdout;
+      const project = parse(readFileSync(join(database.folder, "compose.yaml"), "utf8")) as {
+        services: Record<string, object>;
+      };
+      project.services["web"] = { ...APPLICATION, command: ["bash", "-c", LOG_IN_FOREVER] };
+      expectSuccess(await database.deploy([], project));
+
       await follow("Passwords");
       await database.whole();
-      const { stdout } = await inApplication(database, "cat", "/run/secrets/db_password");
-      expect(stdout).toBe(readFileSync(join(database.folder, "db_password.txt"), "utf8"));
-      expect(await ask("select current_user")).toBe("app");
-      expect(await ask("show max_connections")).toBe("200");
+      const log = await database.run(["service", "logs", "shop_web"]);
+      expect(log.stdout).toContain("logged in");
+      expect(log.stdout + log.stderr).not.toContain("authentication failed");
+      expect(await logInWith(former)).toBe("app\n");
+      expect(await logInWith("wrong")).toContain("authentication failed");
+      await shell("skep exec db patronictl reload --force db | grep -c 'Reload request' | grep 3");
+
+      await follow("Passwords", 1);
+      expect(await logInWith(former)).toContain("password authentication failed");
+      expect(await ask("select system_user")).toBe("scram-sha-256:app");
     });
   });
 });

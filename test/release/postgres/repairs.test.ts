@@ -111,6 +111,9 @@ describeWithLab("the database", () => {
       expect(await database.sql(slot)).toBe("lost");
       await database.sql("alter system reset max_slot_wal_keep_size");
       await cluster.lab.on(absent.host);
+      await eventuallyPasses(async () => {
+        expect(await database.sql(slot)).toBe("reserved");
+      }, SET_UP_TIMEOUT_MS);
     });
 
     test("after a power failure has left half a clone", async () => {
