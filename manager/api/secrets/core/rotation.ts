@@ -11,6 +11,7 @@ import { routeTexts } from "../../../../shared/model/route.js";
 import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../../shared/model/secret.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { isDatabase } from "../../../orchestration/orchestrator/core/updater/awaited-database.js";
 import { allReleases } from "../../../releases/core/read-releases.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -107,6 +108,7 @@ function versionNumber({ spec: { Name: fullName = "" } }: StoredFile, name: stri
 }
 
 export interface Users {
+  /** Databases come first, because the updates of the others wait only for one that has begun. */
   readonly services: readonly Service[];
   /** These jobs are not updated, because that would run them again. */
   readonly outdatedJobs: readonly Service[];
@@ -131,8 +133,10 @@ export function usersOf(
       ? []
       : [{ service, isOutdated: used.some(({ id }) => id !== current?.id) }];
   });
+  const updated = users.map(({ service }) => service).filter((service) => !runsOnUpdate(service));
+  const databases = updated.filter((service) => isDatabase(view, service));
   return {
-    services: users.filter(({ service }) => !runsOnUpdate(service)).map(({ service }) => service),
+    services: [...databases, ...updated.filter((service) => !databases.includes(service))],
     outdatedJobs: users
       .filter(({ service, isOutdated }) => runsOnUpdate(service) && isOutdated)
       .map(({ service }) => service),

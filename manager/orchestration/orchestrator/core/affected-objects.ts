@@ -4,6 +4,7 @@
  */
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
+import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { listRecords, recordChange } from "../../../records/core/read-records.js";
@@ -13,6 +14,8 @@ import { servicesOnShare } from "../../../volumes/core/distributed.js";
 import { VolumeIndex } from "../../../volumes/core/volume-index.js";
 import { affectsEligibility, waitsForNetwork } from "./node-eligibility.js";
 import { isRefused, slotKey, tasksOfSlot } from "./slot.js";
+import { isDatabase } from "./updater/awaited-database.js";
+import { isUpdateInProgress } from "./updater/update-settings.js";
 import { holdsOfTasks } from "./volume-stops.js";
 
 /** Objects to reconcile. */
@@ -33,7 +36,8 @@ export function affectedBy(
   switch (event.type) {
     case "service": {
       const service = event.after ?? event.before;
-      return service === undefined ? NONE : { services: [service.id], nodes: [] };
+      if (service === undefined) return NONE;
+      return { services: [service.id, ...possibleClients(event.before, view)], nodes: [] };
     }
     case "task":
       return affectedByTask(event.before, event.after, view, followsReadiness);
@@ -62,6 +66,15 @@ export function allObjects(view: StoreView): AffectedObjects {
     services: [...new Set([...existing, ...oneOffs, ...view.servicesWithTasks()])],
     nodes: view.nodes().map((node) => node.id),
   };
+}
+
+/** Any update may wait for that of a database: see `awaited-database.ts`. */
+function possibleClients(changed: Service | undefined, view: StoreView): ServiceId[] {
+  if (changed === undefined || !isDatabase(view, changed)) return [];
+  return view
+    .services()
+    .filter(({ update }) => isUpdateInProgress(update))
+    .map(({ id }) => id);
 }
 
 function affectedByTask(

@@ -13,6 +13,8 @@ import type { MissingPrimary } from "./missing-primary.js";
 import type { SlotProgress } from "./slot-progress.js";
 import { isRollback, isUpdateInProgress, type UpdateSettings } from "./update-settings.js";
 
+export const IN_PROGRESS = "update in progress";
+
 export type UpdateDecision =
   /** Nothing to update, or the update is paused. */
   | { readonly kind: "none" }
@@ -140,7 +142,7 @@ export function progressAfter(
   const rollback = isRollback(update);
   switch (decision.kind) {
     case "start":
-      return { state: "updating", message: "update in progress", startedAtMs: atMs };
+      return { state: "updating", message: IN_PROGRESS, startedAtMs: atMs };
     case "complete":
       return rollback
         ? {

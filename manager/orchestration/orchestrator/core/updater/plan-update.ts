@@ -6,7 +6,7 @@
  */
 import { withoutDefaultOrder } from "../../../../../shared/model/default-order.js";
 import type { TaskId } from "../../../../../shared/model/ids.js";
-import { isUpdatePaused, type Service } from "../../../../../shared/model/service.js";
+import { isUpdatePaused, type Service, serviceName } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { aliasConflict } from "../../../../store/core/alias-conflict.js";
@@ -17,8 +17,14 @@ import { passVolumesOn } from "../inherited-volumes.js";
 import { isOccupied } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
 import type { Slot, SlotKey } from "../slot.js";
+import { awaitedDatabase } from "./awaited-database.js";
 import { describeObstacle, describeRejection } from "./describe-obstacle.js";
-import { evaluateUpdate, progressAfter, type UpdateDecision } from "./evaluate-update.js";
+import {
+  evaluateUpdate,
+  IN_PROGRESS,
+  progressAfter,
+  type UpdateDecision,
+} from "./evaluate-update.js";
 import { missingPrimary } from "./missing-primary.js";
 import { nextSlots, type SlotState } from "./next-slots.js";
 import { firstSeenMs, isOutdated, slotProgress } from "./slot-progress.js";
@@ -42,6 +48,8 @@ export interface UpdatePlan {
   readonly settledTimes: SettledTimes;
   readonly wakeInMs?: number;
 }
+
+const WAITS_UNTIL = "update waits until";
 
 const NOTHING: UpdatePlan = {
   actions: [],
@@ -82,7 +90,35 @@ export function planUpdate(
       describeRejection: (task) => describeRejection(context.view, task),
     },
   );
-  return executeDecision(decision, { states, context, rules, settledTimes, waiting });
+  const input = { states, context, rules, settledTimes, waiting };
+  if (decision.kind !== "start" && decision.kind !== "continue")
+    return executeDecision(decision, input);
+  const database = awaitedDatabase(context.view, context.service);
+  return database ? waitForDatabase(database, input) : executeDecision(decision, input);
+}
+
+/** Replaces no task. The end of the database's update has the service planned again. */
+function waitForDatabase(database: Service, input: UpdateInput): UpdatePlan {
+  const { service, time } = input.context;
+  const name = serviceName(database.frame);
+  if (isUpdatePaused(database.update)) {
+    const message = `update paused because ${name} has not got the new version of their shared secret`;
+    return executeDecision({ kind: "pause", message }, input);
+  }
+  const begun = isUpdateInProgress(service.update)
+    ? service.update
+    : progressAfter({ kind: "start" }, undefined, time.atMs);
+  const message = `${WAITS_UNTIL} ${name} has the new version of their shared secret`;
+  const plan = { ...NOTHING, settledTimes: input.settledTimes };
+  if (begun.message !== IN_PROGRESS) return plan;
+  const update = { ...begun, message };
+  return { ...plan, actions: [{ kind: "observe-update", basis: service.version, update }] };
+}
+
+/** The action that takes back the message of `waitForDatabase`. */
+function endOfWait({ update, version }: Service): Action[] {
+  if (update?.message.startsWith(WAITS_UNTIL) !== true) return [];
+  return [{ kind: "observe-update", basis: version, update: { ...update, message: IN_PROGRESS } }];
 }
 
 function serviceAfterFailure({ service }: ServiceContext, rules: UpdateSettings): Service {
@@ -142,7 +178,11 @@ function executeDecision(decision: UpdateDecision, input: UpdateInput): UpdatePl
     }
     case "continue": {
       const advance = replaceNext(input);
-      return { ...advance, ...earliestWakeUp(advance.wakeInMs, decision.wakeInMs) };
+      return {
+        ...advance,
+        actions: [...endOfWait(service), ...advance.actions],
+        ...earliestWakeUp(advance.wakeInMs, decision.wakeInMs),
+      };
     }
     case "pause": {
       const update = progressAfter(decision, service.update, time.atMs);
