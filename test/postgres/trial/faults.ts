@@ -29,9 +29,10 @@ export interface Fault {
   /**
    * `host`: the other two are whole, so their writers must resume while it lasts. `link`: no host is
    * clearly at fault, so some writers may have to wait for the repair. `verdict`: no member is
-   * harmed, so the writers of the other two must resume even during an update.
+   * harmed, so the writers of the other two must resume even during an update. `nothing`: outside of
+   * an update, the primary must not even restart.
    */
-  readonly breaks: "verdict" | "host" | "link" | "all";
+  readonly breaks: "nothing" | "verdict" | "host" | "link" | "all";
   inject(scene: Scene): Promise<Repair>;
 }
 
@@ -48,6 +49,17 @@ const REVOKE_LEASE = `
   lease=$(etcdctl get /service/db/leader --write-out=json | jq -e '.kvs[0].lease') &&
     etcdctl lease revoke "$(printf %x "$lease")"
 `;
+
+/** It fails unless the directory is on a disk of its own, and that disk is full afterwards. */
+const FILL_DISK = `
+  findmnt --noheadings --output SOURCE --target "$1" | grep -q ^/dev/loop || exit
+  fallocate --length 1T "$1/filler"
+  [ "$(stat --file-system --format %a "$1")" = 0 ]
+`;
+
+/** etcd elects another leader after one to two seconds. */
+const STALL_MIN_MS = 1_500;
+const STALL_MAX_MS = 2_900;
 
 export const CUT: Fault = {
   name: "cut",
@@ -107,7 +119,41 @@ export const FAULTS: readonly Fault[] = [
       return () => Promise.all([mend(), unblock()]);
     },
   },
+  { name: "stalls of etcd's members", breaks: "nothing", inject: stallEtcd },
+  { name: "full disk", breaks: "link", inject: ({ lab, target }) => fillDisks(lab, [target]) },
+  {
+    name: "full disks of all hosts",
+    breaks: "link",
+    inject: ({ lab, others, target }) => fillDisks(lab, [target, ...others]),
+  },
 ];
+
+/** Stalls one member after the other, so each round hits the leader at least once. */
+async function stallEtcd({ lab, others, random, target }: Scene): Promise<Repair> {
+  const round = [target, ...others];
+  let stalls = 0;
+  for (const host of [...round, ...round, ...round]) {
+    const members = processesOn(lab, host).filter(({ argv }) => argv[0] === "etcd");
+    for (const { pid } of members) sendSignal(pid, "SIGSTOP");
+    await sleep(STALL_MIN_MS + random.below(STALL_MAX_MS - STALL_MIN_MS));
+    for (const { pid } of members) sendSignal(pid, "SIGCONT");
+    stalls += members.length;
+    await sleep(2_000);
+  }
+  if (stalls === 0) throw new Error("no process of etcd was found");
+  return () => undefined;
+}
+
+async function fillDisks(lab: Laboratory, hosts: readonly string[]): Promise<Repair> {
+  const onEach = (script: string): Promise<string[]> =>
+    Promise.all(
+      hosts.map((host) =>
+        runProgram(lab.commandFor(host, ["sh", "-c", script, "sh", lab.host(host).dockerData])),
+      ),
+    );
+  await onEach(FILL_DISK);
+  return () => onEach('rm "$1/filler"');
+}
 
 async function cutPower(lab: Laboratory, hosts: readonly string[]): Promise<Repair> {
   await lab.cutPower(hosts);
@@ -161,8 +207,13 @@ async function splitStandbys(scene: Scene): Promise<Repair> {
   };
 }
 
-/** Pids on this machine. */
 function patroniOn({ lab, target }: Scene): number[] {
-  const ofHost = processes(new LabCgroups(labName(lab.dir)).pids([target]));
-  return ofHost.filter(({ argv }) => argv[1]?.endsWith("patroni")).map(({ pid }) => pid);
+  return processesOn(lab, target)
+    .filter(({ argv }) => argv[1]?.endsWith("patroni"))
+    .map(({ pid }) => pid);
+}
+
+/** With their pids on this machine. */
+function processesOn(lab: Laboratory, host: string): ReturnType<typeof processes> {
+  return processes(new LabCgroups(labName(lab.dir)).pids([host]));
 }

@@ -31,7 +31,8 @@ const AMBIGUOUS_MAX_MS = 25_000;
 /**
  * Prints a line for each fault.
  * @param lab three managers with `data: "ext4"`
- * @throws at the first fault after which a row is lost, or a member or a writer does not return
+ * @throws at the first fault after which a row is lost, a member or a writer does not return, or a stall
+ * has changed the primary
  */
 export async function runTrial(lab: Laboratory, options: TrialOptions): Promise<void> {
   const { faults, seed, stack } = options;
@@ -57,6 +58,7 @@ export async function runTrial(lab: Laboratory, options: TrialOptions): Promise<
 async function runFault(trial: Trial, plan: PlannedFault): Promise<string> {
   const { database, writers } = trial;
   const scene = await aim(trial, plan);
+  const primaryBefore = await startAndTimeline(database);
   await beginUpdate(trial, plan);
   const beganMs = Date.now();
   const repair = await plan.fault.inject(scene);
@@ -72,6 +74,9 @@ async function runFault(trial: Trial, plan: PlannedFault): Promise<string> {
   const lost = lostRows(record, rows.split("\n"));
   if (lost.length > 0)
     throw new Error(`${lost.length} acknowledged rows are lost, such as ${lost[0]}`);
+  const mustStay = plan.fault.breaks === "nothing" && plan.update === undefined;
+  if (mustStay && (await startAndTimeline(database)) !== primaryBefore)
+    throw new Error("the primary was restarted or replaced");
   const elsewhere = record.filter(({ row }) => !row.startsWith(`${scene.target}/`));
   const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
   return [
@@ -82,6 +87,12 @@ async function runFault(trial: Trial, plan: PlannedFault): Promise<string> {
     `primary on ${(await database.primary()).host}`,
     `all ${record.length} rows kept`,
   ].join(", ");
+}
+
+/** Changes with each restart and each promotion. */
+function startAndTimeline(database: RunningDatabase): Promise<string> {
+  const query = "select pg_postmaster_start_time(), left(pg_walfile_name(pg_current_wal_lsn()), 8)";
+  return eventually("the primary's start and timeline", () => database.sql(query));
 }
 
 async function aim(trial: Trial, { aim: role, random }: PlannedFault): Promise<Scene> {
@@ -137,7 +148,7 @@ async function endure(
   { others, writers }: Scene,
   { briefMs, fault, update }: PlannedFault,
 ): Promise<void> {
-  if (fault.breaks === "all") return;
+  if (fault.breaks === "all" || fault.breaks === "nothing") return;
   const untilMs = Date.now() + AMBIGUOUS_MAX_MS;
   await sleep(briefMs ?? LASTS_MIN_MS);
   if (briefMs !== undefined) return;
