@@ -47,19 +47,12 @@ test("limits the group, follows the host's size, and repairs a changed limit", a
   const files = ["memory.max", "pids.max", "cpu.weight"];
   expect(files.map((file) => read(`${GROUP}/${file}`))).toEqual([588 * MIB, 6_000, 50]);
   write("sys/fs/cgroup/memory.max", 512 * MIB);
-  await after(60_000);
+  await after(5_000);
   expect(protection.describe({})).toEqual({
     Resources: { MemoryBytes: 512 * MIB },
     Protection: { OfferedBytes: 256 * MIB },
   });
   write(`${GROUP}/memory.max`, "max");
-  await after(5_000);
-  expect(read(`${GROUP}/memory.max`)).toBe(256 * MIB);
-});
-
-test("a new container makes it follow the host's size sooner", async () => {
-  write("sys/fs/cgroup/memory.max", 512 * MIB);
-  protection.confine(assign("web"));
   await after(5_000);
   expect(read(`${GROUP}/memory.max`)).toBe(256 * MIB);
 });

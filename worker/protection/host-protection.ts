@@ -35,8 +35,6 @@ import { WatchedContainers } from "./watched-containers.js";
 /** Above Docker's -500 and the -900 of `skepd`. */
 const ESSENTIAL_SCORE = -400;
 const RETRY_MS = 30_000;
-/** A host is rarely resized while it runs, and its size takes many files to read. A new container also causes a reading. */
-const HOST_PERIOD_MS = 60_000;
 
 export interface ProtectionSettings {
   /** The value of `--task-cgroup`. */
@@ -57,14 +55,10 @@ export interface HostProtectionOptions extends ProtectionSettings {
   readonly logger: Logger;
 }
 
-interface HostReading {
+interface Plan extends Budget {
+  readonly location: GroupLocation;
   readonly host: HostSize;
   readonly limitsMemory: boolean;
-  readonly readAtMs: number;
-}
-
-interface Plan extends Budget, HostReading {
-  readonly location: GroupLocation;
 }
 
 export class HostProtection implements Confiner {
@@ -76,7 +70,6 @@ export class HostProtection implements Confiner {
   #located: LocatedGroup | undefined;
   /** Undefined on a host without the group. */
   #plan: Plan | undefined;
-  #reading: HostReading | undefined;
   #promise = NO_PROMISE;
   #storedPromise = NO_PROMISE;
   #failure: { readonly reason: string; readonly retryMs: number } | undefined;
@@ -109,7 +102,6 @@ export class HostProtection implements Confiner {
       controllers: kernel.controllers(),
       ownPaths: kernel.cgroupsOf("self"),
     });
-    this.#reading = undefined;
     this.#updatePlan();
     this.#nextPlanMs = 0;
     this.#wakeup.wake();
@@ -117,7 +109,6 @@ export class HostProtection implements Confiner {
 
   confine({ taskId, template }: Pick<TaskRun, "taskId" | "template">): Confinement {
     this.#containers.created(taskId);
-    this.#reading = undefined;
     // Where systemd could not lower this daemon's score, a container with a low score would not start.
     const mayLowerScores = this.#options.kernel.oomScoreOf("self") < 0;
     if (this.#plan === undefined) return {};
@@ -186,29 +177,22 @@ export class HostProtection implements Confiner {
   }
 
   #updatePlan(): void {
-    const { clock, reserveBytes, tasks } = this.#options;
+    const { clock, kernel, reserveBytes, tasks } = this.#options;
     const location = this.#located?.location;
     if (location === undefined) {
       this.#plan = undefined;
       return;
     }
-    this.#reading = this.#readHost(location);
-    const { host } = this.#reading;
+    const host = kernel.hostSize(location.path);
     const usualOfferBytes = budgetOf(host, reserveBytes).offeredBytes;
     const placedBytes = placedMemoryBytes(tasks());
     this.#promise = nextPromise(this.#promise, { placedBytes, usualOfferBytes }, clock.wallMs());
     const budget = budgetOf(host, reserveBytes, this.#promise.bytes);
-    this.#plan = { ...budget, ...this.#reading, location };
-  }
-
-  #readHost(location: GroupLocation): HostReading {
-    const { clock, kernel } = this.#options;
-    const last = this.#reading;
-    if (last !== undefined && clock.nowMs() - last.readAtMs < HOST_PERIOD_MS) return last;
-    return {
-      host: kernel.hostSize(location.path),
+    this.#plan = {
+      ...budget,
+      host,
+      location,
       limitsMemory: kernel.controllers().includes("memory"),
-      readAtMs: clock.nowMs(),
     };
   }
 
