@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import { describeFailedCheck } from "../../../shared/model/container-health.js";
-import { maskVariables } from "../../../shared/model/mask-variables.js";
+import { maskOutput } from "../../agent/output-mask.js";
 import type { TaskObservation } from "../core/observation.js";
 import { type ContainerInspect, hasChanged, observationOf } from "./container-state.js";
 import { descriptionOf } from "./engine-description.js";
@@ -152,7 +152,7 @@ test.each<[string, string, TaskObservation, boolean]>([
 function reportedOutput(observed: TaskObservation): string | undefined {
   if (observed.kind !== "running") return undefined;
   const check = observed.failedCheck!;
-  return describeFailedCheck(check.exitCode, maskVariables(check.output, check.variables));
+  return describeFailedCheck(check.exitCode, maskOutput(check.output, check.variables, undefined));
 }
 
 test.each([
