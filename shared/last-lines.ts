@@ -1,8 +1,8 @@
 /** The last output of a failed task, as commands print it and releases store it. */
 import type { ContainerSpec } from "./docker-api/container-spec.js";
-import { maskVariables, variablesToMask } from "./model/mask-variables.js";
+import { maskVariables } from "./model/mask-variables.js";
 import { printable, withoutColours } from "./printable-text.js";
-import { type SecretReader, storedSecretsToMask } from "./secrets-to-mask.js";
+import { containerValuesToMask, type SecretReader } from "./secrets-to-mask.js";
 
 export const LAST_LINES_COUNT = 10;
 const LINE_CHARACTERS_MAX = 400;
@@ -35,8 +35,7 @@ export function maskedLines(task: Omit<FailedTask, "cause">): string[] {
 
 /** A variable may repeat the name of the stack or the service, which is no secret. */
 function variablesOf({ container, service, state }: Omit<FailedTask, "cause">): string[] {
-  const secrets = state === undefined ? [] : storedSecretsToMask(state, container);
-  return [...secrets, ...variablesToMask(container)].filter(
+  return containerValuesToMask(state, container).filter(
     (entry) => !service.includes(entry.replace(/^[^=]*=/, "")),
   );
 }

@@ -1,6 +1,7 @@
 /** The secrets of a task in the form that `maskVariables` takes: as variables without a name. */
 import type { ContainerSpec } from "./docker-api/container-spec.js";
 import type { SecretId } from "./model/ids.js";
+import { variablesToMask } from "./model/mask-variables.js";
 import type { Secret } from "./model/secret.js";
 
 export interface SecretReader {
@@ -24,4 +25,17 @@ export function storedSecretsToMask(
 ): string[] {
   const secrets = container?.Secrets?.map(({ SecretID }) => state.secret(SecretID as SecretId));
   return secretsToMask(secrets?.filter((secret) => secret !== undefined));
+}
+
+/**
+ * The secrets and variables of a container, and the passwords in commands that run there.
+ * @param state undefined outside a manager, where the secrets cannot be read
+ */
+export function containerValuesToMask(
+  state: SecretReader | undefined,
+  container: ContainerSpec | undefined,
+  ...commands: (readonly string[])[]
+): string[] {
+  const secrets = state === undefined ? [] : storedSecretsToMask(state, container);
+  return [...secrets, ...variablesToMask(container, ...commands)];
 }

@@ -1,9 +1,9 @@
 /** Commands in the containers of helpers and tasks, and what their failures say. */
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { maskVariables, variablesToMask } from "../../shared/model/mask-variables.js";
+import { maskVariables } from "../../shared/model/mask-variables.js";
 import { printable } from "../../shared/printable-text.js";
-import { storedSecretsToMask } from "../../shared/secrets-to-mask.js";
+import { containerValuesToMask } from "../../shared/secrets-to-mask.js";
 import {
   execInTask,
   type ExecOptions,
@@ -135,8 +135,5 @@ export function valuesToMask(
   { ContainerSpec }: TaskSpec,
   command: string,
 ): string[] {
-  return [
-    ...storedSecretsToMask(store.committed, ContainerSpec),
-    ...variablesToMask(ContainerSpec, [command]),
-  ];
+  return containerValuesToMask(store.committed, ContainerSpec, [command]);
 }
