@@ -54,12 +54,10 @@ export class ProbedContainers {
       if (status === undefined || status < (probe.failsFrom ?? 400)) return undefined;
       return { reason: "http-status", detail: `it answers ${status}`, status };
     };
-    const assignment = { task, template };
     const watch = startChecks(
       { clock, engine: { prober: () => prober }, logger: testLogger },
       {
-        assignment,
-        latestAssignment: () => assignment,
+        assignment: () => ({ task, template }),
         container: RUNNING,
         reported: task.status,
         onChange,

@@ -33,9 +33,8 @@ interface CheckPorts {
 }
 
 interface CheckOptions {
-  readonly assignment: Assignment;
-  /** A later assignment of the task may bring its secrets. */
-  readonly latestAssignment: () => Assignment | undefined;
+  /** Returns the task's latest assignment, because a later one may bring its secrets. */
+  readonly assignment: () => Assignment;
   readonly container: Pick<ProbedTask, "containerId" | "pid">;
   readonly reported: TaskStatus;
   readonly onChange: () => void;
@@ -53,7 +52,7 @@ export function startChecks(
   options: CheckOptions,
   parent: AbortSignal,
 ): TaskChecks | undefined {
-  const { task, template } = options.assignment;
+  const { task, template } = options.assignment();
   const { prober } = ports.engine;
   if (!template || task.desired === "complete" || prober === undefined) return undefined;
   const wanted = {
@@ -93,7 +92,7 @@ class RunningChecks implements TaskChecks {
     this.#context = context;
     this.#roleCheck = role;
     this.#controller = childController(parent);
-    this.#routes = new RouteCheck(this.#proberFor([]), routes, assignment.task, reported);
+    this.#routes = new RouteCheck(this.#proberFor([]), routes, assignment().task, reported);
     if (readiness !== undefined) {
       this.#readiness = new ReadinessTracker(readiness, reported);
       this.#track(readiness, this.#readiness);
@@ -162,24 +161,24 @@ class RunningChecks implements TaskChecks {
       } catch (error) {
         // That says nothing about the task, which may well serve while its engine is away.
         if (error !== signal.reason && !(error instanceof EngineUnavailableError))
-          logger.warn({ taskId: assignment.task.id, error }, "cannot check a task");
+          logger.warn({ taskId: assignment().task.id, error }, "cannot check a task");
         await pause(clock, retryMs, signal);
       }
     }
   }
 
   #proberFor(probes: Check["probes"]): Prober {
-    const { assignment, container, latestAssignment, prober } = this.#context;
+    const { assignment, container, prober } = this.#context;
     const commands = probes
       .filter((probe) => probe.kind === "command")
       .map((probe) => probe.command);
-    const variables = variablesToMask(assignment.template?.template.ContainerSpec, ...commands);
+    const variables = variablesToMask(assignment().template?.template.ContainerSpec, ...commands);
     return prober({
-      taskId: assignment.task.id,
+      taskId: assignment().task.id,
       containerId: container.containerId,
       pid: container.pid,
-      address: routedAddress(assignment),
-      mask: (output) => maskOutput(output, variables, latestAssignment()),
+      address: routedAddress(assignment()),
+      mask: (output) => maskOutput(output, variables, assignment()),
     });
   }
 }

@@ -193,8 +193,7 @@ export class TaskRunner {
     this.#checks = undefined;
     if (!isChecked || assignment === undefined) return;
     const options = {
-      assignment,
-      latestAssignment: () => this.#assignment,
+      assignment: () => this.#assignment ?? assignment,
       container,
       reported,
       onChange: () => this.trigger(),
