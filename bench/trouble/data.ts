@@ -70,6 +70,28 @@ export const UNVERIFIED_BACKUP: Trouble = {
   },
 };
 
+export const FAILING_ARCHIVE: Trouble = {
+  kind: "backup.archive",
+  subject: "journal@replicated",
+  async run(site, trial) {
+    const report = (problem: string): string =>
+      site.write("archive", JSON.stringify({ address: "s3:x", database: "1", spans: [], problem }));
+    report("no route to host");
+    const commands = {
+      dump: "echo",
+      load: "cat",
+      archive: "mkdir -p /site/asked; cat /site/archive #",
+    };
+    await createWithPolicy(site, "journal", {
+      ...commands,
+      replicated: "true",
+      archive_secret: "none",
+    });
+    await trial.notice(await site.markedAtMs("asked"));
+    report("");
+  },
+};
+
 export const EXPIRING_ROUTE: Trouble = {
   kind: "certificate.route",
   subject: "own.test",

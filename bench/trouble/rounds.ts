@@ -4,6 +4,7 @@ import { EXPIRING_ROOT, GROWING_DISK, STUCK_BACKUP } from "./ageing.js";
 import {
   EXPIRING_CLIENT,
   EXPIRING_ROUTE,
+  FAILING_ARCHIVE,
   FAILING_BACKUP,
   NO_REPOSITORY,
   UNVERIFIED_BACKUP,
@@ -39,6 +40,7 @@ const MAIN: Rounds = [
   [
     FAILING_BACKUP,
     UNVERIFIED_BACKUP,
+    FAILING_ARCHIVE,
     shortageOf("space", "host2"),
     shortageOf("inodes", "host3"),
     NO_SPARE_MANAGER,
@@ -49,7 +51,7 @@ const MAIN: Rounds = [
 ];
 const AGEING: Rounds = [[GROWING_DISK], [STUCK_BACKUP], [EXPIRING_ROOT]];
 
-export const NEED_REPOSITORY = [FAILING_BACKUP, UNVERIFIED_BACKUP, STUCK_BACKUP];
+export const NEED_REPOSITORY = [FAILING_ARCHIVE, FAILING_BACKUP, UNVERIFIED_BACKUP, STUCK_BACKUP];
 
 /**
  * @param kinds such as `node`, `node.disk` or `node.disk.inodes`; undefined selects all

@@ -34,6 +34,7 @@ import type { ApiHost } from "./api-host.js";
 import { AuditRecorder } from "./audit/audit-recorder.js";
 import { serveAudit } from "./audit/audit-routes.js";
 import { RequestAudit } from "./audit/request-audit.js";
+import { serveArchives } from "./backups/archive-routes.js";
 import { serveBackups } from "./backups/backup-routes.js";
 import { serveRestore } from "./backups/restore-routes.js";
 import { serveCertificateRetry } from "./certificates/retry-certificates.js";
@@ -287,4 +288,5 @@ function serveSubjects(app: FastifyInstance, context: ApiContext): void {
   serveSecretsAndConfigs(app, context);
   serveVolumes(app, context);
   serveBackups(app, context);
+  serveArchives(app, context);
 }

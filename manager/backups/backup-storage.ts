@@ -1,8 +1,16 @@
 /** The port through which operations reach the repository. It decides nothing, and writes no record of a volume. */
 import type { NodeId } from "../../shared/model/ids.js";
-import type { Snapshot } from "../../shared/records/backups.js";
+import type { Archive, Snapshot } from "../../shared/records/backups.js";
 import type { Snapshots } from "./core/snapshots.js";
-import type { Download, Overwrite, Upload, Uploaded } from "./core/transfers.js";
+import type {
+  ArchiveRestore,
+  Download,
+  Member,
+  Overwrite,
+  Restored,
+  Upload,
+  Uploaded,
+} from "./core/transfers.js";
 
 export interface StorageJob {
   /** The calls of one operation follow each other, and share their helper services until `close`. */
@@ -34,6 +42,14 @@ export interface BackupStorage {
    * @returns by key, why a backup has failed its check; it throws if that could not be found out
    */
   verify(job: StorageJob, downloads: readonly Download[]): Promise<ReadonlyMap<string, string>>;
+  /** Loads the dump in a copy of the service, which goes on running as a helper of the operation. */
+  restoreDump(job: StorageJob, download: Download): Promise<Restored>;
+  /** As `restoreDump`, from the archive. */
+  restoreArchive(job: StorageJob, restore: ArchiveRestore): Promise<Restored>;
+  /** It needs no operation, and leaves nothing to close. @returns undefined if the archive is off */
+  readArchive(job: StorageJob, primary: Member): Promise<Archive | undefined>;
+  /** Resolves once the archive has all commits so far. */
+  flushArchive(job: StorageJob, primary: Member): Promise<void>;
   /** The ids that the rules of `keep` would remove, each lineage by itself. It removes nothing. */
   expired(job: StorageJob, key: string, keep: readonly string[]): Promise<readonly string[]>;
   /** Removes snapshots and their data. It locks the repository, so it fails while an upload runs. */

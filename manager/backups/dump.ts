@@ -10,6 +10,7 @@ import type { StoreView } from "../store/core/view.js";
 import { findVolume } from "../volumes/core/read-volumes.js";
 import { tasksOfVolume } from "../volumes/core/volume-users.js";
 import { commandsOf } from "./core/policy-commands.js";
+import { findRestoredCopy } from "./core/restored-copy.js";
 import { shellCommand, whileInputIsOpen } from "./core/shell-command.js";
 import { CONTENT_PATHS } from "./core/snapshots.js";
 import type { Overwrite, Upload, Uploaded } from "./core/transfers.js";
@@ -32,7 +33,10 @@ export async function uploadDump(
   const { dump, service } = commandsOf(view, key, work.nodeId) ?? {};
   if (dump === undefined || service === undefined)
     throw new FailedPreconditionError("its dump command was removed");
-  const { container, template } = dumpTask(view, service, key, { ...work, taskId });
+  const copy = findRestoredCopy(view, key);
+  const dumped =
+    copy !== undefined && taskId !== undefined && copy.task?.id === taskId ? copy.service : service;
+  const { container, template } = dumpTask(view, dumped, key, { ...work, taskId });
   const output = stream(work, container, {
     title: "the dump",
     command: whileInputIsOpen(shellCommand(dump)),
@@ -74,7 +78,7 @@ export async function loadDump(
 }
 
 /** A task that the planner has chosen is known to mount the volume. */
-function dumpTask(
+export function dumpTask(
   view: StoreView,
   service: Service,
   key: string,

@@ -131,7 +131,7 @@ export async function run(
 
 /** The secrets and variables of a user's task, and the passwords in a command that runs there. */
 export function valuesToMask(
-  { store }: Work,
+  { store }: { readonly store: Pick<Work["store"], "committed"> },
   { ContainerSpec }: TaskSpec,
   command: string,
 ): string[] {

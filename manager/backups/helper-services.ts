@@ -35,6 +35,8 @@ export interface HelperSpec extends Pick<Helper, "key" | "purpose"> {
   readonly template: TaskSpec;
   /** The service whose login pulls the image. */
   readonly loginOf?: ServiceId;
+  /** For a helper that is to outlive its operation. */
+  readonly name?: string;
 }
 
 /** The helper's program has ended, or is unhealthy. */
@@ -42,13 +44,14 @@ export class HelperFailedError extends FailedPreconditionError {}
 
 const labelledServices = serviceSubset(({ frame }) => BACKUP_HELPER_LABEL in (frame.Labels ?? {}));
 
-/** A helper of 0.3.0 counts as an operation of its own. */
+/** A helper of 0.3.0 counts as an operation of its own. A restored copy has left its operation. */
 export function allHelpers(view: StoreView): readonly Helper[] {
   return labelledServices(view).flatMap(({ frame, id }) => {
     const key = frame.Labels?.[BACKUP_HELPER_LABEL];
     const name = serviceName(frame);
-    if (key === undefined || !name.startsWith("skep-backup-")) return [];
-    const operationId = frame.Labels?.[HELPER_OPERATION_LABEL] ?? id;
+    const operationId =
+      frame.Labels?.[HELPER_OPERATION_LABEL] ?? (name.startsWith("skep-backup-") ? id : undefined);
+    if (key === undefined || operationId === undefined) return [];
     return { id, operationId, key, purpose: name.endsWith("-restic") ? "restic" : "service" };
   });
 }
@@ -57,7 +60,7 @@ export async function createHelper(work: Work, spec: HelperSpec): Promise<Servic
   work.signal.throwIfAborted();
   const id = newId<ServiceId>(work.random);
   const { TaskTemplate: template, ...frame } = completeServiceSpec({
-    Name: `skep-backup-${id.slice(0, 10)}-${spec.purpose}`,
+    Name: spec.name ?? `skep-backup-${id.slice(0, 10)}-${spec.purpose}`,
     Labels: {
       [BACKUP_HELPER_LABEL]: spec.key,
       [HELPER_OPERATION_LABEL]: work.operationId,

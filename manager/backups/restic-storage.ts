@@ -1,22 +1,25 @@
 /** The repository of backups, through restic in short-lived services on the nodes. */
 import { childController } from "../../shared/async/signals.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
+import { assert } from "../../shared/errors/assert.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
-import type { Snapshot } from "../../shared/records/backups.js";
+import type { Archive, Snapshot } from "../../shared/records/backups.js";
+import { flushArchive, readArchive, restoreArchive } from "./archive.js";
 import type { BackupStorage, Download, StorageJob, Upload, Uploaded } from "./backup-storage.js";
 import { NoRoomError, stoppedForRoom } from "./core/no-room-error.js";
 import { planStandIns } from "./core/policy-commands.js";
+import { restoredCopyName } from "./core/restored-copy.js";
 import { shareProblem } from "./core/share-mount.js";
 import { CONTENT_PATHS, describeSnapshot, type Snapshots } from "./core/snapshots.js";
-import type { Overwrite } from "./core/transfers.js";
+import type { ArchiveRestore, Member, Overwrite, Restored } from "./core/transfers.js";
 import { loadDump, uploadDump } from "./dump.js";
 import { imagesOnlyOf } from "./image-snapshots.js";
 import { putRepository, readRepository } from "./repository.js";
 import type { Restic } from "./restic.js";
 import { ResticHelpers, type ResticNeeds } from "./restic-helpers.js";
-import { runStandIn, type StandInCalls } from "./stand-ins.js";
+import { runStandIn, type StandInCalls, startStandIn } from "./stand-ins.js";
 import { uploadState, verifyState } from "./state-snapshot.js";
 import type { StorageOptions, Work } from "./work.js";
 
@@ -115,6 +118,37 @@ export class ResticStorage implements BackupStorage {
     return failures;
   }
 
+  async restoreDump(job: StorageJob, download: Download): Promise<Restored> {
+    await this.close(job.operationId, job.signal);
+    return await this.#withRestic(job, {}, async (restic, work) => {
+      await restic.open();
+      const [standIn] = planStandIns(work.store.committed, job.nodeId, [download], "beside");
+      assert(standIn !== undefined, "a dump has a load command, or is refused");
+      const calls: StandInCalls = {
+        dumpOf: () => restic.readDump(download.snapshot),
+        onFailure(_key, error) {
+          throw error;
+        },
+      };
+      const name = restoredCopyName(standIn.service);
+      return { serviceId: await startStandIn(work, standIn, calls, { name }), note: "" };
+    });
+  }
+
+  /** A former leader may have left a copy with the same name. */
+  async restoreArchive(job: StorageJob, restore: ArchiveRestore): Promise<Restored> {
+    await this.close(job.operationId, job.signal);
+    return await this.#asWork(job, (work) => restoreArchive(work, restore));
+  }
+
+  readArchive(job: StorageJob, primary: Member): Promise<Archive | undefined> {
+    return readArchive({ ...this.#options, ...job }, primary);
+  }
+
+  flushArchive(job: StorageJob, primary: Member): Promise<void> {
+    return flushArchive({ ...this.#options, ...job }, primary);
+  }
+
   async expired(job: StorageJob, key: string, keep: readonly string[]): Promise<readonly string[]> {
     if (keep.length === 0) return [];
     return await this.#withRestic(job, {}, (restic) => restic.expired(key, keep));
@@ -168,16 +202,20 @@ export class ResticStorage implements BackupStorage {
     await this.close(job.operationId, job.signal);
   }
 
-  async #withRestic<T>(
+  #withRestic<T>(
     job: StorageJob,
     needs: ResticNeeds,
     call: (restic: Restic, work: Work) => Promise<T>,
   ): Promise<T> {
+    return this.#asWork(job, async (work) => call(await this.#helpers.provide(work, needs), work));
+  }
+
+  async #asWork<T>(job: StorageJob, call: (work: Work) => Promise<T>): Promise<T> {
     using ending = childController(job.signal);
     const work = { ...this.#options, ...job, signal: ending.signal };
     const startedMs = work.clock.nowMs();
     try {
-      return await call(await this.#helpers.provide(work, needs), work);
+      return await call(work);
     } catch (error) {
       if (error instanceof ClusterError && !(error instanceof NoRoomError) && !job.signal.aborted)
         await this.#checkNotStopped(job, startedMs);

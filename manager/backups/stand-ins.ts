@@ -1,11 +1,18 @@
 /** Loads dumps and runs checks in copies of their services, on restored volumes. */
 import type { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import type { ServiceId } from "../../shared/model/ids.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { StandIn } from "./core/policy-commands.js";
 import { shellCommand } from "./core/shell-command.js";
 import { ADD_START_CHECK, hasStartCheck } from "./core/start-check.js";
 import { CommandFailedError, run, valuesToMask } from "./helper-commands.js";
-import { createHelper, HelperFailedError, removeHelpers, untilRunning } from "./helper-services.js";
+import {
+  createHelper,
+  HelperFailedError,
+  type HelperSpec,
+  removeHelpers,
+  untilRunning,
+} from "./helper-services.js";
 import type { Work } from "./work.js";
 
 export interface StandInCalls {
@@ -15,15 +22,21 @@ export interface StandInCalls {
 }
 
 /** The copy has stopped when this resolves. */
-export async function runStandIn(
+export async function runStandIn(work: Work, standIn: StandIn, calls: StandInCalls): Promise<void> {
+  await removeHelpers(work, [await startStandIn(work, standIn, calls)]);
+}
+
+/** The copy has run its commands when this resolves, and goes on running. */
+export async function startStandIn(
   work: Work,
   { commands, service, template }: StandIn,
   { dumpOf, onFailure }: StandInCalls,
-): Promise<void> {
+  naming: Pick<HelperSpec, "name"> = {},
+): Promise<ServiceId> {
   const name = `the copy of ${serviceName(service.frame)}`;
   work.onStep(`starting ${name}`);
   const spec = { key: commands[0].key, purpose: "service", template, loginOf: service.id } as const;
-  const id = await createHelper(work, spec);
+  const id = await createHelper(work, { ...spec, ...naming });
   for (const { key, kind, line } of commands) {
     try {
       const container = await untilRunning(work, id, name);
@@ -42,5 +55,5 @@ export async function runStandIn(
       onFailure(key, error);
     }
   }
-  await removeHelpers(work, [id]);
+  return id;
 }

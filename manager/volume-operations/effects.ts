@@ -73,6 +73,18 @@ export async function carryOut(
       return {};
     case "verify":
       return { failedChecks: await storage.verify(job, effect.downloads) };
+    case "restore-dump":
+      return { restored: await storage.restoreDump(job, effect.download) };
+    case "restore-archive":
+      return { restored: await storage.restoreArchive(job, effect.restore) };
+    case "read-archive":
+      return {
+        archive: await storage.readArchive(job, effect.member),
+        reporterId: effect.member.taskId,
+      };
+    case "flush-archive":
+      await storage.flushArchive(job, effect.member);
+      return {};
     case "expired":
       return { expired: await storage.expired(job, effect.key, effect.keep) };
     case "forget":

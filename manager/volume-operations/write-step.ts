@@ -1,6 +1,7 @@
 /** Stores what the planner has decided. */
 import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";
+import { keepAsRestoredCopy } from "../backups/core/restored-copy.js";
 import { readRepository, removeRepository } from "../backups/repository.js";
 import { findRecord } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
@@ -13,7 +14,7 @@ import type { Writes } from "./core/step.js";
 
 export function write(
   tx: Transaction,
-  { ended, logs = [], operation, repository, volumes = [] }: Writes,
+  { ended, logs = [], operation, repository, restoredCopy, volumes = [] }: Writes,
 ): void {
   if (repository !== undefined) putRepository(tx, repository);
   for (const volume of volumes)
@@ -24,6 +25,7 @@ export function write(
     else putVolume(tx, { ...volumeOf(tx.view, key), backups });
   }
   if (operation !== undefined) putOperation(tx, operation);
+  if (restoredCopy !== undefined) tx.apply(keepAsRestoredCopy(tx.view, restoredCopy));
   if (ended !== undefined) removeRecord(tx, "volume-operation", ended.id);
   if (ended?.operation === "set-up") removeRepository(tx, "next");
   if (ended?.volumes.includes(CLUSTER_BACKUP)) showSettings(tx);

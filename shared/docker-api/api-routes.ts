@@ -13,6 +13,7 @@
  */
 import type { ShownAuditEntry } from "./audit.js";
 import type {
+  ArchiveRequest,
   BackupList,
   BegunOperation,
   OperationPreview,
@@ -290,6 +291,14 @@ export interface ServedRoutes {
   "GET /skep/v1/backups/:id/restore/plan": { response: OperationPreview };
   "POST /skep/v1/backups/:id/restore": { response: BegunOperation };
   "POST /skep/v1/backups/:id/verify": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/restore-beside": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/replace": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/verify-archive": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/archive": {
+    body: ArchiveRequest;
+    response: FileRotateResponse & { readonly Address: string };
+  };
+  "DELETE /skep/v1/backups/:id/archive": { response: FileRotateResponse };
   "POST /skep/v1/backups/:id/cancel": { response: undefined };
   "POST /skep/v1/backup-repository": { body: RepositoryRequest; response: BegunOperation };
   "POST /skep/v1/backup-repository/refresh": { response: BegunOperation };

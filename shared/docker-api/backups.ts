@@ -19,6 +19,28 @@ export const RepositoryRequest = Type.Object({
 });
 export type RepositoryRequest = Static<typeof RepositoryRequest>;
 
+/** Turns an archive on, or replaces all of its settings. */
+export const ArchiveRequest = Type.Composite([
+  Type.Pick(RepositoryRequest, [
+    "Repository",
+    "Password",
+    "Env",
+    "SSHKey",
+    "KnownHosts",
+    "CACerts",
+  ]),
+  Type.Object({ KeepDays: Type.Optional(Type.Integer({ minimum: 1, maximum: 36_500 })) }),
+]);
+export type ArchiveRequest = Static<typeof ArchiveRequest>;
+
+export interface ArchiveStatus {
+  readonly Address: string;
+  /** The times that can be restored, oldest first. A span without `To` lasts until now. */
+  readonly Spans: readonly { readonly From: string; readonly To?: string }[];
+  /** Why new commits do not reach the archive. */
+  readonly Problem?: string;
+}
+
 export interface BackupList {
   /** Absent until one is set up. */
   readonly Repository?: string;
@@ -46,11 +68,28 @@ export interface BackupStatus {
   /** Newest first, as are the snapshots. */
   readonly History: readonly EndedOperationStatus[];
   readonly Snapshots: readonly ShownSnapshot[];
+  /** Absent while it is off. */
+  readonly Archive?: ArchiveStatus;
+  /** The service that a restore has left beside the live one. */
+  readonly RestoredCopy?: {
+    readonly ServiceName: string;
+    readonly Source: string;
+    readonly IsRunning: boolean;
+  };
 }
 
 interface OperationStart {
   readonly ID: string;
-  readonly Operation: "backup" | "restore" | "verify" | "move" | "revert" | "set-up" | "list";
+  readonly Operation:
+    | "backup"
+    | "restore"
+    | "verify"
+    | "move"
+    | "revert"
+    | "set-up"
+    | "list"
+    | "restore-beside"
+    | "verify-archive";
   readonly By: "user" | "schedule" | "recovery";
   readonly StartedAt: string;
 }

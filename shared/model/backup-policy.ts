@@ -29,6 +29,8 @@ export interface BackupPolicy {
   /** A shell command that tests a restored copy. */
   readonly check?: string;
   readonly verify?: Cron;
+  /** docs/design/archive.md has the arguments of the command. `secret` is the target of a secret of the service. */
+  readonly archive?: { readonly command: string; readonly secret: string };
   /** Once the volume's node has been down for this time, its last backup is restored on another. */
   readonly recoverAfterMs?: number;
   readonly timeoutMs: number;
@@ -83,6 +85,8 @@ export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
     labels[setting.label] = text;
   }
   const {
+    archive: command,
+    archive_secret: secret,
     recover_after: recoverAfterMs,
     schedule,
     stop = 0,
@@ -106,6 +110,9 @@ export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
     refuse("dump needs load, the command that reads the dump from its input in a restore");
   if (dump !== undefined && stop > 0)
     refuse("dump needs a running task, so it cannot be used with stop");
+  if ((command === undefined) !== (secret === undefined))
+    refuse("archive and archive_secret need each other");
+  if (command !== undefined && !replicated) refuse("archive is only for replicated data");
   const zone = timezone !== undefined && { timeZone: timezone };
   return {
     ...others,
@@ -113,6 +120,7 @@ export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
     ...(stop > 0 && { stopMs: stop }),
     ...(verify !== undefined && { verify: { expression: verify, ...zone } }),
     ...(recoverAfterMs !== undefined && { recoverAfterMs }),
+    ...(command !== undefined && secret !== undefined && { archive: { command, secret } }),
     timeoutMs: timeout,
   };
 }

@@ -37,6 +37,14 @@ export const BACKUP_HELPER_LABEL = "skep.backup";
 /** The id of a helper's operation. The helpers of 0.3.0 lack it. */
 export const HELPER_OPERATION_LABEL = "skep.volume-operation";
 
+/** Marks the helper that a restore leaves running beside the live service. Its value says what was restored. */
+export const RESTORED_COPY_LABEL = "skep.restored-copy";
+
+/** The releases that read this format of the state also know archives and restored copies. */
+export const ARCHIVES_FORMAT = 10;
+
+export const DEFAULT_ARCHIVE_DAYS = 14;
+
 export function isBackupHelper(frame: Pick<ServiceFrame, "Labels"> | undefined): boolean {
   return frame?.Labels?.[BACKUP_HELPER_LABEL] !== undefined;
 }
@@ -93,7 +101,7 @@ export interface BackupPlan {
 /** `set-up` and `list` concern the whole repository, and belong to the record of the cluster. */
 export type BackupOperation = "backup" | "restore" | "verify" | "set-up" | "list";
 
-export function isBackupOperation(operation: BackupOperation | "move" | "revert"): boolean {
+export function isBackupOperation(operation: string): boolean {
   return operation !== "move" && operation !== "revert";
 }
 

@@ -11,6 +11,7 @@ export const CITED_TOPICS = [
   "floating-address",
   "from-swarm",
   "guides/backups",
+  "guides/point-in-time",
   "guides/postgres",
   "guides/postgres moving-a-database-in",
   "images",

@@ -17,6 +17,29 @@ export const Snapshot = Type.Object({
 });
 export type Snapshot = Static<typeof Snapshot>;
 
+/** Any time between its ends can be restored. */
+export const ArchiveSpan = Type.Object({
+  id: Text,
+  fromMs: Type.Number(),
+  /** Absent while the span gets every new commit. */
+  toMs: Type.Optional(Type.Number()),
+  /** The size of a restored copy. */
+  bytes: Type.Number(),
+});
+export type ArchiveSpan = Static<typeof ArchiveSpan>;
+
+/** What the primary of replicated data has last reported of its archive. */
+export const Archive = Type.Object({
+  address: Text,
+  /** Identifies the database. It stays the same if the database is restored from the archive. */
+  database: Text,
+  /** The newest is last. */
+  spans: Type.Array(ArchiveSpan),
+  /** Why new commits do not reach the archive. */
+  problem: Type.Optional(Text),
+});
+export type Archive = Static<typeof Archive>;
+
 export const BackupLog = Type.Object({
   /** The newest good backups in the repository when it was last read, newest first. */
   snapshots: Type.Array(Snapshot),
@@ -37,6 +60,8 @@ export const BackupLog = Type.Object({
       verifyAfterMs: Type.Number(),
     }),
   ),
+  /** Absent while the archive is off. */
+  archive: Type.Optional(Archive),
   /** The past operations of all kinds, newest first. */
   history: Type.Array(EndedOperation),
 });

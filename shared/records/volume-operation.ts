@@ -6,8 +6,21 @@ import type { NodeId, TaskId } from "../model/ids.js";
 
 const REQUEST = {
   id: Text,
-  /** `revert` returns to kept copies. `set-up` and `list` concern the whole repository. */
-  operation: choice("backup", "restore", "verify", "move", "revert", "set-up", "list"),
+  /**
+   * `revert` returns to kept copies. `set-up` and `list` concern the whole repository. `restore-beside` leaves
+   * a restored copy of the service running, and `verify-archive` checks such a copy and removes it.
+   */
+  operation: choice(
+    "backup",
+    "restore",
+    "verify",
+    "move",
+    "revert",
+    "set-up",
+    "list",
+    "restore-beside",
+    "verify-archive",
+  ),
   /** `recovery`: a restore that the policy began, because the volumes' node is lost, or its revert. */
   by: choice("user", "schedule", "recovery"),
   startedAtMs: Type.Number(),
@@ -62,6 +75,8 @@ export const VolumeOperation = Type.Object({
   snapshotId: Type.Optional(Text),
   /** The newest snapshots up to this time are read. */
   untilMs: Type.Optional(Type.Number()),
+  /** A restore first dumps the restored copy of the service. `snapshotId` then names that dump. */
+  usesRestoredCopy: Type.Optional(Type.Boolean()),
   /** The name or id of the kept copy to return to. Absent: the one that was replaced last. */
   copy: Type.Optional(Text),
   /** A move may stop tasks. */

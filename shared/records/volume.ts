@@ -58,6 +58,8 @@ export const DistributedContent = Type.Object({
   lineage: Text,
   /** The members' copies that have had it, or nodes that could mount the share. Without any, it may have started empty. */
   holders: TextList,
+  /** The identity that its archive has reported. Members with that identity have the content. */
+  database: Type.Optional(Text),
   /** A restore has begun to overwrite it, and was not seen to succeed. */
   isUnfinished: Type.Optional(Type.Boolean()),
   /** The id of the backup to which a revert returns. */

@@ -3,13 +3,20 @@ import { Readable } from "node:stream";
 import { text as readText } from "node:stream/consumers";
 
 import type { BackupStorage, StorageJob } from "../../manager/backups/backup-storage.js";
-import type { Download, Overwrite, Upload } from "../../manager/backups/core/transfers.js";
+import type {
+  ArchiveRestore,
+  Download,
+  Overwrite,
+  Restored,
+  Upload,
+} from "../../manager/backups/core/transfers.js";
 import type { NodeVolumes, OrderContext } from "../../manager/node-access/volumes/node-volumes.js";
 import type { EffectOptions } from "../../manager/volume-operations/effects.js";
 import { abortable } from "../../shared/async/signals.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import type { ServiceId } from "../../shared/model/ids.js";
 import type { NodeOrder } from "../../shared/model/volume-orders.js";
-import type { Snapshot } from "../../shared/records/backups.js";
+import type { Archive, Snapshot } from "../../shared/records/backups.js";
 import type { NewVolume } from "../../shared/rpc/volumes-rpc.js";
 
 export interface DiskVolume {
@@ -27,6 +34,11 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   stored: { key: string; text: string; isByOperator?: boolean; snapshot: Snapshot }[] = [];
   /** The text of replicated or shared data. */
   live = "old";
+  /** What the primary reports. */
+  archive: Archive | undefined;
+  /** Creates the helper service that has this text. */
+  startCopy = (_job: StorageJob, _key: string, _text: string): Promise<Restored> =>
+    Promise.reject(new Error("the test has scripted no copy"));
   readonly calls: string[] = [];
   /** By node. One that is left out cannot tell, as a node of release 0.4.0. Each disk has a reserve of 100 bytes. */
   freeBytes: Record<string, number> = {};
@@ -156,6 +168,26 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
         .filter((one) => this.#textOf(one) === "bad")
         .map(({ key }) => [key, "the check has failed"]),
     );
+  }
+
+  async restoreDump(job: StorageJob, download: Download) {
+    await this.#use(job, "restore dump");
+    return await this.startCopy(job, download.key, this.#textOf(download));
+  }
+
+  async restoreArchive(job: StorageJob, { key, purpose, span, untilMs }: ArchiveRestore) {
+    await this.#use(job, `restore archive ${span.id} up to ${untilMs ?? "its end"}`);
+    if (purpose === "check") return { serviceId: "removed" as ServiceId, note: "" };
+    return await this.startCopy(job, key, "archived");
+  }
+
+  async readArchive({ nodeId, signal }: StorageJob) {
+    await this.#call(`read archive on ${nodeId}`, signal);
+    return this.archive;
+  }
+
+  flushArchive(job: StorageJob) {
+    return this.#use(job, `flush archive on ${job.nodeId}`);
   }
 
   /** It knows only the rule of the last so many. */

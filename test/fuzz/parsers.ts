@@ -2,6 +2,8 @@
  * Every parser of text and bytes that come from users, files, other hosts or programs, with parts of
  * its language from which inputs are made.
  */
+import { describeTime, typedTimeMs } from "../../cli/flags/typed-time.js";
+import { parseArchiveReport } from "../../manager/backups/core/archive-report.js";
 import { parseAddress } from "../../cli/daemon/endpoint.js";
 import { parseExtraHost, parseIp, parseSubnets } from "../../cli/flags/addresses.js";
 import { parseBytes, parseDuration, parseNanoCpus } from "../../cli/flags/amounts.js";
@@ -306,6 +308,16 @@ export const PARSERS: readonly ParserCase[] = [
     name: "chains of nftables",
     parts: `\tchain ␣ a { ⏎ \t} hook forward policy drop accept "`,
     parse: (text) => blockingChain(text, "filtered"),
+  },
+  {
+    name: "typed times",
+    parts: `2027-01-31 10:00 :07 ␣ +01 yesterday pm ago minutes 9 99999999999 . / Europe/Berlin UTC`,
+    parse: (text) => describeTime(typedTimeMs("at", text, 1e12)),
+  },
+  {
+    name: "reports of archives",
+    parts: `null {"address":"a","database":"1","problem":"","spans":[ {"id":"a","bytes":1,"from": 1 1e99 } ]} ,`,
+    parse: parseArchiveReport,
   },
   {
     name: "pax headers",

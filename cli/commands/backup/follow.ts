@@ -1,10 +1,11 @@
 /** Reads the list of backups, and follows an operation on volumes. */
 import type {
   BackupList,
+  BackupStatus,
   BegunOperation,
   OperationStatus,
 } from "../../../shared/docker-api/backups.js";
-import { isBackupOperation } from "../../../shared/model/backup.js";
+import { isBackupOperation, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { asOperation } from "../../../shared/model/volume-operation-view.js";
 import { printable } from "../../../shared/printable-text.js";
@@ -26,6 +27,17 @@ export async function listBackups(client: Client): Promise<BackupList> {
   const list = await unless("missing", client.request("GET /skep/v1/backups"));
   if (list === undefined) throw new UsageError("this manager has no backups yet: update its skepd");
   return list;
+}
+
+/** The name of a volume also stands for the replicated data in it. */
+export function findStatus(
+  { Volumes }: Pick<BackupList, "Volumes">,
+  volume: string,
+): BackupStatus | undefined {
+  return (
+    Volumes.find(({ Name }) => Name === volume) ??
+    Volumes.find(({ Name }) => Name === volume + REPLICATED_SUFFIX)
+  );
 }
 
 /**

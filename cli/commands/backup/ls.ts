@@ -4,7 +4,7 @@ import type {
   EndedOperationStatus,
   ShownSnapshot,
 } from "../../../shared/docker-api/backups.js";
-import { CLUSTER_BACKUP, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -13,7 +13,8 @@ import { toggle } from "../../flags/numbers.js";
 import { humanDuration, humanSize } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
-import { follow, listBackups } from "./follow.js";
+import { findStatus, follow, listBackups } from "./follow.js";
+import { printPointsInTime } from "./points-in-time.js";
 
 /** As restic shows it. */
 const ID_WIDTH = 8;
@@ -39,14 +40,14 @@ export const listCommand = defineCommand({
     }
     const { Repository, Volumes } = await listBackups(client);
     const [wallMs, options] = [clock.wallMs(), { format, ids: "with-columns" } as const];
-    const status =
-      Volumes.find(({ Name }) => Name === volume) ??
-      Volumes.find(({ Name }) => Name === `${volume ?? ""}${REPLICATED_SUFFIX}`);
+    const status = findStatus({ Volumes }, volume ?? "");
     if (volume === undefined) await printList(stdout, volumesAt(wallMs), Volumes, options);
     else if (status === undefined)
       throw new UsageError(`no backups of ${volume} are known (see 'skep backup ls --refresh')`);
     else if (history === true) await printList(stdout, HISTORY, status.History, options);
     else await printList(stdout, snapshotsAt(wallMs), status.Snapshots, options);
+    if (format === undefined && history !== true)
+      await printPointsInTime(context, status === undefined ? Volumes : [status]);
     if (Repository === undefined)
       printLine(stderr, "No repository is set up: see 'skep backup setup --help'.");
   },

@@ -1,4 +1,5 @@
 /** `skep backup run`, `restore`, `verify` and `cancel`. The cluster carries them out, also if the command ends. */
+import type { BackupStatus } from "../../../shared/docker-api/backups.js";
 import type { Query } from "../../../shared/docker-api/route-request.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import {
@@ -14,14 +15,15 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { toggle } from "../../flags/numbers.js";
-import { isoTime } from "../../flags/unix-time.js";
 import { isUnknownRoute } from "../../optional-answer.js";
-import { DETACH_FLAG, listBackups, printWarnings, report } from "./follow.js";
+import { chosenTime, TIME_FLAGS } from "./chosen-time.js";
+import { DETACH_FLAG, findStatus, listBackups, printWarnings, report } from "./follow.js";
 import { forEachGroup, type Group, inGroups } from "./groups.js";
+import { DISCARD_FLAG, restoreBeside } from "./restored-copy.js";
 import { warnOfLeftOut, warnOfShortNames, warnOfUnknownNames } from "./warnings.js";
 
 const CHOICE = {
-  at: text("Use the newest backup up to this time, or up to this duration ago"),
+  ...TIME_FLAGS,
   id: text("Use the backup with this id"),
   node: text("Node for the volume (default: its own, or one with room if that is down)", {
     completion: namesOf("node"),
@@ -74,13 +76,18 @@ export const restoreCommand = defineCommand({
   destroys: true,
   flags: {
     ...CHOICE,
-    "discard-current": toggle("Overwrite replicated or shared data without backing it up first"),
+    beside: toggle(
+      "Restore the archive or a dump into a new service, and leave the live data alone",
+    ),
+    ...DISCARD_FLAG,
     ...YES_FLAG,
   },
   async run(context, { args, flags }) {
-    const choice = { ...queryOf(context, flags), "discard-current": flags["discard-current"] };
     const { Volumes } = await listBackups(context.client);
+    const query = await queryOf(context, flags, findStatus({ Volumes }, args[0] ?? ""));
     warnOfUnknownNames(context, args, Volumes);
+    if (flags.beside === true) return await restoreBeside(context, args, query, flags);
+    const choice = { ...query, "discard-current": flags["discard-current"] };
     const groups = inGroups(args, Volumes);
     if (flags.id !== undefined && groups.length > 1)
       throw new UsageError("--id names one backup, and these volumes are not used together");
@@ -105,12 +112,16 @@ export const verifyCommand = defineCommand({
   synopsis: "[OPTIONS] VOLUME",
   arguments: ONE_ARGUMENT,
   completion: namesOf("backup"),
-  flags: CHOICE,
+  flags: { ...CHOICE, archive: toggle("Restore the archive instead of a backup") },
   async run(context, { args: [volume = ""], flags }) {
-    warnOfUnknownNames(context, [volume], (await listBackups(context.client)).Volumes);
-    const begun = await context.client.request("POST /skep/v1/backups/:id/verify", {
+    if (flags.archive === true && flags.id !== undefined)
+      throw new UsageError("--archive and --id are mutually exclusive");
+    const { Volumes } = await listBackups(context.client);
+    warnOfUnknownNames(context, [volume], Volumes);
+    const verb = flags.archive === true ? "verify-archive" : "verify";
+    const begun = await context.client.request(`POST /skep/v1/backups/:id/${verb}`, {
       id: volume,
-      query: queryOf(context, flags),
+      query: await queryOf(context, flags, findStatus({ Volumes }, volume)),
     });
     await report(context, volume, begun, flags);
   },
@@ -158,9 +169,14 @@ async function confirmRestore(
   return warnings;
 }
 
-function queryOf(context: CommandContext, { at, id, node }: FlagValues<typeof CHOICE>): Query {
-  if (at !== undefined && id !== undefined)
-    throw new UsageError("--at and --id are mutually exclusive");
-  const until = at === undefined ? undefined : isoTime("at", at, context.clock.wallMs());
-  return { node, snapshot: id, until };
+async function queryOf(
+  context: CommandContext,
+  { id, node, ...flags }: FlagValues<typeof CHOICE>,
+  volume: BackupStatus | undefined,
+): Promise<Query> {
+  if (id !== undefined && (flags.at ?? flags["before-release"]) !== undefined)
+    throw new UsageError(
+      `--${flags.at === undefined ? "before-release" : "at"} and --id are mutually exclusive`,
+    );
+  return { node, snapshot: id, until: await chosenTime(context, flags, volume) };
 }

@@ -39,7 +39,7 @@ export function rotateCommand(kind: "secret" | "config"): Command {
 }
 
 /** @throws PartialFailureError for the services whose update was paused or rolled back */
-async function waitForServices(
+export async function waitForServices(
   context: CommandContext,
   services: FileRotateResponse["Services"],
   progress: "quiet" | "shown",

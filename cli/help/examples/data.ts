@@ -17,6 +17,15 @@ export const DATA_EXAMPLES = [
     "Return it to the last backup before a time",
     "skep backup restore --at 2026-01-31T10:00:00 shop_data",
   ],
+  [
+    "Archive the database of `skep add postgres` continuously",
+    "skep backup archive --password-file password --env-file s3.env shop_db-member s3:https://s3.example.com/shop-archive",
+  ],
+  [
+    "Restore it as it was at a time, beside the live one",
+    "skep backup restore --beside --at 14:32:07 shop_db-member",
+  ],
+  ["Make that copy the live database", "skep backup replace shop_db-member"],
   ["See which volumes have backups", "skep backup ls"],
   ["List the backups of one volume", "skep backup ls shop_data"],
   ["Test that the newest backup can be restored", "skep backup verify shop_data"],

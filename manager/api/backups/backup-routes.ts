@@ -13,6 +13,7 @@ import { checkBackupTasks } from "../access/check-tasks.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findNode } from "../core/find-object.js";
+import { formatTime } from "../core/format-time.js";
 import { MalformedRequestError } from "../core/malformed-request.js";
 import { idempotent, pathId, queryFlag, queryList, queryText, readJson } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
@@ -62,6 +63,27 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
     });
   }
 
+  for (const operation of ["restore-beside", "verify-archive"] as const) {
+    serve(app, `POST /skep/v1/backups/:id/${operation}`, async (request) => {
+      return await writeOnce(request, context, { operation, volume: pathId(request) }, (tx) => {
+        const wanted = readRequest(request, tx.view, operation);
+        if ((wanted.untilMs ?? 0) > tx.atMs)
+          throw new MalformedRequestError(
+            `that time is in the future: the cluster's clock shows ${formatTime(tx.atMs)}`,
+          );
+        checkBackupTasks(tx.view, wanted.volumes, "verify", clientOf(request));
+        return begin(tx, wanted, random);
+      });
+    });
+  }
+
+  serve(app, "POST /skep/v1/backups/:id/replace", async (request) => {
+    const subject = { operation: "restore", volume: pathId(request) } as const;
+    return await writeOnce(request, context, subject, (tx) =>
+      begin(tx, { ...readRequest(request, tx.view, "restore"), usesRestoredCopy: true }, random),
+    );
+  });
+
   serve(app, "GET /skep/v1/backups/:id/restore/plan", async (request) => {
     const { volumes, warnings } = await readCommitted(context, (view) =>
       previewOperation(view, readRequest(request, view, "restore")),
@@ -83,7 +105,7 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
 function readRequest(
   request: RequestWithId,
   view: StoreView,
-  operation: "backup" | "restore" | "verify",
+  operation: OperationRequest["operation"],
 ): OperationRequest {
   const named = [pathId(request), ...queryList(request, "with")];
   const volumes = [...new Set(named.map((name) => backupKeyOf(view, name)))];

@@ -4,11 +4,13 @@ import {
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
 import {
+  ARCHIVES_FORMAT,
   BACKUP_HELPER_LABEL,
   BACKUPS_FORMAT,
   isBackupHelper,
   isVolumeName,
   NO_REPOSITORY,
+  RESTORED_COPY_LABEL,
 } from "../../../shared/model/backup.js";
 import {
   backupPolicyOf,
@@ -39,6 +41,10 @@ const PLACEHOLDERS = /\{\{ ?\.(?:Task\.Slot|Service\.Name|Node\.(?:ID|Hostname))
 
 /** @throws InvalidArgumentError, FailedPreconditionError */
 export function checkBackupPolicies(view: StoreView, service: Service, before?: Service): void {
+  if (before?.frame.Labels?.[RESTORED_COPY_LABEL] !== undefined)
+    throw new FailedPreconditionError(
+      `service ${serviceName(before.frame)} is a restored copy, which a change would start empty: it can only be removed`,
+    );
   const key = service.frame.Labels?.[BACKUP_HELPER_LABEL];
   const busy = key === undefined ? undefined : operationOf(view, key);
   if (busy !== undefined)
@@ -90,7 +96,8 @@ function checkPolicy(
     refuse(
       "a volume with backups needs a plain name, with no placeholders but .Task.Slot, .Service.Name, .Node.ID and .Node.Hostname",
     );
-  const { check, load, recoverAfterMs, replicated } = parseBackupPolicy(settings);
+  const { archive, check, load, recoverAfterMs, replicated } = parseBackupPolicy(settings);
+  if (archive !== undefined) checkReadableByManagers(view, ARCHIVES_FORMAT);
   if (!isLocal || replicated === true) {
     const problem = distributedProblem(view, service, volume);
     if (problem !== undefined) refuse(problem);

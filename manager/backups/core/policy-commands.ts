@@ -12,7 +12,7 @@ import { forVerification, standInTemplate, withOwnSocketFolders } from "./helper
 import { describeSnapshot } from "./snapshots.js";
 import type { Download } from "./transfers.js";
 
-export interface PolicyCommands extends Pick<BackupPolicy, "check" | "dump" | "load"> {
+export interface PolicyCommands extends Pick<BackupPolicy, "archive" | "check" | "dump" | "load"> {
   readonly service: Service;
 }
 
@@ -52,7 +52,7 @@ export function planStandIns(
   view: StoreView,
   nodeId: NodeId,
   copies: readonly Download[],
-  purpose: "restore" | "verify",
+  purpose: "beside" | "restore" | "verify",
 ): readonly StandIn[] {
   const loads: (StandInCommand & { readonly service: Service })[] = [];
   const checks: typeof loads = [];
@@ -87,7 +87,7 @@ export function planStandIns(
     const template = findDistributed(view, command.key) ? withOwnSocketFolders(copy) : copy;
     standIns.push({
       service,
-      template: purpose === "verify" ? forVerification(template) : template,
+      template: purpose === "restore" ? template : forVerification(template),
       commands: [command],
     });
   }

@@ -1,8 +1,8 @@
 /** What goes to the repository, and what comes from it. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { DiskPlace } from "../../../shared/model/disk-room.js";
-import type { TaskId } from "../../../shared/model/ids.js";
-import type { Snapshot } from "../../../shared/records/backups.js";
+import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
+import type { ArchiveSpan, Snapshot } from "../../../shared/records/backups.js";
 
 /** Replicated or shared data, as a task or a node reaches it. `share` is the mount of the service. */
 export type LiveData =
@@ -45,4 +45,26 @@ export interface Download {
   readonly snapshot: Snapshot;
   /** The name of an empty volume on the job's node. Empty if the verification needs none. */
   readonly into: string;
+}
+
+/** A task of the service that has the policy for the key. */
+export interface Member {
+  readonly key: string;
+  readonly taskId: TaskId;
+}
+
+export interface ArchiveRestore {
+  readonly key: string;
+  readonly span: ArchiveSpan;
+  /** Absent: up to the last commit of the span. */
+  readonly untilMs: number | undefined;
+  /** `keep` gives the copy the name of a restored copy, and `check` runs the policy's check in it. */
+  readonly purpose: "check" | "keep";
+}
+
+/** A helper of the operation that runs on restored data. */
+export interface Restored {
+  readonly serviceId: ServiceId;
+  /** For users. It may be empty. */
+  readonly note: string;
 }

@@ -1,6 +1,7 @@
 /** The one judgement of what is wrong in a cluster. */
 import type { CertificateInput } from "./certificate-input.js";
 import type { Finding, RuleInput } from "./finding.js";
+import { findArchiveProblems } from "./rules/archives.js";
 import { findBackupProblems } from "./rules/backups.js";
 import { findExpiringClients, findExpiringRoot } from "./rules/cluster-certificates.js";
 import { findDownNodes, findWeakQuorum } from "./rules/down-nodes.js";
@@ -24,6 +25,7 @@ const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding
   findFailingRoutes,
   findUndoneReleases,
   findBackupProblems,
+  findArchiveProblems,
   findFailingCertificates,
   findExpiringClients,
   findExpiringRoot,

@@ -24,6 +24,7 @@ export type ProblemKind =
   | "backup.failing"
   | "backup.overdue"
   | "backup.unverified"
+  | "backup.archive"
   | "certificate.route"
   | "certificate.client"
   | "certificate.root"

@@ -41,8 +41,14 @@ export type Intent = Pick<
   | "operation"
   | "snapshotId"
   | "untilMs"
+  | "usesRestoredCopy"
   | "volumes"
 >;
+
+/** Whether the operation only fills a copy of the service, which any node can run. */
+export function leavesDataAlone({ operation }: Pick<Intent, "operation">): boolean {
+  return operation === "verify" || operation === "verify-archive" || operation === "restore-beside";
+}
 
 /** The volume that an id or a name in the request refers to. */
 export function firstKey({ named, volumes }: Pick<Intent, "named" | "volumes">): string {
@@ -70,7 +76,7 @@ export function chooseNode(
     return firstFit(
       eligibleNodes(view, data).filter(isOpen),
       orderObstacle,
-      `no node can verify ${key}`,
+      `no node can run a copy of ${key}`,
     );
   if (intent.operation === "backup") {
     const home = requireHome(view, volumeOf(view, key));
@@ -158,7 +164,7 @@ function targetObstacle(view: StoreView, intent: Intent, node: Node): string | u
   // A user must always be able to choose a copy. It can be moved afterwards.
   if (intent.operation === "revert") return nameObstacle(view, volumes, node);
   const excluded = constraintObstacle(view, volumes, node);
-  if (excluded !== undefined || intent.operation === "verify") return excluded;
+  if (excluded !== undefined || leavesDataAlone(intent)) return excluded;
   // After a disaster, a user may restore the volumes before the images.
   const needsImages = intent.operation === "move" || intent.by === "recovery";
   return (

@@ -1,5 +1,6 @@
 /** Builds an operation's scratch copies while the services run. Each is in its record before it exists. */
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import { isKeptBackup } from "../../../shared/model/backup.js";
 import { VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
@@ -163,6 +164,8 @@ function newScratch(run: Run, volume: Volume, snapshot: Snapshot | undefined): V
     hostname: nodeHostname(view.node(nodeId) ?? fail("the node was removed")),
     role: "scratch",
     origin: { kind: snapshot ? restored : copied, atMs, from, operationId: operation.id },
-    lineage: (snapshot ?? current)?.lineage ?? "",
+    // The backups of the new content must not count as kept.
+    lineage:
+      snapshot && isKeptBackup(snapshot) ? operation.id : ((snapshot ?? current)?.lineage ?? ""),
   };
 }

@@ -14,6 +14,7 @@ import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import { allOperations, findDistributed, policyOf } from "../../volumes/core/read-volumes.js";
+import { planArchive } from "./archive/watch.js";
 import { planBackup } from "./back-up.js";
 import { chooseNode, firstKey } from "./choose-node.js";
 import { planCopies } from "./clean-up.js";
@@ -28,6 +29,7 @@ import { planHandover } from "./handover.js";
 import { planListing } from "./listing.js";
 import { planRecovery } from "./recovery.js";
 import { planReplacement } from "./replace.js";
+import { planArchiveVerification, planDumpOfCopy, planRestoreBeside } from "./restore-beside.js";
 import { planSchedule } from "./schedule.js";
 import { change, insist, type Run, type Situation, type Step } from "./step.js";
 import { planVerification } from "./verify.js";
@@ -43,6 +45,7 @@ const PLANS = {
   recovery: (now: Situation, key: string) => planRecovery(now, key) ?? planFailback(now, key),
   copies: planCopies,
   holders: planHolders,
+  archive: planArchive,
 };
 
 /** The id of an operation, or the key of a volume, follows the slash. */
@@ -86,6 +89,8 @@ function advance(now: Situation, operation: VolumeOperation): Step {
     limitMs: limitOf(now, operation),
     what: `the ${operationNoun(kind)}`,
   };
+  if (operation.usesRestoredCopy === true && operation.snapshotId === undefined)
+    return within(now, limit, () => planDumpOfCopy(now, operation));
   if (operation.access !== undefined) {
     const plan = kind === "backup" ? planDistributedBackup : planDistributedRestore;
     return within(now, limit, () => planAttempt(now, operation, plan));
@@ -102,6 +107,10 @@ function planKind(run: Run): Step {
       return planBackup(run);
     case "verify":
       return planVerification(run);
+    case "verify-archive":
+      return planArchiveVerification(run);
+    case "restore-beside":
+      return planRestoreBeside(run);
     case "restore":
     case "move":
     case "revert":

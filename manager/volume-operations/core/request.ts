@@ -25,11 +25,12 @@ import {
 } from "../../volumes/core/read-volumes.js";
 import { describeOtherKeys } from "../../volumes/core/unknown-key.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
-import { chooseNode, firstKey, type Intent } from "./choose-node.js";
+import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";
 import { checkDistributed, distributedWarnings } from "./distributed/request.js";
 import { isVolumeKey } from "./listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./moments.js";
+import { checkRestoredCopy } from "./restore-beside.js";
 import {
   checkMayStop,
   keptSources,
@@ -50,6 +51,7 @@ export interface OperationRequest extends Pick<
   | "operation"
   | "snapshotId"
   | "untilMs"
+  | "usesRestoredCopy"
 > {
   /** The keys of volumes of one group, or `CLUSTER_BACKUP`. `copy` and `snapshotId` refer to the first. */
   readonly volumes: readonly string[];
@@ -81,8 +83,9 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
     );
   }
   const asked: Intent = { ...request, by: "user", named: [...request.volumes], volumes };
+  checkRestoredCopy(view, asked);
   const data = findDistributed(view, firstKey(asked));
-  if (data !== undefined && kind !== "verify") {
+  if (data !== undefined && !leavesDataAlone(request)) {
     const chosen = kind === "restore" ? (recordedBackups(view, asked) ?? []) : [];
     return {
       volumes,
@@ -94,7 +97,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
   const nodeId = chooseNode(view, { ...asked, ...(kept && { nodeId: kept.nodeId }) });
   const intent = { ...asked, nodeId };
   const backups = kind === "restore" ? recordedBackups(view, intent) : [];
-  if (kind === "verify" || backups === undefined) return { volumes, nodeId, warnings: [] };
+  if (leavesDataAlone(request) || backups === undefined) return { volumes, nodeId, warnings: [] };
   const sources = withRestOfGroup(view, intent, kept?.sources ?? backups);
   checkMayStop(view, intent, sources);
   const unchanged =
@@ -127,6 +130,7 @@ export function newOperation(
 /** The named volumes, and those of their group that take part. @throws InvalidArgumentError */
 export function membersOf(view: StoreView, { operation, volumes }: OperationRequest): string[] {
   const [first = ""] = volumes;
+  if (operation === "restore-beside" || operation === "verify-archive") return [first];
   const group = groupOf(view, first);
   const stranger = volumes.find((key) => key !== first && !group.some((one) => one.key === key));
   if (stranger !== undefined)
@@ -206,6 +210,7 @@ function canJoin(request: OperationRequest, running: VolumeOperation): boolean {
 
 /** Undefined if the records have none that fit. The operation reads the repository, which may have more. */
 function recordedBackups(view: StoreView, intent: Intent): readonly Backup[] | undefined {
+  if (intent.usesRestoredCopy === true) return undefined;
   try {
     return chooseBackups(view, intent, (key) => backupLogOf(view, key).snapshots);
   } catch (error) {

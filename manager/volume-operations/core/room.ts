@@ -21,6 +21,7 @@ import { findDistributed } from "../../volumes/core/read-volumes.js";
 import { chooseNode } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";
 import { memberVolumes } from "./distributed-access.js";
+import type { Backup } from "./moments.js";
 import { attempt, change, type Run, type Step } from "./step.js";
 
 /** How many nodes are asked for their room. */
@@ -32,6 +33,8 @@ const DESCRIBED_MAX = 3;
 export interface Content {
   readonly key: string;
   readonly snapshot?: Snapshot;
+  /** The size of content that is neither, such as that of an archive. */
+  readonly bytes?: number;
 }
 
 interface MeasuredDisk {
@@ -47,7 +50,7 @@ export function untilRoomForCopies(run: Run, contents: readonly Content[]): Step
 /** Undefined once all members have room for the dump beside their data. @throws FailedPreconditionError */
 export function untilRoomToLoad(
   run: Run,
-  content: Required<Content>,
+  content: Backup,
   members: readonly DiskPlace[],
 ): Step | undefined {
   return members.length === 0 ? undefined : once(run, () => checkMembers(run, content, members));
@@ -60,7 +63,7 @@ function once(run: Run, check: () => Step | undefined): Step | undefined {
 }
 
 function placeCopies(run: Run, contents: readonly Content[]): Step | undefined {
-  const copied = contents.filter(({ snapshot }) => snapshot === undefined);
+  const copied = contents.filter(({ bytes, snapshot }) => (snapshot ?? bytes) === undefined);
   const sizing = firstStep(copied, ({ key }) => measurePresent(run, key));
   if (sizing !== undefined) return sizing;
   const short: MeasuredDisk[] = [];
@@ -82,11 +85,7 @@ function placeCopies(run: Run, contents: readonly Content[]): Step | undefined {
   return best === undefined ? refuse(run, neededBytes, short) : onNode(run, best.nodeId);
 }
 
-function checkMembers(
-  run: Run,
-  content: Required<Content>,
-  members: readonly DiskPlace[],
-): Step | undefined {
+function checkMembers(run: Run, content: Backup, members: readonly DiskPlace[]): Step | undefined {
   const measuring = firstStep(members, (member) => measureRoom(run, member));
   if (measuring !== undefined) return measuring;
   const shortOf = (bytes: number): MeasuredDisk[] =>
@@ -131,7 +130,9 @@ function onNode(run: Run, nodeId: NodeId): Step | undefined {
 
 /** The sizes of the backups' files and dumps, and of the volumes that are copied. */
 function fullBytes(run: Run, contents: readonly Content[]): number {
-  return sum(contents.map(({ key, snapshot }) => snapshot?.bytes ?? presentBytes(run, key)));
+  return sum(
+    contents.map(({ bytes, key, snapshot }) => snapshot?.bytes ?? bytes ?? presentBytes(run, key)),
+  );
 }
 
 /**
@@ -139,8 +140,8 @@ function fullBytes(run: Run, contents: readonly Content[]): number {
  * volume takes now, and with no less than it takes in the repository.
  */
 function leastBytes(run: Run, contents: readonly Content[]): number {
-  const sizes = contents.map(({ key, snapshot }) => {
-    if (snapshot === undefined) return presentBytes(run, key);
+  const sizes = contents.map(({ bytes, key, snapshot }) => {
+    if (snapshot === undefined) return bytes ?? presentBytes(run, key);
     const storedBytes = run.results.get(`stored size ${snapshot.id}`)?.sizeBytes ?? 0;
     return Math.min(snapshot.bytes, Math.max(presentBytes(run, key), storedBytes));
   });

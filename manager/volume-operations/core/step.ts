@@ -2,14 +2,27 @@
 import { backOffMs } from "../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { DiskRoom } from "../../../shared/model/disk-room.js";
-import type { NodeId } from "../../../shared/model/ids.js";
+import type { NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { NodeOrder } from "../../../shared/model/volume-orders.js";
-import type { BackupLog, RepositoryFacts, Snapshot } from "../../../shared/records/backups.js";
+import type {
+  Archive,
+  BackupLog,
+  RepositoryFacts,
+  Snapshot,
+} from "../../../shared/records/backups.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { Snapshots } from "../../backups/core/snapshots.js";
-import type { Download, Overwrite, Upload, Uploaded } from "../../backups/core/transfers.js";
+import type {
+  ArchiveRestore,
+  Download,
+  Member,
+  Overwrite,
+  Restored,
+  Upload,
+  Uploaded,
+} from "../../backups/core/transfers.js";
 import {
   fail,
   type PlanningInput,
@@ -33,6 +46,8 @@ export interface Writes {
   readonly operation?: VolumeOperation;
   /** Its record is removed. */
   readonly ended?: VolumeOperation;
+  /** This helper stays beyond its operation. */
+  readonly restoredCopy?: { readonly serviceId: ServiceId; readonly source: string };
 }
 
 export type ChangeStep = Extract<Step, { kind: "change" }>;
@@ -47,6 +62,9 @@ export type Call =
   | { readonly kind: "stored-size"; readonly snapshot: Snapshot }
   | { readonly kind: "upload"; readonly upload: Upload }
   | { readonly kind: "download" | "verify"; readonly downloads: readonly Download[] }
+  | { readonly kind: "restore-dump"; readonly download: Download }
+  | { readonly kind: "restore-archive"; readonly restore: ArchiveRestore }
+  | { readonly kind: "read-archive" | "flush-archive"; readonly member: Member }
   | { readonly kind: "overwrite"; readonly overwrite: Overwrite }
   | { readonly kind: "expired"; readonly key: string; readonly keep: readonly string[] }
   | { readonly kind: "forget"; readonly ids: readonly string[] };
@@ -58,6 +76,11 @@ export interface Answer {
   readonly failedChecks?: ReadonlyMap<string, string>;
   readonly expired?: readonly string[];
   readonly copiedBytes?: number;
+  readonly restored?: Restored;
+  /** Undefined if the archive is off. */
+  readonly archive?: Archive | undefined;
+  /** The task that has reported `archive`. */
+  readonly reporterId?: TaskId;
   /** Undefined if the node cannot tell. */
   readonly room?: DiskRoom | undefined;
   readonly sizeBytes?: number | undefined;

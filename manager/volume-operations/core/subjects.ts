@@ -16,6 +16,7 @@ export function allSubjects(view: StoreView, unclosed: readonly string[]): Subje
         ({ backups, copies, policy }) =>
           policy ??
           backups.plan ??
+          backups.archive ??
           copies.some(({ renameTo, role }) => renameTo ?? role === "scratch"),
       )
       .flatMap(({ key }) => subjectsOfVolume(key)),
@@ -46,5 +47,11 @@ export function followsEveryCommit(subject: Subject): boolean {
 }
 
 function subjectsOfVolume(key: string): Subject[] {
-  return [`copies/${key}`, `holders/${key}`, `recovery/${key}`, `schedule/${key}`];
+  return [
+    `archive/${key}`,
+    `copies/${key}`,
+    `holders/${key}`,
+    `recovery/${key}`,
+    `schedule/${key}`,
+  ];
 }

@@ -48,6 +48,7 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
     "skep.import.waiting",
     "skep.one-off",
     "skep.one-off.stack",
+    "skep.restored-copy",
     "skep.router",
     "skep.volume-operation",
   ],

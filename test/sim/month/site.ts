@@ -45,6 +45,7 @@ export class Site {
     backups: [],
     quality: "good",
     live: new Map([[REPLICATED_DATA, { root: "rows", writes: [] }]]),
+    restored: new Map(),
     open: new Set(),
     events: new EventEmitter(),
   };

@@ -17,7 +17,7 @@ import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, RESTORED_COPY_LABEL } from "../../../shared/model/backup.js";
 import { newId, type NodeId, type ServiceId } from "../../../shared/model/ids.js";
 import type { Availability } from "../../../shared/model/node.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -97,6 +97,15 @@ export class Administrator {
 
   async carryOut(request: OperationRequest): Promise<EndedOperation | undefined> {
     return await this.follow(await this.begin(request));
+  }
+
+  removeRestoredCopies(): Promise<void> {
+    return this.#change("service rm *-restored", ({ view }) =>
+      view
+        .services()
+        .filter(({ frame }) => RESTORED_COPY_LABEL in (frame.Labels ?? {}))
+        .map(({ id }) => ({ kind: "remove-service", serviceId: id })),
+    );
   }
 
   async cancel(key: string): Promise<void> {

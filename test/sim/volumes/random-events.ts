@@ -2,6 +2,7 @@
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { allOperations, allVolumes } from "../../../manager/volumes/core/read-volumes.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { isBackupHelper } from "../../../shared/model/backup.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import { cutHost } from "../cluster/faults.js";
 import { pick } from "../pick.js";
@@ -50,7 +51,10 @@ export const REQUESTS: Events = {
     const keys = allOperations(world.view).flatMap(({ volumes }) => volumes);
     if (keys.length > 0) await user.cancel(pick(random, keys));
   },
-  update: ({ random, user, world }) => user.forceUpdate(pick(random, world.view.services()).id),
+  update({ random, user, world }) {
+    const services = world.view.services().filter(({ frame }) => !isBackupHelper(frame));
+    return user.forceUpdate(pick(random, services).id);
+  },
 };
 
 export const DISTRIBUTED_REQUESTS: Events = {
@@ -60,6 +64,9 @@ export const DISTRIBUTED_REQUESTS: Events = {
     snapshotId: pick(random, backups.snapshots).id,
   })),
   revert: request("revert", ({ content }) => content?.keptId !== undefined),
+  "restore beside": request("restore-beside", hasBackups),
+  replace: request("restore", hasBackups, () => ({ usesRestoredCopy: true })),
+  "remove the restored copies": ({ user }) => user.removeRestoredCopies(),
 };
 
 export const OUTAGES: Events = {

@@ -1,4 +1,5 @@
 /** The beginning and the end that all runs share: a cluster with its workloads and checks, and its repair. */
+import { isBackupHelper } from "../../../shared/model/backup.js";
 import { runningOperations } from "../../../manager/operations/core/read-operations.js";
 import { pick } from "../pick.js";
 import { Administrator } from "./administrator.js";
@@ -67,10 +68,12 @@ export async function closeScene(scene: Scene): Promise<void> {
   }
   await world.advance(RECONNECT_MS);
   await converge(scene, new Set());
+  await user.removeRestoredCopies();
   // A new task shows whether a volume can still be used, also that of a job that has completed.
-  const unstarted = new Set<string>(world.view.services().map(({ id }) => id));
+  const services = world.view.services().filter(({ frame }) => !isBackupHelper(frame));
+  const unstarted = new Set<string>(services.map(({ id }) => id));
   world.events.on("started", ({ service }) => unstarted.delete(service));
-  for (const { id } of world.view.services()) await user.forceUpdate(id);
+  for (const { id } of services) await user.forceUpdate(id);
   await world.advance(RECONNECT_MS);
   await converge(scene, unstarted);
   world.events.emit("settled");

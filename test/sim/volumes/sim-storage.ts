@@ -8,14 +8,21 @@ import type {
   Upload,
   Uploaded,
 } from "../../../manager/backups/backup-storage.js";
-import type { Overwrite } from "../../../manager/backups/core/transfers.js";
+import type {
+  ArchiveRestore,
+  Member,
+  Overwrite,
+  Restored,
+} from "../../../manager/backups/core/transfers.js";
+import { allHelpers } from "../../../manager/backups/helper-services.js";
 import { putRepository, readRepository } from "../../../manager/backups/repository.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { newId } from "../../../shared/model/ids.js";
-import type { Snapshot } from "../../../shared/records/backups.js";
+import type { Archive, Snapshot } from "../../../shared/records/backups.js";
 import type { Term } from "../cluster/sim-manager.js";
 import type { Backup, Content, Copy, Happenings } from "./facts.js";
 import type { Call, NodeCalls } from "./node-calls.js";
+import { archiveOf, removeCopies, startCopy } from "./sim-copies.js";
 
 export interface SimRepository {
   /** In the order of their uploads. */
@@ -24,6 +31,8 @@ export interface SimRepository {
   quality: Backup["quality"];
   /** Replicated and shared data, by the key of its backups. */
   readonly live: Map<string, Content>;
+  /** The data of restored copies, by the ids of their services. */
+  readonly restored: Map<string, Content>;
   /** The operations that have a helper service. */
   readonly open: Set<string>;
   readonly events: EventEmitter<Happenings>;
@@ -65,7 +74,7 @@ export class SimStorage implements BackupStorage {
     const id = newId(this.#term.random).slice(0, 8);
     return this.#run(job, `upload ${id} ${JSON.stringify(upload)}`, async (call) => {
       checkTaskRuns(call, source);
-      const content = this.#repository.live.get(key) ?? read(call, upload);
+      const content = this.#inCopy(source) ?? this.#repository.live.get(key) ?? read(call, upload);
       this.#uploads++;
       await call.transfer().finally(() => this.#uploads--);
       const { backups, quality } = this.#repository;
@@ -114,6 +123,29 @@ export class SimStorage implements BackupStorage {
     return new Map(failed.map(({ key }) => [key, "simulated: the check has failed"]));
   }
 
+  async restoreDump(job: StorageJob, download: Download): Promise<Restored> {
+    const [backup] = await this.#fetch(job, [download]);
+    const restored = await startCopy(this.#term, job, download.key, "keep");
+    this.#repository.restored.set(restored.serviceId, backup!.content);
+    return restored;
+  }
+
+  async restoreArchive(job: StorageJob, { key, purpose }: ArchiveRestore): Promise<Restored> {
+    await this.#run(job, `restore the archive of ${key}`, (call) => call.transfer());
+    const restored = await startCopy(this.#term, job, key, purpose);
+    this.#repository.restored.set(restored.serviceId, this.#repository.live.get(key)!);
+    return restored;
+  }
+
+  readArchive({ nodeId, signal }: StorageJob, { key }: Member): Promise<Archive> {
+    const read = (): Archive => archiveOf(this.#repository.live.get(key)!);
+    return this.#calls.run(nodeId, `read the archive of ${key}`, signal, read);
+  }
+
+  flushArchive(job: StorageJob, { key }: Member): Promise<void> {
+    return this.#run(job, `flush the archive of ${key}`, () => undefined);
+  }
+
   /** The policies of the simulation have the rule `last` only. */
   expired(job: StorageJob, key: string, [rule]: readonly string[]): Promise<readonly string[]> {
     const count = rule === undefined ? Infinity : Number(rule.split("=")[1]);
@@ -137,13 +169,21 @@ export class SimStorage implements BackupStorage {
   }
 
   async close(operationId: string, signal: AbortSignal): Promise<void> {
+    await removeCopies(this.#term, operationId, signal);
     if (!this.#repository.open.has(operationId)) return;
     await this.#term.clock.sleep(CLOSE_MS, signal);
     this.#repository.open.delete(operationId);
   }
 
   unclosed(): readonly string[] {
-    return [...this.#repository.open];
+    const ofCopies = allHelpers(this.#term.store.committed).map(({ operationId }) => operationId);
+    return [...new Set([...this.#repository.open, ...ofCopies])];
+  }
+
+  #inCopy(source: Upload["source"]): Content | undefined {
+    const taskId = "taskId" in source ? source.taskId : undefined;
+    const task = taskId && this.#term.store.committed.task(taskId);
+    return task && this.#repository.restored.get(task.serviceId);
   }
 
   #fetch(job: StorageJob, downloads: readonly Download[]): Promise<readonly Backup[]> {

@@ -31,6 +31,7 @@ const REPLICATED: Policy = {
   load: "load",
   verify: "@every 100s",
 };
+const ARCHIVED: Policy = { ...REPLICATED, archive: "archive", archive_secret: "archive" };
 const NONE: Policy = {};
 
 const NFS = { VolumeOptions: { DriverConfig: { Options: { type: "nfs", device: ":/share" } } } };
@@ -77,7 +78,7 @@ export const WORKLOADS = {
   members: {
     owner: "slot",
     distributed: "members@replicated",
-    services: [service("members", { members: REPLICATED }, TWO)],
+    services: [service("members", { members: ARCHIVED }, TWO)],
   },
   slots: {
     owner: "slot",

@@ -54,6 +54,7 @@ export class World {
     backups: [],
     quality: "good",
     live: new Map(),
+    restored: new Map(),
     open: new Set(),
     events: this.events,
   };

@@ -129,6 +129,7 @@ const ROUTE_ROLES: RouteRoles = {
   "GET /skep/v1/backups": "viewer",
   "POST /skep/v1/backups/:id/run": "operator",
   "POST /skep/v1/backups/:id/verify": "operator",
+  "POST /skep/v1/backups/:id/verify-archive": "operator",
   "POST /skep/v1/backup-repository/refresh": "operator",
   "GET /volumes": "viewer",
   "GET /volumes/:id": "viewer",

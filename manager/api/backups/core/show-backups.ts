@@ -1,5 +1,9 @@
 /** The backups of volumes and of the cluster's state, as the API shows them. */
-import type { BackupList, BackupStatus } from "../../../../shared/docker-api/backups.js";
+import type {
+  ArchiveStatus,
+  BackupList,
+  BackupStatus,
+} from "../../../../shared/docker-api/backups.js";
 import {
   CLUSTER_BACKUP,
   isBackupOperation,
@@ -7,7 +11,8 @@ import {
 } from "../../../../shared/model/backup.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { serviceName } from "../../../../shared/model/service.js";
-import type { BackupLog } from "../../../../shared/records/backups.js";
+import type { Archive, BackupLog } from "../../../../shared/records/backups.js";
+import { findRestoredCopy, type RestoredCopy } from "../../../backups/core/restored-copy.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
 import { lastFailure } from "../../../volume-operations/core/failures.js";
@@ -64,6 +69,7 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
     hasRepository && policy?.recoverAfterMs !== undefined ? recoveryOf(view, key) : undefined;
   const running = runningOn(view, key);
   const data = running ? undefined : findDistributed(view, key);
+  const copy = findRestoredCopy(view, key);
   const doubt = data && contentDoubt(view, data);
   return {
     Name: key,
@@ -79,16 +85,34 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
       ...(Overdue ? ["the backup is overdue"] : []),
       ...(doubt === undefined ? [] : [doubt]),
       ...failuresOf(log).filter((failure) => doubt === undefined || !failure.endsWith(doubt)),
+      ...(log.archive?.problem === undefined ? [] : [`the archive fails: ${log.archive.problem}`]),
       ...(recovery?.kind === "waits" ? [`a recovery cannot begin: ${recovery.reason}`] : []),
     ],
     ...(running && { Running: showRunning(running) }),
     History: log.history.map(showEnded),
     Snapshots: log.snapshots.map(showSnapshot),
+    ...(log.archive && { Archive: showArchive(log.archive) }),
+    ...(copy && { RestoredCopy: showCopy(copy) }),
   };
 }
 
+function showArchive({ address, problem, spans }: Archive): ArchiveStatus {
+  return {
+    Address: address,
+    Spans: spans.map(({ fromMs, toMs }) => ({
+      From: formatTime(fromMs),
+      ...(toMs !== undefined && { To: formatTime(toMs) }),
+    })),
+    ...(problem !== undefined && { Problem: problem }),
+  };
+}
+
+function showCopy({ service, source, task }: RestoredCopy): Required<BackupStatus>["RestoredCopy"] {
+  return { ServiceName: serviceName(service.frame), Source: source, IsRunning: task !== undefined };
+}
+
 function failuresOf(log: BackupLog): string[] {
-  return (["backup", "verify", "restore"] as const).flatMap((operation) => {
+  return (["backup", "verify", "verify-archive", "restore"] as const).flatMap((operation) => {
     const last = lastFailure(log, operation);
     // A failed restore has lost nothing, and matters only until something else has worked.
     const matters = last !== undefined && (operation !== "restore" || last === log.history[0]);

@@ -4,6 +4,7 @@
  * interruption, the same request completes the rotation.
  */
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
@@ -129,6 +130,7 @@ export function usersOf(
     const used = referencesTo(kind, currentTemplate(view, service), name);
     return used.length === 0 ||
       isOneOff(service.frame) ||
+      isBackupHelper(service.frame) ||
       except.includes(serviceName(service.frame))
       ? []
       : [{ service, isOutdated: used.some(({ id }) => id !== current?.id) }];

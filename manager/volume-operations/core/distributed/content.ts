@@ -35,6 +35,27 @@ export function planHolders({ view }: Situation, key: string): Step | undefined 
   return data.kind === "replicated" ? { kind: "wait", name: "members" } : undefined;
 }
 
+/**
+ * Members that have restored the database from its archive have not started empty, although their volumes
+ * are new. Their primary reports the identity of the database that the backups are of.
+ */
+export function planIdentity(
+  view: StoreView,
+  data: DistributedData,
+  database: string,
+): Step | undefined {
+  const { content } = data.volume;
+  if (content === undefined) return undefined;
+  const store = (changed: DistributedContent): Step =>
+    change({ volumes: [{ ...data.volume, content: changed }] });
+  if (isContinued(view, data))
+    return content.database === undefined ? store({ ...content, database }) : undefined;
+  const holders = presentHolders(view, data);
+  return content.database === database && holders.length > 0
+    ? store({ ...content, holders })
+    : undefined;
+}
+
 /** The content as it is now. @param lineage for content that does not continue the recorded one */
 export function presentContent(
   view: StoreView,

@@ -21,16 +21,20 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../../volumes/core/read-volumes.js";
+import { leavesDataAlone } from "../choose-node.js";
 import { contentDoubt } from "./content.js";
 
-type Request = Pick<VolumeOperation, "copy" | "discardsCurrent" | "nodeId" | "operation">;
+type Request = Pick<
+  VolumeOperation,
+  "copy" | "discardsCurrent" | "nodeId" | "operation" | "snapshotId" | "usesRestoredCopy"
+>;
 
 /** @throws FailedPreconditionError, InvalidArgumentError */
 export function checkDistributed(view: StoreView, key: string, request: Request): void {
   const { copy, discardsCurrent, nodeId, operation } = request;
   const data = findDistributed(view, key);
   if (data !== undefined) {
-    if (nodeId !== undefined && operation !== "verify")
+    if (nodeId !== undefined && !leavesDataAlone(request))
       throw new InvalidArgumentError(
         `the data of ${key} is ${data.kind}, and cannot be put on one node`,
       );
@@ -89,8 +93,13 @@ export function distributedWarnings(
   if (request.discardsCurrent === true)
     return [`the present content of ${key} is overwritten without a backup`];
   if (policyOf(view, key)?.policy.dump === undefined) return [];
+  const clients = `service ${serviceName(data.service.frame)} keeps running, and what its clients write during the ${request.operation} may be lost`;
+  const isDumpChosen = request.snapshotId !== undefined || request.usesRestoredCopy === true;
+  if (data.volume.backups.archive === undefined || request.operation !== "restore" || isDumpChosen)
+    return [clients];
   return [
-    `service ${serviceName(data.service.frame)} keeps running, and what its clients write during the ${request.operation} may be lost`,
+    clients,
+    `this restores a dump, and the archive has later commits: \`skep backup restore --beside ${key}\` restores these`,
   ];
 }
 

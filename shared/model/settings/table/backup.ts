@@ -70,6 +70,16 @@ export const BACKUP = group(
     stop: { summary: "Stop the services for a copy", syntax: STOP_LIMIT, role: "operator" },
     check: { summary: "Tests a restored copy", syntax: COMMAND, role: "operator" },
     verify: { summary: "When the last backup is verified", syntax: CRON, role: "operator" },
+    archive: {
+      summary: "Keeps a log of the replicated data, from which any point in time can be restored",
+      syntax: COMMAND,
+      role: "operator",
+    },
+    archive_secret: {
+      summary: "The target of the secret into which `skep backup archive` puts the address",
+      syntax: anyText("the name of a file in /run/secrets"),
+      role: "operator",
+    },
     recover_after: {
       summary: "Restore the volume on another node once its own has been down for this time",
       syntax: TIME_LIMIT,

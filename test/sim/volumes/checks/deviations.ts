@@ -1,4 +1,6 @@
 /** What distinguishes a cluster from one in which everything runs and nothing is left over. */
+import { allHelpers } from "../../../../manager/backups/helper-services.js";
+import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { describeAbsence } from "../../../../manager/orchestration/orchestrator/core/volume-node.js";
 import { allOperations, allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
@@ -9,6 +11,7 @@ import type { World } from "../world.js";
 
 export function servicesThatWait(world: World): readonly string[] {
   return world.view.services().flatMap((service) => {
+    if (isBackupHelper(service.frame)) return [];
     // A global service keeps its task on the former node of a host that has joined again.
     const isLeftBehind = ({ nodeId }: Task): boolean =>
       isGlobal(service) && world.hosts.every(({ worker }) => worker.nodeId !== nodeId);
@@ -49,6 +52,7 @@ export function leftovers({ copies, hosts, repository, view }: World): readonly 
       holds.heldNames().map((held) => `a hold of ${held} on ${name}`),
     ),
     ...[...repository.open].map((id) => `a helper of ${id}`),
+    ...allHelpers(view).map(({ operationId }) => `a copy of ${operationId}`),
   ];
 }
 

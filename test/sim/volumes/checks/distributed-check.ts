@@ -2,6 +2,8 @@
  * Replicated and shared data, and what must hold for it. Replication is ideal: the data is lost only with the
  * last member's disk. Only tasks that the cluster can reach write to it.
  */
+import { findRestoredCopy } from "../../../../manager/backups/core/restored-copy.js";
+import { leavesDataAlone } from "../../../../manager/volume-operations/core/choose-node.js";
 import { CLUSTER_BACKUP, isKeptBackup } from "../../../../shared/model/backup.js";
 import { type Backup, type Content, missingFrom } from "../facts.js";
 import { type WorkloadName, workloadNameOf, workloadOf } from "../workloads.js";
@@ -29,15 +31,20 @@ export function checkDistributed(world: World, name: WorkloadName): void {
     else if (operation === "backup" && first !== CLUSTER_BACKUP && workloadNameOf(first) === name)
       world.report("a member has no backups of its own", first);
   });
-  events.on("overwriting", ({ snapshot }, former, id) => {
+  events.on("overwriting", ({ content, snapshot }, former, id) => {
     const [initial, request] = [atStart.get(id), world.requests.get(id)];
     if (initial === undefined) return;
     const isLoad = snapshot.content === "dump";
+    if (request !== undefined && leavesDataAlone(request))
+      world.report("a restore beside the live data leaves it alone", id);
+    if (request?.usesRestoredCopy && ![...repository.restored.values()].includes(content))
+      world.report("a replacement loads the restored copy", id);
     if (isLoad && begun.has(id)) world.report("a load is not repeated", id);
     if (!isSaved(id, isLoad ? initial : former))
       world.report("a restore keeps what it overwrites", id);
     if (
       request?.snapshotId === undefined &&
+      !request?.usesRestoredCopy &&
       isKeptBackup(snapshot) !== (request?.operation === "revert")
     )
       world.report("only a revert chooses a kept backup", id);
@@ -46,7 +53,14 @@ export function checkDistributed(world: World, name: WorkloadName): void {
   events.on("downloaded", (_backup, id) => finished.add(id));
   events.on("ended", ({ by, id, operation }, { message, result }) => {
     const initial = atStart.get(id);
-    if (initial === undefined || operation === "verify") return;
+    if (initial === undefined) return;
+    if (
+      operation === "restore-beside" &&
+      result === "completed" &&
+      !findRestoredCopy(world.view, key)
+    )
+      world.report("what is reported has happened", `${operation} of ${key}: ${message}`);
+    if (leavesDataAlone({ operation })) return;
     if (
       result === "completed" &&
       !(operation === "backup" ? isSaved(id, initial) : finished.has(id))

@@ -88,6 +88,9 @@ function hasHappened(
       return copies.some(isUpToDate);
     case "revert":
       return copies.some((copy) => copy.id === (request?.copy ?? copy.id));
+    // `checkDistributed` judges these.
+    case "restore-beside":
+    case "verify-archive":
     case "list":
     case "set-up":
       return true;

@@ -1,4 +1,5 @@
 /** An operation stops only the slots that use its volumes, and a backup stops them within its limit. */
+import { leavesDataAlone } from "../../../../manager/volume-operations/core/choose-node.js";
 import { findVolume } from "../../../../manager/volumes/core/read-volumes.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
@@ -35,7 +36,7 @@ export class StopCheck {
     events.on("began", (operation, request) => {
       const [key = ""] = request?.volumes ?? operation.volumes;
       const copyIds = findVolume(world.view, key)?.copies.map(({ id }) => id) ?? [];
-      if (operation.operation !== "verify")
+      if (!leavesDataAlone(operation))
         this.#operations.set(operation.id, { operation, key, copyIds });
     });
     events.on("ended", ({ id }) => this.#operations.delete(id));

@@ -1,0 +1,29 @@
+/** Chooses the span of an archive that has a point in time. */
+import type { Archive, ArchiveSpan } from "../../../../shared/records/backups.js";
+import { fail } from "../../../operations/core/step.js";
+
+/** The span that gets every new commit. */
+export function openSpan({ spans }: Archive): ArchiveSpan | undefined {
+  return spans.find(({ toMs }) => toMs === undefined);
+}
+
+/** Without a time, the newest span. @throws FailedPreconditionError */
+export function chooseSpan({ spans }: Archive, untilMs: number | undefined): ArchiveSpan {
+  const newest = spans.at(-1) ?? fail("the archive has no full backup yet: see `skep backup ls`");
+  if (untilMs === undefined) return newest;
+  const span = spans.findLast(
+    ({ fromMs, toMs = Infinity }) => fromMs <= untilMs && untilMs <= toMs,
+  );
+  if (span !== undefined) return span;
+  const covered = spans.map(
+    ({ fromMs, toMs }) =>
+      `from ${describeTime(fromMs)} to ${toMs === undefined ? "now" : describeTime(toMs)}`,
+  );
+  return fail(
+    `the archive cannot be restored to ${describeTime(untilMs)}: it reaches ${covered.join(", and ")}. For a dump of another time, give its --id`,
+  );
+}
+
+export function describeTime(atMs: number): string {
+  return new Date(atMs).toISOString().replace(".000", "");
+}

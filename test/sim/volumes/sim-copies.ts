@@ -1,0 +1,50 @@
+/** Archives, and the restored copies of services. An archive is ideal: it always has the live data. */
+import type { StorageJob } from "../../../manager/backups/backup-storage.js";
+import { restoredCopyName } from "../../../manager/backups/core/restored-copy.js";
+import type { Restored } from "../../../manager/backups/core/transfers.js";
+import {
+  allHelpers,
+  createHelper,
+  removeHelpers,
+  untilRunning,
+} from "../../../manager/backups/helper-services.js";
+import type { Work } from "../../../manager/backups/work.js";
+import { policyOf } from "../../../manager/volumes/core/read-volumes.js";
+import type { Archive } from "../../../shared/records/backups.js";
+import type { Term } from "../cluster/sim-manager.js";
+import type { Content } from "./facts.js";
+
+export function archiveOf({ root }: Content): Archive {
+  return { address: "simulated", database: root, spans: [{ id: "all", fromMs: 0, bytes: 1 }] };
+}
+
+/** A real helper service, so that the cluster schedules it, and loses it with its host. */
+export async function startCopy(
+  term: Term,
+  job: StorageJob,
+  key: string,
+  purpose: "check" | "keep",
+): Promise<Restored> {
+  await removeCopies(term, job.operationId, job.signal);
+  const work = { ...term, ...job } as unknown as Work;
+  const template = {
+    ContainerSpec: { Image: "server" },
+    Placement: { Constraints: [`node.id==${job.nodeId}`] },
+    RestartPolicy: { Condition: "none" as const },
+  };
+  const { service } = policyOf(term.store.committed, key) ?? {};
+  const name = purpose === "keep" && service && { name: restoredCopyName(service) };
+  const serviceId = await createHelper(work, { key, purpose: "service", template, ...name });
+  await untilRunning(work, serviceId, "the copy");
+  return { serviceId, note: "" };
+}
+
+export function removeCopies(term: Term, operationId: string, signal: AbortSignal): Promise<void> {
+  const own = allHelpers(term.store.committed).filter(
+    (helper) => helper.operationId === operationId,
+  );
+  return removeHelpers(
+    { ...term, signal },
+    own.map(({ id }) => id),
+  );
+}
