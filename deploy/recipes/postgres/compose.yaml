@@ -23,7 +23,7 @@ services:
       DB_NETWORK: *private-network
       DB_FORMER_PASSWORD_MINUTES: ${DB_FORMER_PASSWORD_MINUTES:-30}
     networks: [db-private, default]
-    secrets: [db_password, db_admin_password]
+    secrets: [db_password, db_admin_password, db_archive]
     volumes: ["db-member:/data"]
     shm_size: 256M
     stop_grace_period: 2m
@@ -56,8 +56,11 @@ volumes:
       dump: pg_dump --format=custom --compress=0 app
       load: db-load
       check: pg_amcheck --install-missing app
+      archive: db-archive # off until you run `skep backup archive`
+      archive_secret: db_archive
   db-etcd-member:
 
 secrets:
   db_password: { x-generate: true }
   db_admin_password: { x-generate: true }
+  db_archive: { x-generate: true }

@@ -1,0 +1,63 @@
+"""What the members know of the archive. It is in etcd, so that a new primary continues from it."""
+import os
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any
+
+import db_etcd
+from db_archive_repository import ArchiveError, Repository
+
+WAL_STATUS = f"{os.environ['PGDATA']}/pg_wal/archive_status"
+
+
+@dataclass
+class Position:
+    # The stanza that gets the WAL. Without one, WAL is discarded until the primary has begun another.
+    stanza: str | None
+    # The last WAL segment in that stanza.
+    segment: str | None
+    entry: db_etcd.Entry | None
+
+
+class State:
+    def __init__(self, repository: Repository) -> None:
+        self.position_key = f"/archive/{repository.address}/position"
+        self.spans_key = f"/archive/{repository.address}/spans"
+
+    def position(self) -> Position:
+        entry = db_etcd.read(self.position_key)
+        stanza, segment = entry.value if entry else (None, None)
+        return Position(stanza, segment, entry)
+
+    def move(self, former: Position, stanza: str | None, segment: str | None) -> None:
+        """A former primary that still runs must not undo what its successor has written."""
+        if not db_etcd.write_if_unchanged(self.position_key, former.entry, {self.position_key: [stanza, segment]}):
+            raise ArchiveError("another member writes to the archive")
+
+    def spans(self) -> list[dict[str, Any]]:
+        entry = db_etcd.read(self.spans_key)
+        return entry.value if entry else []
+
+    def store_spans(self, spans: list[dict[str, Any]]) -> None:
+        db_etcd.write(self.spans_key, spans)
+
+
+def is_standby() -> bool:
+    return os.path.exists(f"{os.environ['PGDATA']}/standby.signal")
+
+
+def waiting_segments() -> list[str]:
+    """The files of this member that PostgreSQL keeps until they are archived, oldest first."""
+    return sorted(name for name in os.listdir(WAL_STATUS) if name.endswith(".ready"))
+
+
+def note_error(source: str, error: Exception | None) -> None:
+    """`db-archive status` reports the last error of `push` and of `keep`."""
+    with open(f"/tmp/archive-{source}-error", "w") as file:
+        file.write(str(error or ""))
+
+
+def noted_error(source: str) -> str:
+    with suppress(FileNotFoundError), open(f"/tmp/archive-{source}-error") as file:
+        return file.read()
+    return ""
