@@ -1,6 +1,7 @@
 /**
  * The shop with its replicated PostgreSQL takes orders while each host in turn is switched off. The peer
  * is the same shop without Skep's verdict, so that Patroni waits for the primary's lease to expire.
+ * At the end all hosts are destroyed.
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +11,10 @@ import { LabShop } from "../deploy/demo/shop/lab-shop.js";
 import { type HostLoss, loseHost } from "../deploy/demo/shop/lose-host.js";
 import { judgeOrders, type OrdersVerdict } from "../deploy/demo/shop/orders.js";
 import { Laboratory } from "../deploy/lab/laboratory.js";
+import { SWITCH } from "../deploy/lab/layout.js";
+import { StorageHost } from "../test/backups/storage-host.js";
 import { measureDatabase } from "./database-usage.js";
+import { measureDisaster, turnArchiveOn } from "./disaster.js";
 import { measureReboot } from "./reboot-gap.js";
 import type { Figure, Progress, Report } from "./report.js";
 
@@ -24,6 +28,10 @@ export async function benchSurvive(progress: Progress): Promise<Report> {
 
   progress("deploying the shop with Skep's verdict");
   await shop.deploy("DB_FAST_FAILOVER=true");
+  progress("turning the archive on");
+  await using storage = new StorageHost(lab, SWITCH, shop.outsideAddress);
+  const repository = await storage.startS3("https");
+  await turnArchiveOn(shop, repository);
   progress("measuring what the database uses");
   const costs = await measureDatabase(shop);
 
@@ -46,7 +54,10 @@ export async function benchSurvive(progress: Progress): Promise<Report> {
   await shop.movePrimaryToLeader();
   const { orders } = await loseHost(shop, HOSTS, progress);
   const peer = judgeOrders(orders, await shop.storedItems());
-  return { bench: "survive", figures: [...figuresOf(own, peer), ...ofReboot, ...costs] };
+
+  const ofDisaster = await measureDisaster(shop, repository, progress);
+  const figures = [...figuresOf(own, peer), ...ofReboot, ...ofDisaster, ...costs];
+  return { bench: "survive", figures };
 }
 
 function figuresOf(own: readonly OrdersVerdict[], peer: OrdersVerdict): Figure[] {

@@ -4,7 +4,9 @@ import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import type { Argv } from "../../deploy/lab/host-command.js";
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
+import { SWITCH } from "../../deploy/lab/layout.js";
 import { runProgram } from "../../deploy/lab/run-program.js";
 import { eventuallyPasses } from "../e2e/eventually.js";
 import { selfSigned } from "../routes/self-signed.js";
@@ -26,9 +28,12 @@ export class StorageHost implements AsyncDisposable {
   readonly folder: string;
   readonly #lab: Laboratory;
   readonly #host: string;
+  readonly #address: string;
   readonly #children: ChildProcess[] = [];
 
-  constructor(lab: Laboratory, host: string) {
+  /** @param address needed on the laboratory's switch */
+  constructor(lab: Laboratory, host: string, address = lab.host(host).address) {
+    this.#address = address;
     this.#lab = lab;
     this.#host = host;
     this.folder = join(lab.dir, "storage");
@@ -40,10 +45,6 @@ export class StorageHost implements AsyncDisposable {
         .map(([name, value]) => `${name}=${value}\n`)
         .join(""),
     );
-  }
-
-  get #address(): string {
-    return this.#lab.host(this.#host).address;
   }
 
   /** @returns the arguments of `skep backup setup` */
@@ -144,11 +145,15 @@ export class StorageHost implements AsyncDisposable {
     return join(this.folder, name);
   }
 
-  async #serve(port: number, command: readonly string[]): Promise<void> {
+  #inNetwork(command: readonly string[]): Argv {
+    if (this.#host === SWITCH) return this.#lab.commandFor(SWITCH, ["env", ...command]);
     const target = `--target=${this.#lab.daemonsOf(this.#host).pidOf("dockerd")}`;
-    const child = spawn("nsenter", [target, "--net", "--", ...command], {
-      stdio: ["ignore", "ignore", "pipe"],
-    });
+    return ["nsenter", target, "--net", "--", ...command];
+  }
+
+  async #serve(port: number, command: readonly string[]): Promise<void> {
+    const [program, ...args] = this.#inNetwork(command);
+    const child = spawn(program, args, { stdio: ["ignore", "ignore", "pipe"] });
     this.#children.push(child);
     let log = "";
     child.stderr.on("data", (text: Buffer) => (log += text.toString()));

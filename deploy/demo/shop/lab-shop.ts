@@ -56,18 +56,14 @@ export class LabShop {
   /** Gives the hosts what they would pull from registries. It deploys nothing. */
   static async prepare(lab: Laboratory, signal: AbortSignal): Promise<LabShop> {
     const shop = new LabShop(lab, signal);
-    const docker = (host: string) => (args: readonly string[]) =>
-      shop.#run(host, ["docker", ...args]);
-    await importImage(docker(BUILDER), "node");
-    for (const { name } of lab.hosts)
-      for (const kind of ["router", "cache"] as const) await importImage(docker(name), kind);
+    await importImage(shop.#dockerOn(BUILDER), "node");
+    await shop.provideImages();
     await buildOnDebian(
       [lab.host(BUILDER)],
       join(SHOP_FOLDER, "../../recipes/postgres"),
       RECIPE_IMAGE,
     );
-    // The customers are on the switch.
-    const address = lab.host(BUILDER).address.replace(/\d+$/, `254/${PREFIX_LENGTH}`);
+    const address = `${shop.outsideAddress}/${PREFIX_LENGTH}`;
     await shop.#run(SWITCH, ["ip", "address", "replace", address, "dev", "br0"]);
     return shop;
   }
@@ -79,6 +75,18 @@ export class LabShop {
 
   get socket(): string {
     return this.lab.host(this.manager).skepSocket;
+  }
+
+  /** The address of the switch, where the customers are. */
+  get outsideAddress(): string {
+    return this.lab.host(BUILDER).address.replace(/\d+$/, "254");
+  }
+
+  /** Gives each host the images that the shop's tasks would pull. */
+  async provideImages(): Promise<void> {
+    for (const { name } of this.lab.hosts)
+      for (const kind of ["router", "cache"] as const)
+        await importImage(this.#dockerOn(name), kind);
   }
 
   /** @param variables for the Compose files, as `NAME=VALUE` */
@@ -163,6 +171,10 @@ export class LabShop {
       readyHosts: ready.map(({ Description }) => Description.Hostname ?? ""),
       running: tasks.filter(({ Status }) => Status.NotReady === undefined).map(({ ID }) => ID),
     };
+  }
+
+  #dockerOn(host: string): (args: readonly string[]) => Promise<string> {
+    return (args) => this.#run(host, ["docker", ...args]);
   }
 
   async #run(host: string, command: Argv): Promise<string> {
