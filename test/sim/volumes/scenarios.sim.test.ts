@@ -182,6 +182,8 @@ describe("a move", () => {
       await complete("move", moveTo(other, "db-data"));
       await user.restoreState();
       await world.advance(OUTAGE_MS);
+      // A request is refused while a scheduled backup runs.
+      await world.until(() => allOperations(world.view).length === 0, OUTAGE_MS);
       await complete("backup");
       expect(lineage()).toBe(before);
     }));
