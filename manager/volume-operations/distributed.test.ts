@@ -160,6 +160,15 @@ describe("replicated data", () => {
     expect(await world.run("verify", { ...GROUP, nodeId: N1 })).toContain("there is no room");
   });
 
+  test("is loaded while the disks of all members are watched", async () => {
+    const world = await withBackup(REPLICATED, volumeMount("a-{{.Task.Slot}}"));
+    await world.run("restore", GROUP);
+    expect(world.ports.watched).toEqual([
+      { nodeId: N1, volume: "a-1" },
+      { nodeId: N2, volume: "a-2" },
+    ]);
+  });
+
   test("is restored through the primary, and reverted even after later backups", async () => {
     const world = await withBackup({ ...REPLICATED, keep: "1" });
     expect(await world.run("restore", GROUP)).toMatch(

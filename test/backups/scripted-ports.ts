@@ -44,6 +44,8 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
   freeBytes: Record<string, number> = {};
   /** Of every volume on its disk, and of every new backup as it is read and as it is stored. */
   sizes = { volume: 1, backup: 1, stored: 1 };
+  /** The disks that the last load had to watch. */
+  watched: Overwrite["disks"] = [];
   readonly rooms: EffectOptions["rooms"] = {
     read: ({ nodeId }) => {
       const FreeBytes = this.freeBytes[nodeId];
@@ -157,6 +159,7 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
 
   async overwrite(job: StorageJob, overwrite: Overwrite) {
     this.live = "partial";
+    this.watched = overwrite.disks;
     await this.#use(job, `overwrite on ${job.nodeId}`);
     this.live = this.#textOf(overwrite);
   }
