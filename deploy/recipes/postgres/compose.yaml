@@ -53,7 +53,7 @@ volumes:
       replicated: true
       schedule: "30 2 * * *"
       verify: "0 5 * * 0"
-      dump: pg_dump --format=custom --compress=0 app
+      dump: db-await-replay; pg_dump --format=custom --compress=0 app
       load: db-load
       check: pg_amcheck --install-missing app
       archive: db-archive # off until you run `skep backup archive`
