@@ -37,6 +37,20 @@ test("the time zone applies to both schedules, and empty settings are absent", (
   });
 });
 
+test("a preset has commands and schedules, and the policy's own settings take precedence", () => {
+  expect(parseBackupPolicy({ preset: "postgres", schedule: "" })).toMatchObject({
+    schedule: { expression: "@daily" },
+    verify: { expression: "0 5 * * 0" },
+    dump: expect.stringContaining("pg_dumpall"),
+    load: expect.stringContaining("psql"),
+  });
+  expect(parseBackupPolicy({ preset: "mysql", schedule: "@hourly", check: "own" })).toMatchObject({
+    schedule: { expression: "@hourly" },
+    dump: expect.stringContaining("mysqldump"),
+    check: "own",
+  });
+});
+
 test.each<[Record<string, string>, string]>([
   [{ shedule: "@daily" }, 'there is no setting "shedule"'],
   [{ schedule: "daily" }, 'invalid schedule "daily"'],
@@ -46,6 +60,10 @@ test.each<[Record<string, string>, string]>([
   [{ keep: "7 daily, 3 daily" }, "each at most once"],
   [{ dump: "pg_dump" }, "dump needs load"],
   [{ dump: "a", load: "b", stop: "true" }, "cannot be used with stop"],
+  [{ preset: "oracle" }, 'preset: must be postgres, mariadb or mysql, not "oracle"'],
+  [{ preset: "mysql", dump: "a" }, "replace both, or neither"],
+  [{ preset: "mysql", stop: "true" }, "a preset dumps the running database"],
+  [{ preset: "mysql", replicated: "true" }, "a preset is for a single server"],
   [{ stop: "maybe" }, "stop: must be true, false or a duration"],
   [{ recover_after: "10" }, "recover_after: must be a duration"],
   [{ timeout: "9999h" }, "timeout: must be a duration"],

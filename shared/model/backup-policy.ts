@@ -3,8 +3,9 @@
  * `skep.backup.VOLUME.SETTING`, which Docker's clients keep and whose change replaces no task.
  */
 import { InvalidArgumentError } from "../errors/cluster-error.js";
+import { PRESETS } from "./backup-presets.js";
 import type { Cron } from "./cron.js";
-import { type Labels, valueProblem, VOLUME } from "./settings/setting.js";
+import { givenText, type Labels, valueProblem, VOLUME } from "./settings/setting.js";
 import { BACKUP } from "./settings/table/backup.js";
 
 const PREFIX = BACKUP.labelPrefix.replace(VOLUME, "");
@@ -84,6 +85,7 @@ export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
     if (problem !== undefined) refuse(`${name}: ${problem}`);
     labels[setting.label] = text;
   }
+  const { preset: _, ...values } = BACKUP.read(withPreset(labels));
   const {
     archive: command,
     archive_secret: secret,
@@ -94,7 +96,7 @@ export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
     timezone,
     verify,
     ...others
-  } = BACKUP.read(labels);
+  } = values;
   const { dump, load, replicated = false } = others;
   if (replicated && stop > 0)
     refuse("replicated data is dumped while its members run, so it cannot be used with stop");
@@ -123,6 +125,23 @@ export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
     ...(command !== undefined && secret !== undefined && { archive: { command, secret } }),
     timeoutMs: timeout,
   };
+}
+
+/** The policy's own settings take precedence. */
+function withPreset(labels: Labels): Labels {
+  const { dump, load, preset, replicated = false, stop = 0 } = BACKUP.read(labels);
+  if (preset === undefined) return labels;
+  if (stop > 0) refuse("a preset dumps the running database, so it cannot be used with stop");
+  if (replicated) refuse("a preset is for a single server: give replicated data its dump and load");
+  if ((dump === undefined) !== (load === undefined))
+    refuse("the dump and the load of a preset belong together: replace both, or neither");
+  const texts: Labels = PRESETS[preset];
+  const completed = { ...labels };
+  for (const setting of BACKUP.settings) {
+    const text = givenText(setting, labels[setting.label]) ?? texts[setting.name];
+    if (text !== undefined) completed[setting.label] = text;
+  }
+  return completed;
 }
 
 function refuse(problem: string): never {

@@ -62,18 +62,34 @@ export function settingKeys(section: ComposeSection): Fields {
   );
 }
 
-/** A mapping, or the value of the group's main setting alone. @param more keys that are no settings */
-export function groupShape({ main, settings }: Group, more: Fields = {}): Shape<SettingValues> {
+/** A mapping, or the value of one of its settings alone. @param more keys that are no settings */
+export function groupShape(
+  { compose, main, settings }: Group,
+  more: Fields = {},
+): Shape<SettingValues> {
   const fields = Object.fromEntries(settings.map((one) => [one.key ?? "", shapeOf(one)]));
   const mapping = withAliases(
     struct({ ...fields, ...more }, refuseKey) as Shape<SettingValues>,
     settings,
   );
+  const short = settings.find(({ id }) => id === compose?.short);
+  if (short !== undefined) return withShortForm(mapping, short);
   const single = settings.find(({ id }) => id === main);
   if (single === undefined) return mapping;
   const shape = shapeOf(single);
   const valueOf = (node: YamlNode): SettingValues => ({ [single.key ?? ""]: shape.valueOf(node) });
   return scalarOr({ ...shape, valueOf }, mapping);
+}
+
+/** The value becomes a mapping before the files are merged, so that a later file can add settings to it. */
+function withShortForm<T>(shape: Shape<T>, { key = "" }: Setting): Shape<T> {
+  return {
+    ...shape,
+    read(node, reading) {
+      const isShort = node.kind === "scalar" && typeof node.value === "string";
+      return shape.read(isShort ? map([[key, node]], node) : node, reading);
+    },
+  };
 }
 
 function refuseKey(

@@ -33,7 +33,21 @@ test("x-backup becomes labels of the service that mounts the volume", () => {
   );
 });
 
+test("one word is a preset, to which a later file can add settings", () => {
+  expect(labelsOf("postgres")).toContain("db skep.backup.s_data.preset=postgres");
+  const files = {
+    "compose.yaml": "volumes: { data: { x-backup: mysql } }\nservices: { db: { image: a } }",
+    "compose.override.yaml": "volumes: { data: { x-backup: { keep: all } } }",
+  };
+  expect(load({ files }).model.volumes?.get("data")?.["x-backup"]).toEqual({
+    preset: "mysql",
+    keep: "all",
+  });
+});
+
 test.each([
+  ["postgresql", /compose.yaml:4.*postgres, mariadb or mysql/],
+  ["postgres", /db and web mount the volume: name the one/],
   [
     "{ schedule: nightly }",
     /compose.yaml:4.*volumes.data.x-backup: schedule: invalid schedule "nightly"/,

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { seededRandom } from "../../../shared/ports/random.js";
+import { sampleNode } from "../../../test/samples/objects.js";
 import type { ApiAnswer } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { revealed } from "../../../test/setup/revealed.js";
@@ -77,6 +78,16 @@ test("a policy needs a volume that its service mounts, and is the same on all se
     Labels: hourly,
   });
   expect(await textOf(changed)).toMatch(/^accepted .*service a has another backup policy/);
+});
+
+test("a preset is refused while a manager would take it for an invalid policy", async () => {
+  const preset = { "skep.backup.data.preset": "postgres" };
+  expect(await create("a", preset)).toMatch(/^accepted/);
+  const old = sampleNode({ id: "old", release: { Version: "0.4.0", StateFormat: 9 } });
+  const node = { ...old, manager: { memberId: "old", address: "10.0.0.2:2377" } };
+  await api.store.update((tx) => tx.apply({ kind: "create-node", node }));
+  expect(await create("b", preset)).toContain("update old (0.4.0) first");
+  expect(await create("c", { "skep.backup.other.keep": "1" }, "other")).toMatch(/^accepted/);
 });
 
 test.each([

@@ -18,6 +18,7 @@ import {
   backupSettingsOf,
   parseBackupPolicy,
 } from "../../../shared/model/backup-policy.js";
+import { PRESETS_FORMAT } from "../../../shared/model/backup-presets.js";
 import { volumesStay } from "../../../shared/model/local-volumes.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
@@ -98,6 +99,7 @@ function checkPolicy(
     );
   const { archive, check, load, recoverAfterMs, replicated } = parseBackupPolicy(settings);
   if (archive !== undefined) checkReadableByManagers(view, ARCHIVES_FORMAT);
+  if (settings["preset"] !== undefined) checkReadableByManagers(view, PRESETS_FORMAT);
   if (!isLocal || replicated === true) {
     const problem = distributedProblem(view, service, volume);
     if (problem !== undefined) refuse(problem);

@@ -60,6 +60,8 @@ interface Heading {
     readonly alias?: string;
     /** The values that a mapping has unless it gives others, by key. */
     readonly implied?: Labels;
+    /** The row whose value can be written in place of the mapping. */
+    readonly short?: string;
   };
   /** The row that switches the others on. Its label and its flag are the prefixes alone. */
   readonly main?: string;

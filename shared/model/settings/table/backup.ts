@@ -1,7 +1,8 @@
 /** The settings of a volume's backup policy. */
 import { HOUR_MS, MINUTE_MS } from "../../../core/time.js";
+import { PRESET_NAMES } from "../../backup-presets.js";
 import { group, VOLUME } from "../setting.js";
-import { anyText, BOOLEAN, durationUpTo, type Syntax } from "../syntax.js";
+import { anyText, BOOLEAN, durationUpTo, oneOf, type Syntax } from "../syntax.js";
 import { CRON, TIME_ZONE } from "./schedule.js";
 
 export const DEFAULT_KEEP = "10 last, 7 daily, 4 weekly, 12 monthly";
@@ -45,12 +46,18 @@ export const BACKUP = group(
     place: "service",
     labelPrefix: `skep.backup.${VOLUME}`,
     // A policy without settings needs a label, too.
-    compose: { section: "volume", key: "x-backup", implied: { schedule: "" } },
+    compose: { section: "volume", key: "x-backup", implied: { schedule: "" }, short: "preset" },
     unknown: "refused",
     emptyIsAbsent: true,
     isTrimmed: true,
   },
   {
+    preset: {
+      summary:
+        "The commands for the official image of this database, with a daily backup and a weekly verification",
+      syntax: oneOf(...PRESET_NAMES),
+      role: "operator",
+    },
     schedule: { summary: "When backups are taken", syntax: CRON, role: "operator" },
     timezone: { summary: 'Time zone of schedules (default "UTC")', ...TIME_ZONE, role: "operator" },
     keep: {

@@ -1,0 +1,16 @@
+/**
+ * Shell code that finds out whether the server of a container has started. The official images of databases
+ * initialize an empty volume with a temporary server, which has a Unix socket and no TCP port.
+ */
+
+/** Defines `has_port` and `has_socket`, which succeed if a process of the container listens on one. */
+export const LISTENER_TESTS = `has_port() { grep -qs ':0000 0A ' /proc/net/tcp /proc/net/tcp6; }
+has_socket() { grep -qs ' 00010000 000[15] 01 ' /proc/net/unix; }`;
+
+/** Fails after 30 minutes. */
+export const UNTIL_LISTENING = `${LISTENER_TESTS}
+waited=0
+until has_port; do
+  [ $((waited += 1)) -le 1800 ] || { echo "the server has not opened its TCP port within 30 minutes" >&2; exit 1; }
+  sleep 1
+done`;
