@@ -25,6 +25,7 @@ import { usersOf } from "../../volumes/core/volume-users.js";
 import { homeOf, reports, requireHome, tasksOfUser, volumeOf } from "./copies.js";
 import { eligibleNodes } from "./distributed-access.js";
 import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
+import { nodesOfStack } from "./stack-nodes.js";
 
 /** How many nodes a refusal describes. */
 const OBSTACLES_MAX = 3;
@@ -90,13 +91,15 @@ export function chooseNode(
   return intent.nodeId;
 }
 
-/** A node that has the volumes, else the one with the fewest tasks. @throws FailedPreconditionError */
+/** A node that has the volumes, else for a restore one of their stack, else the one with the fewest tasks. @throws FailedPreconditionError */
 export function chooseTarget(view: StoreView, intent: Intent, nodes: readonly Node[]): NodeId {
   const homes = intent.volumes.map((key) => homeOf(view, volumeOf(view, key))?.id);
+  const ofStack = intent.operation === "restore" ? nodesOfStack(view, intent.volumes) : undefined;
   const rankOf = (node: Node): number => {
-    if (homes.includes(node.id)) return -1;
+    if (homes.includes(node.id)) return -2;
     const isWorking = node.status.state === "ready" && !hasNetworkFault(node);
-    return isWorking ? view.tasksOfNode(node.id).length : Number.MAX_SAFE_INTEGER;
+    if (!isWorking) return Number.MAX_SAFE_INTEGER;
+    return ofStack?.has(node.id) ? -1 : view.tasksOfNode(node.id).length;
   };
   return firstFit(
     ranked(nodes, rankOf),

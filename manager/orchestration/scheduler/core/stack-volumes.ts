@@ -35,6 +35,6 @@ export function nodesOfStackVolumes(
 }
 
 /** Images that were built for several services differ in their names, and have the same digest. */
-function imageOf({ ContainerSpec: { Image = "" } = {} }: TaskSpec): string {
+export function imageOf({ ContainerSpec: { Image = "" } = {} }: TaskSpec): string {
   return Image.slice(Image.indexOf("@") + 1);
 }
