@@ -61,9 +61,7 @@ export const UNVERIFIED_BACKUP: Trouble = {
   subject: "photos",
   async run(site, trial) {
     await createWithPolicy(site, "photos", { check: "test -e /data/index" });
-    await site.run(
-      "skep exec photos touch /data/photo; skep backup run photos; ! skep backup verify photos",
-    );
+    await site.run("skep exec photos touch /data/photo; ! skep backup run photos");
     await trial.notice(Date.now());
     await site.run("skep exec photos touch /data/index");
     await site.run(trial.advised("skep backup"));

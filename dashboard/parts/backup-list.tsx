@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 
 import type { BackupStatus } from "../../shared/docker-api/backups.js";
+import { backupState } from "../../shared/model/backup-state.js";
 import { NO_REPOSITORY } from "../../shared/model/status-text.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
@@ -56,12 +57,10 @@ function verified({ History }: BackupStatus): string {
     : (last?.Result ?? "never");
 }
 
-function state({ HasPolicy, Problems, Running }: BackupStatus): VNode | string {
+function state(status: BackupStatus): VNode | string {
+  const { HasPolicy, Problems, Running } = status;
   if (Running) return <Status text={`${Running.Operation}: ${Running.Step}`} tone="busy" />;
-  if (!HasPolicy) return "no policy";
-  return Problems.length > 0 ? (
-    <Status text="failing" tone="bad" />
-  ) : (
-    <Status text="ok" tone="good" />
-  );
+  if (HasPolicy && Problems.length > 0) return <Status text="failing" tone="bad" />;
+  const text = backupState(status);
+  return text === "ok" ? <Status text={text} tone="good" /> : text;
 }

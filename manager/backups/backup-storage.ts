@@ -35,7 +35,7 @@ export interface BackupStorage {
   storedBytes(job: StorageJob, snapshot: Snapshot): Promise<number>;
   /** Restores the files, or loads the dumps, and syncs the disk. No container mounts the volumes afterwards. */
   download(job: StorageJob, downloads: readonly Download[]): Promise<void>;
-  /** Loads a dump in a running task, or makes the files of a share those of the backup. */
+  /** Loads a dump in a running task, or makes the files of a share those of the backup. @throws UnchangedError among others */
   overwrite(job: StorageJob, overwrite: Overwrite): Promise<void>;
   /**
    * As `download`, and runs the policies' checks. For the state, it decrypts and reads the snapshot.

@@ -54,14 +54,12 @@ export async function uploadDump(
   return await restic.backUp(upload);
 }
 
-/** The dump is read twice, so that a damaged backup loads nothing. */
 export async function loadDump(
   work: Work,
   restic: Restic,
   { disks, key, snapshot }: Overwrite,
   taskId: TaskId,
 ): Promise<void> {
-  await restic.checkDump(snapshot);
   work.onStep("loading the dump");
   const view = work.store.committed;
   const { load, service } = commandsOf(view, key, work.nodeId) ?? {};

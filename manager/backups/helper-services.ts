@@ -7,12 +7,13 @@ import { BACKUP_HELPER_LABEL, HELPER_OPERATION_LABEL } from "../../shared/model/
 import { newId, type ServiceId } from "../../shared/model/ids.js";
 import { VOLUMES_STAY_LABEL } from "../../shared/model/local-volumes.js";
 import { revisionHash } from "../../shared/model/revision.js";
-import { serviceName } from "../../shared/model/service.js";
+import { type Service, serviceName } from "../../shared/model/service.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal } from "../../shared/model/task-state.js";
 import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
 import { isOnDownNode } from "../orchestration/orchestrator/core/node-eligibility.js";
 import { hasStopped } from "../orchestration/orchestrator/core/slot.js";
+import { findRecord } from "../records/core/read-records.js";
 import { serviceSubset } from "../store/core/service-subset.js";
 import type { StoreView } from "../store/core/view.js";
 import { until, type Work } from "./work.js";
@@ -54,6 +55,13 @@ export function allHelpers(view: StoreView): readonly Helper[] {
     if (key === undefined || operationId === undefined) return [];
     return { id, operationId, key, purpose: name.endsWith("-restic") ? "restic" : "service" };
   });
+}
+
+/** Whether it is the copy of a service for an operation that has ended. Its removal disturbs nothing. */
+export function isUnusedCopy(view: StoreView, { frame }: Service): boolean {
+  const operationId = frame.Labels?.[HELPER_OPERATION_LABEL];
+  if (operationId === undefined || !serviceName(frame).endsWith("-service")) return false;
+  return findRecord(view, "volume-operation", operationId) === undefined;
 }
 
 export async function createHelper(work: Work, spec: HelperSpec): Promise<ServiceId> {

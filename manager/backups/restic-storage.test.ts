@@ -27,6 +27,7 @@ import type { Store } from "../store/store.js";
 import type { StorageJob, Upload } from "./backup-storage.js";
 import { NoRoomError } from "./core/no-room-error.js";
 import { RepositoryError } from "./core/repository-error.js";
+import { UnchangedError } from "./core/unchanged-error.js";
 import { putRepository } from "./repository.js";
 import { ResticStorage } from "./restic-storage.js";
 import type { StorageOptions } from "./work.js";
@@ -77,7 +78,8 @@ beforeEach(async () => {
   const statusOf = (words: string[]) =>
     words.includes(failing) ? exitCode : Number(words.includes("--stdin-from-command"));
   engine = createServer((request, response) => {
-    if (request.method === "GET")
+    if (request.url === "/containers/c/json") sendJson(response, 200, {});
+    else if (request.method === "GET")
       sendJson(response, 200, {
         ExitCode: statusOf(execOf(request.url).Cmd),
       });
@@ -324,8 +326,19 @@ test.each([1, 2])("a failed check quotes no password from stream %i", async (str
   expect(failures.get("data")).toContain("status 1: run ${DB_PASSWORD} --pass=(hidden) (hidden) -");
 });
 
-test("a load that fails without a health check names the remedy", async () => {
-  const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
-  const failures = await storage.verify(JOB, [{ key: "data", into: "scratch", snapshot }]);
-  expect(failures.get("data")).toMatch(/^loading the dump failed.*give the service a health check/);
-});
+test.each([
+  ["config", 1, true],
+  ["plain", 86, true],
+  ["plain", 1, false],
+])(
+  "an overwrite that fails at %s with %i is known to have changed nothing: %s",
+  async (word, status, isKnown) => {
+    [failing, exitCode] = [word, status];
+    await runTask(DB);
+    const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
+    const target = { content: "dump", taskId: `of-${DB}` as TaskId } as const;
+    await expect(storage.overwrite(JOB, { key: "data", snapshot, target })).rejects.toSatisfy(
+      (error) => error instanceof UnchangedError === isKnown,
+    );
+  },
+);

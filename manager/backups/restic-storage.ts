@@ -14,7 +14,9 @@ import { restoredCopyName } from "./core/restored-copy.js";
 import { shareProblem } from "./core/share-mount.js";
 import { CONTENT_PATHS, describeSnapshot, type Snapshots } from "./core/snapshots.js";
 import type { ArchiveRestore, Member, Overwrite, Restored } from "./core/transfers.js";
+import { UNCHANGED_STATUS, UnchangedError } from "./core/unchanged-error.js";
 import { loadDump, uploadDump } from "./dump.js";
+import { CommandFailedError } from "./helper-commands.js";
 import { imagesOnlyOf } from "./image-snapshots.js";
 import { putRepository, readRepository } from "./repository.js";
 import type { Restic } from "./restic.js";
@@ -80,20 +82,29 @@ export class ResticStorage implements BackupStorage {
     });
   }
 
-  overwrite(job: StorageJob, overwrite: Overwrite): Promise<void> {
+  async overwrite(job: StorageJob, overwrite: Overwrite): Promise<void> {
     const { key, snapshot, target } = overwrite;
     const path = RESTORE_FOLDER + CONTENT_PATHS.files;
     const volumes =
       target.content === "files" ? [{ ...target, path, access: "write" } as const] : [];
-    return this.#withRestic(job, { key, volumes }, async (restic, work) => {
+    const progress = { hasBegun: false };
+    await this.#withRestic(job, { key, volumes }, async (restic, work) => {
       await restic.open();
       if (target.content === "dump") {
+        // The dump is read twice, so that a damaged backup loads nothing.
+        await restic.checkDump(snapshot);
+        progress.hasBegun = true;
         await loadDump(work, restic, overwrite, target.taskId);
         return;
       }
       await checkShare(restic, path, target.share);
+      progress.hasBegun = true;
       await restic.restore(snapshot, RESTORE_FOLDER, ["--sparse", "--delete"]);
       await restic.sync([path]);
+    }).catch((error: unknown) => {
+      const isRefused = error instanceof CommandFailedError && error.exitCode === UNCHANGED_STATUS;
+      const isUnchanged = error instanceof ClusterError && (isRefused || !progress.hasBegun);
+      throw isUnchanged && !job.signal.aborted ? new UnchangedError(error) : error;
     });
   }
 

@@ -1,4 +1,5 @@
 /** Makes the changes of a deployment or a rollback, with the functions that the routes of the API use. */
+import { releaseFile } from "../volume-operations/requests.js";
 import type { FileName } from "../../shared/docker-api/deployment.js";
 import type { LogLine } from "../../shared/docker-api/operation.js";
 import type { ObjectRestore } from "../../shared/docker-api/release.js";
@@ -67,7 +68,9 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
     case "remove-file": {
       const { Kind, Name } = action.file;
       const kind = kindOf(action.file);
-      tx.apply(kind.remove(findFile(Kind, kind.all(tx.view), Name).id));
+      const { id } = findFile(Kind, kind.all(tx.view), Name);
+      releaseFile(tx, id);
+      tx.apply(kind.remove(id));
       return [{ Text: `Removing ${Kind} ${Name}` }];
     }
     case "rotate-in-service":

@@ -13,7 +13,9 @@ import { showBackups } from "../api/backups/core/show-backups.js";
 import { explainVolumes } from "../api/explain/core/explain-volumes.js";
 import { checkBackupPolicies } from "../backups/core/check-policies.js";
 import { stoppedForRoom } from "../backups/core/no-room-error.js";
-import { backupKeyOf } from "../volumes/core/read-volumes.js";
+import { UnchangedError } from "../backups/core/unchanged-error.js";
+import { backupKeyOf, findVolume } from "../volumes/core/read-volumes.js";
+import { cancelOperation } from "./requests.js";
 
 const APP = "app" as ServiceId;
 const KEY = "a@replicated";
@@ -190,6 +192,34 @@ describe("replicated data", () => {
     expect(world.ports.live).toBe("new");
     await world.run("restore", { ...GROUP, discardsCurrent: true });
     expect(transfers(world)).toEqual(["overwrite on n2"]);
+  });
+
+  test.each<[string, (world: OperationWorld) => void]>([
+    [
+      "is cancelled after its backup",
+      ({ ports, store }) =>
+        ports.during("upload", () =>
+          ports.during("list", () => store.update((tx) => cancelOperation(tx, KEY))),
+        ),
+    ],
+    [
+      "has a load that is refused",
+      ({ ports }) =>
+        ports.during("overwrite", () => {
+          ports.live = "new";
+          throw new UnchangedError(new Error("the load has failed"));
+        }),
+    ],
+  ])("stays as it was, with its schedule, if a restore %s", async (_title, fault) => {
+    const world = await withBackup(HOURLY);
+    const { content } = findVolume(world.view, KEY)!;
+    fault(world);
+    expect(await world.run("restore", GROUP)).toMatch(/^failed: .*; no data was changed$/);
+    expect(findVolume(world.view, KEY)).toMatchObject({ backups: { snapshots: { length: 1 } } });
+    expect(findVolume(world.view, KEY)?.content).toEqual(content);
+    world.ports.live = "newer";
+    await world.pass(3_600);
+    expect([stored(world), listed(world)]).toEqual([["newer", "old"], [KEY]]);
   });
 
   test("is not loaded in a standby", async () => {

@@ -3,6 +3,7 @@ import { isBackupOperation, NO_REPOSITORY } from "../../shared/model/backup.js";
 import { newId } from "../../shared/model/ids.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";
+import { allHelpers } from "../backups/helper-services.js";
 import { removeRepository } from "../backups/repository.js";
 import { fail } from "../operations/core/step.js";
 import type { Transaction } from "../store/store-access.js";
@@ -53,6 +54,25 @@ export function cancelOperation(tx: Transaction, key: string): void {
   const { atMs, view } = tx;
   const operation = operationOf(view, key) ?? fail(`no operation on ${key} is running`);
   write(tx, end({ atMs, operation, view }, "failed", "it was cancelled", "cancelled"));
+}
+
+/** Ends the automatic verifications whose copy of a service would keep a secret or a config from being removed. */
+export function releaseFile(tx: Transaction, fileId: string): void {
+  const { view } = tx;
+  for (const { id: serviceId, operationId } of allHelpers(view)) {
+    const operation = allOperations(view).find(({ id }) => id === operationId);
+    // The helpers of an operation that has ended are about to be removed.
+    if (operation !== undefined && !operation.isAutomatic) continue;
+    const { Configs = [], Secrets = [] } =
+      view.revision(serviceId, 1)?.template.ContainerSpec ?? {};
+    const ids = [
+      ...Configs.map(({ ConfigID }) => ConfigID),
+      ...Secrets.map(({ SecretID }) => SecretID),
+    ];
+    if (!ids.includes(fileId)) continue;
+    if (operation !== undefined) write(tx, { ended: operation });
+    tx.apply({ kind: "remove-service", serviceId });
+  }
 }
 
 /** The repository itself stays as it is. @throws FailedPreconditionError */

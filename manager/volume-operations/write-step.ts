@@ -6,7 +6,7 @@ import { readRepository, removeRepository } from "../backups/repository.js";
 import { findRecord } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
 import type { Transaction } from "../store/store-access.js";
-import { repositoryFacts } from "../volumes/core/read-volumes.js";
+import { allOperations, repositoryFacts } from "../volumes/core/read-volumes.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
 import { volumeOf } from "./core/copies.js";
 import { bounded } from "./core/log-limits.js";
@@ -37,9 +37,13 @@ export function showSettings(tx: Transaction): void {
   if (settings !== undefined) putRepository(tx, { ...repositoryFacts(tx.view), settings });
 }
 
+/** A new operation takes the place of the automatic verifications of its volumes. */
 function putOperation(tx: Transaction, facts: VolumeOperation): void {
   const before = findRecord(tx.view, "volume-operation", facts.id);
   if (before === undefined) {
+    for (const { id, isAutomatic, volumes } of allOperations(tx.view))
+      if (isAutomatic && volumes.some((key) => facts.volumes.includes(key)))
+        removeRecord(tx, "volume-operation", id);
     createRecord(tx, { kind: "volume-operation", key: facts.id, facts });
     return;
   }

@@ -6,7 +6,12 @@ import { findRecord } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
 import type { Transaction } from "../store/store-access.js";
 
-const REMOVABLE_FACTS = { policy: undefined, memberOf: undefined, downSinceMs: undefined };
+const REMOVABLE_FACTS = {
+  policy: undefined,
+  content: undefined,
+  memberOf: undefined,
+  downSinceMs: undefined,
+};
 
 /** @throws FailedPreconditionError a manager is too old for records */
 export function putVolume(tx: Transaction, { key, ...facts }: Volume): void {

@@ -62,6 +62,8 @@ export interface BackupStatus {
   readonly NextAt?: string;
   readonly LastGoodAt?: string;
   readonly Overdue: boolean;
+  /** Whether a backup that was taken with the present policy has been restored. Release 0.4.0 does not say. */
+  readonly PolicyVerified?: boolean;
   /** What needs the user's attention. */
   readonly Problems: readonly string[];
   readonly Running?: RunningOperation;
@@ -110,6 +112,8 @@ export interface EndedOperationStatus extends OperationStart {
   readonly EndedAt: string;
   readonly Result: "completed" | "failed";
   readonly Message: string;
+  /** The verification that began by itself when this backup ended. It vanishes if it makes way for another operation. */
+  readonly VerificationID?: string;
 }
 
 export interface ShownSnapshot {

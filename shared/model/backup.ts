@@ -12,7 +12,12 @@ export const CLUSTER_BACKUP = "@cluster";
 export const REPLICATED_SUFFIX = "@replicated";
 
 /** Begins the lineage of a backup of content that a restore has overwritten. */
-export const KEPT_LINEAGE = "kept-";
+const KEPT_LINEAGE = "kept-";
+
+/** Begins the lineages of the backups that this operation takes before it overwrites data. */
+export function keptLineageOf(operationId: string): string {
+  return `${KEPT_LINEAGE}${operationId}-`;
+}
 
 /** Such a backup takes the place of a kept copy. It is alone in its lineage, so no other displaces it. */
 export function isKeptBackup({ lineage = "" }: { readonly lineage?: string }): boolean {

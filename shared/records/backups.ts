@@ -14,6 +14,8 @@ export const Snapshot = Type.Object({
   lineage: Type.Optional(Text),
   /** The result of its last verification. */
   check: Type.Optional(choice("passed", "failed")),
+  /** It has passed a verification that no user or schedule asked for, so `keep` applies to it as to any other. */
+  mayExpire: Type.Optional(Type.Boolean()),
 });
 export type Snapshot = Static<typeof Snapshot>;
 
@@ -40,15 +42,28 @@ export const Archive = Type.Object({
 });
 export type Archive = Static<typeof Archive>;
 
+/** How far the backups of one policy are known to restore. */
+export const FirstVerification = Type.Object({
+  /** The hash of the policy and of the repository's address. */
+  policy: Text,
+  /** The time of the first backup that was taken with this policy. */
+  sinceMs: Type.Number(),
+  /** `retry`: one attempt has ended without a verdict. After `failed`, the next backup makes it `due` again. */
+  state: choice("due", "retry", "failed", "passed"),
+});
+export type FirstVerification = Static<typeof FirstVerification>;
+
 export const BackupLog = Type.Object({
   /** The newest good backups in the repository when it was last read, newest first. */
   snapshots: Type.Array(Snapshot),
-  /** Snapshots that restic stored although it could not read every file. They are yet to be removed. */
+  /** Snapshots that restic stored although it could not read every file, or that a failed restore has not needed. They are yet to be removed. */
   incomplete: TextList,
   /** A backup was stored, and `keep` has not been applied since. */
   needsPruning: Type.Optional(Type.Boolean()),
   /** When the newest good backup began. */
   lastGoodMs: Type.Optional(Type.Number()),
+  /** Absent if all backups are of release 0.4.0 or earlier, or of another cluster. */
+  firstVerification: Type.Optional(FirstVerification),
   /** Absent while nothing asks for backups. */
   plan: Type.Optional(
     Type.Object({

@@ -3,6 +3,7 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import { choice, Text, TextList } from "../docker-api/schema.js";
 import type { NodeId, TaskId } from "../model/ids.js";
+import { DistributedContent } from "./distributed-content.js";
 
 const REQUEST = {
   id: Text,
@@ -35,6 +36,10 @@ export const EndedOperation = Type.Object({
   reason: Type.Optional(choice("cancelled", "check", "repository")),
   /** Present after an earlier failure of this kind. The failure of an attempt from this time on needs a person. */
   lastingFromMs: Type.Optional(Type.Number()),
+  /** A restore or a revert has failed before it changed any data. */
+  changedNothing: Type.Optional(Type.Boolean()),
+  /** The id of the automatic verification that began when this backup ended. */
+  verificationId: Type.Optional(Text),
 });
 export type EndedOperation = Static<typeof EndedOperation>;
 
@@ -83,6 +88,10 @@ export const VolumeOperation = Type.Object({
   mayStop: Type.Optional(Type.Boolean()),
   /** A backup that an operator began. It displaces only others of its kind. */
   isByOperator: Type.Optional(Type.Boolean()),
+  /** A verification of the first backup of a policy. It ends without a result if another operation needs its volumes. */
+  isAutomatic: Type.Optional(Type.Boolean()),
+  /** The hash of its volumes' policies when it began. */
+  policies: Type.Optional(Text),
   /** The number of leaders that have begun it. */
   attempts: Type.Optional(Type.Number()),
   parts: Type.Optional(Type.Array(Part)),
@@ -99,6 +108,8 @@ export const VolumeOperation = Type.Object({
   discardsCurrent: Type.Optional(Type.Boolean()),
   /** Stored before such data is overwritten. `keptId` names the backup of the former content, and `done` is the result. */
   overwrite: Type.Optional(Type.Object({ keptId: Type.Optional(Text), done: Type.Optional(Text) })),
+  /** What the volume's record said before the overwrite. It returns if that changes nothing. */
+  formerContent: Type.Optional(DistributedContent),
   /** The time of a backup's snapshots. */
   momentMs: Type.Optional(Type.Number()),
   /** A backup has finished its uploads, and removes old backups of these volumes. */

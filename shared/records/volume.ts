@@ -8,6 +8,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { choice, Text, TextList, TextMap } from "../docker-api/schema.js";
 import type { NodeId, ServiceId } from "../model/ids.js";
 import { BackupLog } from "./backups.js";
+import { DistributedContent } from "./distributed-content.js";
 
 /** One volume of one engine. */
 export const VolumeCopy = Type.Object({
@@ -51,21 +52,6 @@ export const VolumeCopy = Type.Object({
   doubt: Type.Optional(choice("earlier-epoch", "missing")),
 });
 export type VolumeCopy = Static<typeof VolumeCopy>;
-
-/** What is known of replicated or shared data, since its first backup or restore. */
-export const DistributedContent = Type.Object({
-  /** That of its backups. */
-  lineage: Text,
-  /** The members' copies that have had it, or nodes that could mount the share. Without any, it may have started empty. */
-  holders: TextList,
-  /** The identity that its archive has reported. Members with that identity have the content. */
-  database: Type.Optional(Text),
-  /** A restore has begun to overwrite it, and was not seen to succeed. */
-  isUnfinished: Type.Optional(Type.Boolean()),
-  /** The id of the backup to which a revert returns. */
-  keptId: Type.Optional(Text),
-});
-export type DistributedContent = Static<typeof DistributedContent>;
 
 /** A service whose tasks have served with the volume, and could write to it. */
 export const VolumeWriter = Type.Object({

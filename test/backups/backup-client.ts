@@ -76,11 +76,13 @@ export class BackupClient {
     });
   }
 
-  /** The result of the last operation, once none runs. */
+  /** The result of the last operation, once none runs. A verification that no user has asked for does not count. */
   result(volume: string): Promise<EndedOperationStatus> {
     const ended = async () => {
       const { History, Running } = await this.status(volume);
-      return Running ? undefined : History[0];
+      return Running
+        ? undefined
+        : History.find(({ By, Operation }) => Operation !== "verify" || By === "user");
     };
     return eventually(`the end of the operation on ${volume}`, ended, patienceMs(180_000));
   }

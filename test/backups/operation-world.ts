@@ -16,7 +16,7 @@ import { beginOperation } from "../../manager/volume-operations/requests.js";
 import { volumeOperationKeeper } from "../../manager/volume-operations/volume-operations.js";
 import {
   backupLogOf,
-  operationOf,
+  blockingOperationOf,
   repositoryFacts,
 } from "../../manager/volumes/core/read-volumes.js";
 import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
@@ -243,10 +243,14 @@ export class OperationWorld {
     return this.result(request.volumes?.[0]);
   }
 
-  /** That of the last operation, or the step of one that runs. */
+  /** That of the last operation, or the step of one that runs. A verification that no user has asked for does not count. */
   result(key = "a"): string {
-    const [last] = backupLogOf(this.view, key).history;
-    return operationOf(this.view, key)?.step ?? withoutIds(`${last?.result}: ${last?.message}`);
+    const last = backupLogOf(this.view, key).history.find(
+      ({ by, operation }) => operation !== "verify" || by === "user",
+    );
+    return (
+      blockingOperationOf(this.view, key)?.step ?? withoutIds(`${last?.result}: ${last?.message}`)
+    );
   }
 
   #act(tx: Transaction): void {

@@ -59,9 +59,12 @@ export function printWarnings({ stderr }: CommandContext, warnings: readonly str
   for (const warning of warnings) printLine(stderr, printable(`Warning: ${warning}`));
 }
 
+/** The manager knows the operation neither as running nor as ended. */
+class VanishedOperationError extends UsageError {}
+
 /**
- * Prints the steps and the result, unless `output` is `quiet`.
- * @throws PartialFailureError the operation has failed
+ * Prints the steps and the result, unless `output` is `quiet`. The same goes for the verification of a first backup.
+ * @throws PartialFailureError the operation or that verification has failed
  */
 export async function follow(
   context: CommandContext,
@@ -71,6 +74,7 @@ export async function follow(
 ): Promise<void> {
   const poller = new Poller(context);
   let kind: OperationStatus["Operation"] = "backup";
+  const next: { verificationId?: string | undefined } = {};
   const ended = await followOperation(context, ID, {
     onInterrupt: "detach",
     keepsRows: true,
@@ -82,6 +86,7 @@ export async function follow(
       const step = "Step" in status ? status.Step : "";
       poller.adjustInterval(step === lastStep ? "same" : "changed");
       kind = status.Operation;
+      if ("Result" in status) next.verificationId = status.VerificationID;
       return { ...asOperation(status, Volumes), Version: step };
     },
     advice() {
@@ -95,6 +100,23 @@ export async function follow(
       printable(`${Subject}: the ${operationNoun(kind)} failed: ${Message}`),
     ]);
   if (output === "shown") printLine(context.stdout, printable(`${Subject}: ${Message}`));
+  if (next.verificationId !== undefined)
+    await followVerification(context, volume, { ID: next.verificationId, Volumes });
+}
+
+async function followVerification(
+  context: CommandContext,
+  volume: string,
+  verification: BegunOperation,
+): Promise<void> {
+  try {
+    await follow(context, volume, verification);
+  } catch (error) {
+    if (!(error instanceof VanishedOperationError)) throw error;
+    printWarnings(context, [
+      `the backup of ${volume} is not verified yet, because another operation or a change of its policy came between: see \`skep backup ls\``,
+    ]);
+  }
 }
 
 /** Managers of release 0.3 show their operations only in the list of backups. */
@@ -112,6 +134,6 @@ async function statusOf(client: Client, volume: string, id: string): Promise<Ope
   const { History = [], Running } = Volumes.find(({ Name }) => Name === volume) ?? {};
   const listed = [...History, Running].find((one) => one?.ID === id);
   if (listed === undefined)
-    throw new UsageError(`the operation on ${volume} has ended without a result`);
+    throw new VanishedOperationError(`the operation on ${volume} has ended without a result`);
   return listed;
 }

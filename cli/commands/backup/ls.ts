@@ -5,6 +5,7 @@ import type {
   ShownSnapshot,
 } from "../../../shared/docker-api/backups.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { backupState } from "../../../shared/model/backup-state.js";
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
@@ -82,10 +83,10 @@ function volumesAt(wallMs: number): ListView<BackupStatus> {
       Verified: { header: "VERIFIED", of: verified },
       State: {
         header: "STATE",
-        of: ({ HasPolicy, Problems, Running }) =>
-          Running
-            ? `${Running.Operation}: ${Running.Step}`
-            : Problems.join("; ") || (HasPolicy ? "ok" : "no policy"),
+        of: (status) =>
+          status.Running
+            ? `${status.Running.Operation}: ${status.Running.Step}`
+            : status.Problems.join("; ") || backupState(status),
       },
     },
     columns: ["Name", "Service", "Schedule", "LastGood", "Next", "Verified", "State"],

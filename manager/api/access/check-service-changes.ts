@@ -1,4 +1,5 @@
 /** Refuses operators the services whose tasks have access to their hosts, and the settings of administrators. */
+import { isUnusedCopy } from "../../backups/helper-services.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import {
   InvalidArgumentError,
@@ -35,8 +36,8 @@ export function checkServiceChanges(
 ): void {
   for (const { after, before, type } of changes) {
     if (type !== "service") continue;
-    if (after === undefined) checkNotHelper(before, client);
-    else checkServiceChange(view, after, before, client, unread);
+    if (after !== undefined) checkServiceChange(view, after, before, client, unread);
+    else if (before === undefined || !isUnusedCopy(view, before)) checkNotHelper(before, client);
   }
 }
 

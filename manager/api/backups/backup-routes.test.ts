@@ -11,7 +11,9 @@ import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { revealed } from "../../../test/setup/revealed.js";
 import { reportVolumes } from "../../../test/setup/volume-api.js";
 import { putRepository, readRepository } from "../../backups/repository.js";
-import { cancelOperation } from "../../volume-operations/requests.js";
+import { createHelper } from "../../backups/helper-services.js";
+import type { Work } from "../../backups/work.js";
+import { cancelOperation, storeOperation } from "../../volume-operations/requests.js";
 import { repositoryFacts } from "../../volumes/core/read-volumes.js";
 import { putRepository as putFacts } from "../../volumes/write-volumes.js";
 
@@ -167,18 +169,43 @@ test("a volume has one operation at a time, which can be cancelled", async () =>
   expect((await api.get("/skep/v1/audit")).text).toMatch(/"backup".*"restore"/);
 });
 
-test("a load command gets a warning unless a check says when the server has started", async () => {
-  const policy = { "skep.backup.data.dump": "dump", "skep.backup.data.load": "load" };
-  const createWith = (name: string, more: object) => {
-    const Mounts = [{ Type: "volume", Source: "data", Target: "/d" }];
-    return create(name, policy, "data", {
-      TaskTemplate: { ContainerSpec: { Image: "db", Mounts, ...more } },
+test.each([
+  [true, 204],
+  [false, 400],
+])(
+  "the secret of a verification (automatic: %s) is removed with status %i",
+  async (isAutomatic, status) => {
+    const { json } = await api.post("/secrets/create", { Name: "password", Data: btoa("x") });
+    const SecretID = (json as { ID: string }).ID;
+    const work = {
+      store: api.store,
+      random: seededRandom("helper"),
+      operationId: "verification",
+      signal: new AbortController().signal,
+    };
+    const template = {
+      ContainerSpec: { Image: "db", Secrets: [{ SecretID, SecretName: "password" }] },
+    };
+    await api.store.update((tx) =>
+      storeOperation(tx, {
+        id: work.operationId,
+        operation: "verify",
+        by: "schedule",
+        startedAtMs: 0,
+        epoch: 0,
+        step: "checking",
+        volumes: ["data"],
+        isAutomatic,
+      }),
+    );
+    await createHelper(work as Work, { key: "data", purpose: "service", template });
+    const rotation = await api.post("/skep/v1/secrets/password/rotate", { Data: btoa("y") });
+    expect(rotation.status).toBe(200);
+    const removal = await api.callAs("operator", {
+      method: "DELETE",
+      path: `/secrets/${SecretID}`,
     });
-  };
-  const warned = /^accepted .*give the service a health check/;
-  const silent = /^accepted (?!.*health check)/;
-  expect(await createWith("a", {})).toMatch(warned);
-  expect(await createWith("b", { Healthcheck: { Test: ["NONE"] } })).toMatch(warned);
-  expect(await createWith("c", { Healthcheck: { Test: ["CMD", "ping"] } })).toMatch(silent);
-  expect(await createWith("d", { Labels: { "skep.ready.cmd": "ping" } })).toMatch(silent);
-});
+    expect(removal.status).toBe(status);
+    expect(api.store.committed.services()).toHaveLength(isAutomatic ? 0 : 1);
+  },
+);

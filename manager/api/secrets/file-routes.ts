@@ -24,6 +24,7 @@ import {
 import { type RequestWithBody, serve } from "../route-handler.js";
 import { checkFileSpec, type FileData, planFileUpdate } from "./core/file-changes.js";
 import { FILE_FILTERS, selectFiles, showFile } from "./core/show-file.js";
+import { releaseFile } from "../../volume-operations/requests.js";
 import { rotate } from "./rotate.js";
 
 /** Response to a repeated request, which has no content. */
@@ -92,7 +93,9 @@ function serveWrites(app: FastifyInstance, context: ApiContext, kind: FileKind):
     const store = writerFor(request, context);
     await store.update(
       (tx) => {
-        tx.apply(kind.remove(findFile(kind.kind, kind.all(tx.view), pathId(request)).id));
+        const { id } = findFile(kind.kind, kind.all(tx.view), pathId(request));
+        releaseFile(tx, id);
+        tx.apply(kind.remove(id));
       },
       idempotent(request, `remove-${kind.kind}`, replay),
     );

@@ -16,6 +16,7 @@ import {
   allVolumes,
   backupKeyOf,
   backupLogOf,
+  blockingOperationOf,
   operationOf,
   volumesNamed,
 } from "../../volumes/core/read-volumes.js";
@@ -145,7 +146,7 @@ function move(tx: Transaction, request: RequestWithId, random: Random): BegunOpe
     { volume: pathId(request), node: queryText(request, "node") },
     target,
   );
-  const running = operationOf(view, key);
+  const running = blockingOperationOf(view, key);
   const override = queryFlag(request, "ignoreMinAvailable") && { ignoresMinimum: true };
   if (running?.operation === "move" && running.nodeId === target.id) {
     if (override) write(tx, { operation: { ...running, ...override } });

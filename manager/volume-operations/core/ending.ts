@@ -5,6 +5,8 @@ import { backupLogOf, nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { revertCommand } from "../../volumes/core/volume-commands.js";
 import { findCopy, volumeOf } from "./copies.js";
 import { nextLastingFromMs } from "./failures.js";
+import { afterAutomaticFailure } from "./first-verification.js";
+import { withoutNeedless } from "./log-limits.js";
 import { change, type ChangeStep, type Run, type Situation } from "./step.js";
 
 type Ending = Pick<Run, "atMs" | "operation" | "view">;
@@ -15,7 +17,7 @@ export function end(
   message: string | ((key: string) => string),
   reason?: EndedOperation["reason"],
 ): ChangeStep {
-  const { by, id, operation, startedAtMs, volumes } = run.operation;
+  const { by, id, isAutomatic, operation, startedAtMs, volumes } = run.operation;
   const logs = volumes.map((key) => {
     const own = typeof message === "string" ? message : message(key);
     // Whatever ends it late, such as a cancellation, the user must learn that the volume is replaced.
@@ -25,10 +27,12 @@ export function end(
     const lastingFromMs = nextLastingFromMs(log, operation);
     const failure = result === "failed" && {
       ...(reason !== undefined && { reason }),
+      ...(hasChangedNothing(run.operation) && { changedNothing: true }),
       ...(lastingFromMs !== undefined && { lastingFromMs }),
     };
     const history = [{ ...ended, ...failure }, ...log.history];
-    return [key, { ...log, history }] as const;
+    const rest = isAutomatic && result === "failed" ? afterAutomaticFailure(log, reason) : log;
+    return [key, withoutNeedless({ ...rest, history })] as const;
   });
   return change({ ended: run.operation, logs });
 }
@@ -38,7 +42,13 @@ export function reasonOfFailure({ results }: Situation): EndedOperation["reason"
   return causes.some((cause) => cause instanceof RepositoryError) ? "repository" : undefined;
 }
 
+function hasChangedNothing({ committed, operation, overwrite }: VolumeOperation): boolean {
+  const replaces = operation === "restore" || operation === "revert";
+  return replaces && committed === undefined && overwrite === undefined;
+}
+
 function describeFailure(run: Ending, problem: string): string {
+  if (hasChangedNothing(run.operation)) return `${problem}; no data was changed`;
   const { committed, overwrite } = run.operation;
   if (overwrite === undefined) return committed ? describeUnfinished(run, problem) : problem;
   const state =

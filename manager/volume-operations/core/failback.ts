@@ -12,7 +12,7 @@ import { waitUpTo } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import { slotName } from "../../volumes/core/mounts.js";
-import { operationOf } from "../../volumes/core/read-volumes.js";
+import { blockingOperationOf } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
 import { liveNodeOf, reports, slotsOf, tasksOfUser, volumeOf } from "./copies.js";
 import { newOperation } from "./request.js";
@@ -101,7 +101,7 @@ function beginRevert(now: Situation, volume: Volume, current: VolumeCopy): Step 
   if (former === undefined || node?.status.state !== "ready") return undefined;
   const group = groupOf(view, volume.key);
   const isBack = ({ copies, key }: Volume): boolean =>
-    !operationOf(view, key) &&
+    !blockingOperationOf(view, key) &&
     copies.some(
       (copy) => copy.replacedAtMs === former.replacedAtMs && !copy.renameTo && reports(node, copy),
     );

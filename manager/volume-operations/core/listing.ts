@@ -12,7 +12,7 @@ import {
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
 import { end } from "./ending.js";
-import { VOLUMES_PER_COMMAND, withSnapshots } from "./log-limits.js";
+import { isNeedless, VOLUMES_PER_COMMAND, withSnapshots } from "./log-limits.js";
 import type { SnapshotsOf } from "./moments.js";
 import { change, changeOnce, perform, type Run, type Situation, type Step } from "./step.js";
 
@@ -92,7 +92,7 @@ export function listedSnapshots(run: Run, name: string): SnapshotsOf {
 export function withListing(log: BackupLog, stored: readonly StoredSnapshot[] = []): BackupLog {
   const known = log.incomplete.filter((one) => stored.some(({ id }) => id.startsWith(one)));
   const marked = stored
-    .filter((one) => one.isIncomplete && !isRejected(log, one))
+    .filter((one) => isUnwanted(log, one) && !isRejected(log, one))
     // A mark is newer than the snapshot that it names, and must not be removed before it.
     .toReversed()
     .slice(0, Math.max(0, INCOMPLETE_MAX - known.length));
@@ -109,16 +109,20 @@ function listingOf({ results }: Run, name: string): Snapshots {
   return results.get(name)?.listing ?? new Map();
 }
 
+function isUnwanted(log: BackupLog, snapshot: StoredSnapshot): boolean {
+  return snapshot.isIncomplete === true || isNeedless(log, snapshot);
+}
+
 function isRejected({ incomplete }: BackupLog, { id }: Snapshot): boolean {
   return incomplete.some((start) => id.startsWith(start));
 }
 
 function goodSnapshots(log: BackupLog, stored: readonly StoredSnapshot[]): readonly Snapshot[] {
-  const checks = new Map(log.snapshots.map(({ check, id }) => [id, check]));
+  const recorded = new Map(log.snapshots.map((snapshot) => [snapshot.id, snapshot]));
   return stored
-    .filter((one) => !one.isIncomplete && !isRejected(log, one))
+    .filter((one) => !isUnwanted(log, one) && !isRejected(log, one))
     .map((snapshot) => {
-      const check = checks.get(snapshot.id);
-      return check === undefined ? snapshot : { ...snapshot, check };
+      const { check, mayExpire } = recorded.get(snapshot.id) ?? {};
+      return { ...snapshot, ...(check && { check }), ...(mayExpire && { mayExpire }) };
     });
 }

@@ -1,5 +1,5 @@
 /** Bounds what a record remembers, because it is written whole, and a group's records in one command. */
-import { isKeptBackup } from "../../../shared/model/backup.js";
+import { isKeptBackup, keptLineageOf } from "../../../shared/model/backup.js";
 import type { BackupLog, Snapshot } from "../../../shared/records/backups.js";
 
 /** One command holds so many records of the full size. */
@@ -38,13 +38,34 @@ export function withSnapshots(
   const snapshots = all
     .filter((one, at) => at < limit || needed.has(one) || one.check === "failed")
     .slice(0, 2 * SNAPSHOTS_MAX);
-  const last = snapshots.find((one) => !isKeptBackup(one));
+  const last = newestBackup(snapshots);
   return { ...log, snapshots, ...(last && { lastGoodMs: last.atMs }) };
 }
 
-/** One for each lineage. */
+/** Whether a restore has taken the snapshot of content that it has then left as it was. */
+export function isNeedless({ history }: BackupLog, { lineage = "" }: Snapshot): boolean {
+  return history.some(
+    ({ changedNothing, id }) => changedNothing && lineage.startsWith(keptLineageOf(id)),
+  );
+}
+
+/** The next pruning removes them from the repository, with the incomplete ones. */
+export function withoutNeedless(log: BackupLog): BackupLog {
+  const ids = log.snapshots.filter((one) => isNeedless(log, one)).map(({ id }) => id);
+  if (ids.length === 0) return log;
+  const snapshots = log.snapshots.filter(({ id }) => !ids.includes(id));
+  return { ...log, snapshots, incomplete: [...log.incomplete, ...ids], needsPruning: true };
+}
+
+export function newestBackup(snapshots: readonly Snapshot[]): Snapshot | undefined {
+  return snapshots.find((one) => !isKeptBackup(one));
+}
+
+/** Those that retention keeps: one for each lineage. */
 export function lastVerified(snapshots: readonly Snapshot[]): readonly Snapshot[] {
-  return newestByLineage(snapshots.filter(({ check }) => check === "passed"));
+  return newestByLineage(
+    snapshots.filter(({ check, mayExpire }) => check === "passed" && !mayExpire),
+  );
 }
 
 function newestByLineage(snapshots: readonly Snapshot[]): readonly Snapshot[] {

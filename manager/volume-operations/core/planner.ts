@@ -25,18 +25,19 @@ import { planHolders } from "./distributed/content.js";
 import { planDistributedRestore } from "./distributed/restore.js";
 import { end, reasonOfFailure } from "./ending.js";
 import { planFailback } from "./failback.js";
+import { hashPolicies, havePoliciesChanged } from "./first-verification.js";
 import { planHandover } from "./handover.js";
 import { planListing } from "./listing.js";
 import { planRecovery } from "./recovery.js";
 import { planReplacement } from "./replace.js";
 import { planArchiveVerification, planDumpOfCopy, planRestoreBeside } from "./restore-beside.js";
-import { planSchedule } from "./schedule.js";
+import { planSchedule, withVerification } from "./schedule.js";
 import { change, insist, type Run, type Situation, type Step } from "./step.js";
 import { planVerification } from "./verify.js";
 
 /** An operation that ends one leader after the other is given up. */
 const ATTEMPTS_MAX = 3;
-/** All volumes may have the same schedule, and restic uses every core of its node. */
+/** All volumes may have the same schedule, and restic uses every core of its node. Their automatic verifications count apart. */
 const BACKUPS_AT_ONCE = 4;
 
 const PLANS = {
@@ -68,7 +69,7 @@ function planOperation(now: Situation, id: string): Step | undefined {
   if (operation === undefined)
     return now.unclosed().includes(id) ? insist(now, "close", { kind: "close" }) : undefined;
   try {
-    return advance(now, operation);
+    return withVerification(now, advance(now, operation));
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return end({ ...now, operation }, "failed", error.message, reasonOfFailure(now));
@@ -79,7 +80,10 @@ function advance(now: Situation, operation: VolumeOperation): Step {
   const { committed, nodeId, operation: kind, volumes } = operation;
   // The backup of the state always contains its own operation.
   const isStateBackup = kind === "backup" && volumes.includes(CLUSTER_BACKUP);
-  if (isStateBackup && operation.epoch !== epochOf(now.view)) return change({ ended: operation });
+  const isOfEarlierEpoch = operation.epoch !== epochOf(now.view);
+  if (isStateBackup && isOfEarlierEpoch) return change({ ended: operation });
+  if (operation.isAutomatic && (isOfEarlierEpoch || havePoliciesChanged(now.view, operation)))
+    return change({ ended: operation });
   checkEpoch(now.view, operation);
   checkNotRefused(now);
   if (committed && nodeId) return planHandover({ ...now, operation, nodeId }, committed);
@@ -136,16 +140,17 @@ function begin(now: Situation, stored: VolumeOperation): Step {
     stored.access !== undefined || needsAccess(now, operation)
       ? { access: { failures: [] } }
       : { nodeId: chooseNode(now.view, operation) };
-  if (attempts === 0 && operation.operation === "backup") {
+  if (attempts === 0 && (operation.operation === "backup" || operation.isAutomatic)) {
     const running = allOperations(now.view).filter(
-      (one) => one.operation === "backup" && one.attempts,
+      (one) => one.operation === operation.operation && one.attempts,
     );
     if (running.length >= BACKUPS_AT_ONCE) return { kind: "wait", name: "turn" };
   }
+  const policies = hashPolicies(now.view, operation.volumes);
   return {
     kind: "change",
     name: "begin",
-    operation: { ...unplaced, ...place, attempts: attempts + 1 },
+    operation: { ...unplaced, ...place, policies, attempts: attempts + 1 },
   };
 }
 

@@ -19,6 +19,7 @@ import {
   findVolume,
   newVolume,
   nodeOfCopy,
+  blockingOperationOf,
   operationOf,
   policyOf,
   repositoryFacts,
@@ -83,7 +84,8 @@ export function planRecovery(now: Situation, key: string): Step | undefined {
   const early = waitUpTo(now, "lost", afterMs + (hasFailed ? RECOVERY_PAUSE_MS : 0));
   if (early !== undefined && afterMs < Infinity) return early;
   const isReady =
-    !awaitsListing(view) && group.every((one) => !homeOf(view, one) && !operationOf(view, one.key));
+    !awaitsListing(view) &&
+    group.every((one) => !homeOf(view, one) && !blockingOperationOf(view, one.key));
   const recovery = isReady ? recoveryOf(view, key) : undefined;
   if (recovery?.kind !== "recovers") return { kind: "wait", name: "lost", wakeInMs: RECHECK_MS };
   return (

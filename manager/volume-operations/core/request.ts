@@ -17,9 +17,9 @@ import type { StoreView } from "../../store/core/view.js";
 import { mountOf } from "../../volumes/core/distributed.js";
 import {
   backupLogOf,
+  blockingOperationOf,
   findDistributed,
   findVolume,
-  operationOf,
   policyOf,
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
@@ -71,7 +71,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
   const { operation: kind } = request;
   const volumes = membersOf(view, request);
   for (const key of [...request.volumes, ...volumes]) {
-    const running = operationOf(view, key);
+    const running = blockingOperationOf(view, key);
     if (running === undefined) continue;
     if (canJoin(request, running)) {
       const late = `the backup of ${key} began with that of its group, and lacks what was written since`;

@@ -11,6 +11,7 @@ import {
   policyOf,
 } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
+import { afterBackup } from "./first-verification.js";
 import { inPresentEpoch } from "./listing.js";
 import { lastVerified, withSnapshots } from "./log-limits.js";
 import { newestMoment, ofLineage } from "./moments.js";
@@ -29,7 +30,7 @@ export function claimPruning({ operation, view }: Run, stored: readonly string[]
   );
   return change({
     operation: { ...operation, pruning: isLast ? [...stored, ...waiting] : [] },
-    logs: stored.map((key) => [key, { ...backupLogOf(view, key), needsPruning: true }]),
+    logs: stored.map((key) => [key, { ...afterBackup(view, operation, key), needsPruning: true }]),
   });
 }
 
@@ -100,7 +101,7 @@ function removable(run: Run, key: string, expired: readonly string[]): readonly 
 function possiblyVerified(run: Run, key: string): readonly Snapshot[] {
   const { snapshots } = backupLogOf(run.view, key);
   const { check, verify } = policyOf(run.view, key)?.policy ?? {};
-  const known = snapshots.find((one) => one.check === "passed");
+  const known = lastVerified(snapshots)[0];
   if ((check ?? verify ?? known) === undefined) return [];
   const { checksLostMs = 0 } = inPresentEpoch(run);
   return snapshots.filter(

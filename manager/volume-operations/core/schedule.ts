@@ -7,6 +7,7 @@ import type { BackupPolicy } from "../../../shared/model/backup-policy.js";
 import { type Cron, nextTimeMs } from "../../../shared/model/cron.js";
 import { canonicalText, formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import type { BackupLog } from "../../../shared/records/backups.js";
+import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../store/core/view.js";
 import {
   backupLogOf,
@@ -19,7 +20,9 @@ import {
 import { resticObstacle, stopLimitOf } from "./choose-node.js";
 import { slotsOf, volumeOf } from "./copies.js";
 import { FIRST_RETRY_MS, isLasting, lastFailure } from "./failures.js";
+import { firstVerificationMs, hashPolicies } from "./first-verification.js";
 import { awaitsListing, inPresentEpoch } from "./listing.js";
+import { newestBackup } from "./log-limits.js";
 import { membersOf, newOperation } from "./request.js";
 import { change, type Situation, type Step } from "./step.js";
 
@@ -29,6 +32,8 @@ const RETRIES_MS = [FIRST_RETRY_MS, 30 * MINUTE_MS];
 const OVERDUE_AFTER_MS = HOUR_MS;
 
 const LISTING_RETRY = { firstMs: MINUTE_MS, limitMs: HOUR_MS };
+
+const WAIT_FOR_GROUP: Step = { kind: "wait", name: "group", wakeInMs: SECOND_MS };
 
 type Plan = NonNullable<BackupLog["plan"]>;
 
@@ -96,10 +101,59 @@ export function planSchedule(now: Situation, key: string): Step | undefined {
   if (listing !== undefined || awaitsListing(view)) return listing;
   const backupMs = nextBackupMs(log, policy) ?? Infinity;
   const verifyMs = nextVerificationMs(log, policy);
-  const wakeInMs = Math.min(backupMs, verifyMs) - atMs;
+  const firstMs = firstVerificationMs(view, key);
+  const wakeInMs = Math.min(backupMs, verifyMs, firstMs) - atMs;
   if (wakeInMs > 0) return { kind: "wait", name: "due", wakeInMs };
+  if (Math.min(backupMs, verifyMs) > atMs) {
+    const operation = automaticVerification(now, key);
+    return operation.volumes.some((one) => operationOf(view, one))
+      ? WAIT_FOR_GROUP
+      : change({ operation });
+  }
   // The one that has waited longer goes first, or backups without a pause would leave no turn.
   return beginDue(now, key, verifyMs < backupMs ? "verify" : "backup");
+}
+
+/** Lets a due verification begin in the transaction that ends its backup, so that the backup's client can follow it. */
+export function withVerification(now: Situation, step: Step): Step {
+  const { atMs, view } = now;
+  if (step.kind !== "change" || step.ended?.operation !== "backup") return step;
+  const { ended, logs = [] } = step;
+  const due = ended.volumes.find((key) => firstVerificationMs(view, key) === 0);
+  if (due === undefined || logs.length === 0) return step;
+  const operation = automaticVerification(now, due);
+  if (operation.volumes.some((key) => (operationOf(view, key) ?? ended).id !== ended.id))
+    return step;
+  const linked = logs.map(([key, log]) => {
+    const history = log.history.map((one) =>
+      one.id === ended.id ? { ...one, verificationId: operation.id } : one,
+    );
+    // It also counts for a schedule that has waited for the first backup.
+    const { plan } = log;
+    const { verify } = policyOf(view, key)?.policy ?? {};
+    const isDue = plan !== undefined && dueAfter(verify, plan.verifyAfterMs) <= atMs;
+    const served = isDue && { plan: { ...plan, verifyAfterMs: atMs } };
+    return [key, { ...log, ...served, history }] as const;
+  });
+  return { ...step, logs: linked, operation };
+}
+
+/** It names its backup, because the newest moment of the whole group may be older than the policy. */
+function automaticVerification(now: Situation, key: string): VolumeOperation {
+  const { view } = now;
+  const volumes = membersOf(view, { operation: "verify", volumes: [key] });
+  const { id: snapshotId = "" } = newestBackup(backupLogOf(view, key).snapshots) ?? {};
+  return {
+    ...newOperation(now, {
+      operation: "verify",
+      by: "schedule",
+      named: [key],
+      volumes,
+      snapshotId,
+    }),
+    isAutomatic: true,
+    policies: hashPolicies(view, volumes),
+  };
 }
 
 /** The operation also counts for the other volumes of the group that are due. */
@@ -111,8 +165,7 @@ function beginDue(now: Situation, key: string, operation: "backup" | "verify"): 
     ...members.filter((one) => one !== key && operation === "backup" && isBackupDue(now, one)),
   ];
   const volumes = operation === "backup" ? withoutFurtherStops(view, members, named) : members;
-  if (volumes.some((one) => operationOf(view, one)))
-    return { kind: "wait", name: "group", wakeInMs: SECOND_MS };
+  if (volumes.some((one) => operationOf(view, one))) return WAIT_FOR_GROUP;
   const after = operation === "backup" ? "backupAfterMs" : "verifyAfterMs";
   const logs = volumes.flatMap((one) => {
     const log = backupLogOf(view, one);

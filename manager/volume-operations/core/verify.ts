@@ -2,9 +2,10 @@
 import { CLUSTER_BACKUP, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
-import { backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
+import { policyOf } from "../../volumes/core/read-volumes.js";
 import { firstKey } from "./choose-node.js";
 import { end } from "./ending.js";
+import { afterVerdict } from "./first-verification.js";
 import { listedSnapshots, listRepository } from "./listing.js";
 import { withSnapshots } from "./log-limits.js";
 import { type Backup, chooseBackups } from "./moments.js";
@@ -37,12 +38,16 @@ function conclude(run: Run, backups: readonly Backup[]): Step {
   const { failedChecks = new Map<string, string>() } = results.get("verify") ?? {};
   const marking = changeOnce(run, "mark", () => ({
     logs: backups.map(({ key, snapshot }) => {
-      const marked: Snapshot = { ...snapshot, check: failedChecks.has(key) ? "failed" : "passed" };
+      const marked = withVerdict(
+        run,
+        { key, snapshot },
+        failedChecks.has(key) ? "failed" : "passed",
+      );
       const all = listedSnapshots(
         run,
         "list",
       )(key).map((one) => (one.id === marked.id ? marked : one));
-      return [key, withSnapshots(backupLogOf(view, key), all)];
+      return [key, withSnapshots(afterVerdict(view, run.operation, key, marked), all)];
     }),
   }));
   if (marking !== undefined) return marking;
@@ -62,4 +67,16 @@ function conclude(run: Run, backups: readonly Backup[]): Step {
     const hasCheck = policyOf(view, key)?.policy.check !== undefined;
     return `${describeSnapshot(snapshot)} was restored${hasCheck ? ", and has passed the check" : "; the policy has no check"}`;
   });
+}
+
+/** Without a schedule of verifications, the first backup of a policy would be the last verified one for ever. */
+function withVerdict(
+  { operation, view }: Run,
+  { key, snapshot: { mayExpire, ...snapshot } }: Backup,
+  check: "failed" | "passed",
+): Snapshot {
+  const isAskedFor = !operation.isAutomatic || policyOf(view, key)?.policy.verify !== undefined;
+  const isRetained = snapshot.check === "passed" && !mayExpire;
+  const expires = check === "passed" && !isAskedFor && !isRetained;
+  return { ...snapshot, check, ...(expires && { mayExpire: true }) };
 }

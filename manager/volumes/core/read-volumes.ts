@@ -126,6 +126,12 @@ export function operationOf(view: StoreView, key: string): VolumeOperation | und
   return allOperations(view).find(({ volumes }) => volumes.includes(key));
 }
 
+/** An automatic verification holds nothing up: it uses no copy but its own, and makes way for other operations. */
+export function blockingOperationOf(view: StoreView, key: string): VolumeOperation | undefined {
+  const operation = operationOf(view, key);
+  return operation?.isAutomatic ? undefined : operation;
+}
+
 /** A volume without copies and backups, which is not stored yet. */
 export function newVolume(view: StoreView, key: string): Volume {
   const slots = key

@@ -41,6 +41,8 @@ export interface VolumeInput {
   readonly distributed?: Volume["policy"];
   /** The keys of the volumes that are in an operation, which alone changes their current copies. */
   readonly busy: ReadonlySet<string>;
+  /** The keys of the volumes in an automatic verification, which concerns only their scratch copies. */
+  readonly verified: ReadonlySet<string>;
 }
 
 /** @returns the volumes, ordered by key, including those that hold nothing any more */
@@ -102,8 +104,9 @@ class Reconciliation {
 
   #follow(volume: Draft, reportOfCopy: ReadonlyMap<VolumeCopy, Report>): void {
     const { key, name } = volume;
-    const isBusy = this.#input.busy.has(key);
+    const { busy, verified } = this.#input;
     volume.copies = volume.copies.flatMap((before): VolumeCopy[] => {
+      const isBusy = busy.has(key) || (before.role === "scratch" && verified.has(key));
       const report = reportOfCopy.get(before);
       if (report === undefined) return isBusy ? [before] : this.#unreported(volume, before);
       const copy = followReport(volume, before, report);

@@ -119,7 +119,8 @@ export class VolumeIndex implements StateIndex {
       distributed: this.declarersOf(name).flatMap(
         (one) => distributedPolicy(view, one, name) ?? [],
       )[0],
-      busy: new Set(present.flatMap(({ volumes }) => volumes)),
+      busy: new Set(present.filter((one) => !one.isAutomatic).flatMap(({ volumes }) => volumes)),
+      verified: new Set(present.filter((one) => one.isAutomatic).flatMap(({ volumes }) => volumes)),
     });
     const namesakes = new Namesakes(view, all);
     // Clients can ask for any name.

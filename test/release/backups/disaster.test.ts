@@ -140,7 +140,9 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), 
         })();
         await eventually("some orders", () => Promise.resolve(acknowledged[10]));
         await client.skep("backup", "run", "shop_pgdata");
-        const { StartedAt } = (await client.status("shop_pgdata")).History[0]!;
+        const { StartedAt } = (await client.status("shop_pgdata")).History.find(
+          ({ Operation }) => Operation === "backup",
+        )!;
         await client.skep("backup", "run", "@cluster");
         backedUp.abort();
         await ordering;

@@ -171,8 +171,7 @@ describeIf("databases", condaObstacle(RESTIC) ?? condaObstacle(MYSQL), () => {
         insert into notes values ('${ROW}')`);
       if (one.more) await shell(one.more.create);
 
-      await client.skep("backup", "run", volume);
-      await client.skep("backup", "verify", volume);
+      expect(await client.skep("backup", "run", volume)).toContain("was restored");
       await sql("delete from notes");
       await client.skep("backup", "restore", volume);
 

@@ -120,7 +120,7 @@ describeIf("a site on release 0.3.0", obstacle, () => {
   test("restores the earlier backup, and takes another", async () => {
     await run("skep exec web -- rm /pages/index.html; skep backup restore pages");
     await eventuallyPasses(async () => expect(await visit("shop.test")).toContain("honey"));
-    expect(await run("skep backup run pages")).toMatch(/is stored$/);
+    expect(await run("skep backup run pages")).toMatch(/is stored\n.* was restored/s);
   });
 
   test("orders for a new name with the same account", async () => {

@@ -38,6 +38,10 @@ async function play(workload: WorkloadName, steps: (stage: Stage) => Promise<voi
     expect(ended?.result, ended?.message).toBe("completed");
   };
   for (const { key, policy } of volumes) if (policy) await complete("backup", { volumes: [key] });
+  const isVerified = (): boolean =>
+    allOperations(world.view).length === 0 &&
+    world.copies.every(({ name }) => !name.includes(".scratch-"));
+  expect(await world.until(isVerified, OUTAGE_MS)).toBe(true);
   await world.advance(2_000);
   const home = world.host(first!.copies[0]!.hostname);
   const other = world.hosts.findLast((host) => host.copies.length === 0) ?? home;

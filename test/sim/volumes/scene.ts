@@ -12,6 +12,7 @@ import { checkMinimums } from "./checks/minimum-check.js";
 import { checkMoments } from "./checks/moment-check.js";
 import { checkOutcomes } from "./checks/outcome-check.js";
 import { checkRecoveries } from "./checks/recovery-check.js";
+import { checkVerifications } from "./checks/verification-check.js";
 import { checkRetention } from "./checks/retention-check.js";
 import { StopCheck } from "./checks/stop-check.js";
 import { checkWrites } from "./checks/writes-check.js";
@@ -36,6 +37,7 @@ export async function openScene(world: World, workloads: readonly WorkloadName[]
   checkMinimums(world);
   checkMoments(world);
   checkRetention(world);
+  checkVerifications(world);
   checkRecoveries(world, current);
   checkOutcomes(world, current);
   for (const name of workloads) {

@@ -140,7 +140,8 @@ export class World {
     const history = before.facts.volumes.flatMap((key) => backupLogOf(this.view, key).history);
     const ended = history.find(({ id }) => id === before.key);
     if (ended === undefined) {
-      this.report("every operation has a result", JSON.stringify(before.facts));
+      if (!before.facts.isAutomatic)
+        this.report("every operation has a result", JSON.stringify(before.facts));
       return;
     }
     this.ended.push(ended);

@@ -16,6 +16,7 @@ import { findRestoredCopy, type RestoredCopy } from "../../../backups/core/resto
 import type { StoreView } from "../../../store/core/view.js";
 import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
 import { lastFailure } from "../../../volume-operations/core/failures.js";
+import { firstVerificationOf } from "../../../volume-operations/core/first-verification.js";
 import { recoveryOf } from "../../../volume-operations/core/recovery.js";
 import {
   isOverdue,
@@ -80,6 +81,7 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
     ...(nextMs !== undefined && { NextAt: formatTime(nextMs) }),
     ...(log.lastGoodMs !== undefined && { LastGoodAt: formatTime(log.lastGoodMs) }),
     Overdue,
+    PolicyVerified: firstVerificationOf(view, key)?.state === "passed",
     Problems: [
       ...(policy && !hasRepository ? [NO_REPOSITORY] : []),
       ...(Overdue ? ["the backup is overdue"] : []),

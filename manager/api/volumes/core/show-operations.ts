@@ -49,9 +49,16 @@ export function showEnded({
   endedAtMs,
   message,
   result,
+  verificationId,
   ...start
 }: EndedOperation): EndedOperationStatus {
-  return { ...showStart(start), EndedAt: formatTime(endedAtMs), Result: result, Message: message };
+  return {
+    ...showStart(start),
+    EndedAt: formatTime(endedAtMs),
+    Result: result,
+    Message: message,
+    ...(verificationId !== undefined && { VerificationID: verificationId }),
+  };
 }
 
 export function showSnapshot(snapshot: Snapshot): ShownSnapshot {

@@ -12,7 +12,7 @@ import { shouldRun } from "../../../../shared/model/task-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { taskMounts } from "../../../volumes/core/mounts.js";
-import { findVolume, operationOf } from "../../../volumes/core/read-volumes.js";
+import { blockingOperationOf, findVolume } from "../../../volumes/core/read-volumes.js";
 
 /** @throws UnavailableError, FailedPreconditionError the node cannot act on its volumes */
 export function reachableNode(
@@ -61,7 +61,7 @@ export function checkIsName(view: StoreView, reference: string): void {
 
 /** @throws FailedPreconditionError the volume is in an operation */
 export function checkIdle(view: StoreView, key: string): void {
-  const running = operationOf(view, key);
+  const running = blockingOperationOf(view, key);
   if (running === undefined) return;
   throw new FailedPreconditionError(
     `a ${operationNoun(running.operation)} of ${key} is running (${running.step}): wait for it, or end it with \`skep volume cancel ${key}\``,

@@ -20,7 +20,7 @@ import { currentCopy } from "../../../volumes/core/current-copy.js";
 import { canBeFilled } from "../../../volumes/core/members.js";
 import { isNumbered, slotName, userOfSlot, type VolumeUser } from "../../../volumes/core/mounts.js";
 import type { Namesakes } from "../../../volumes/core/namesakes.js";
-import { namesakesOf, operationOf } from "../../../volumes/core/read-volumes.js";
+import { namesakesOf, blockingOperationOf } from "../../../volumes/core/read-volumes.js";
 import { reportOf } from "../../../volumes/core/reports.js";
 import {
   currentNode,
@@ -86,7 +86,7 @@ export class SlotPlacement {
   #ownOf({ bySlot }: Namesakes): Volume | undefined {
     const volume = bySlot.get(slotName(this.#user));
     if (volume === undefined || !this.#binds(volume)) return undefined;
-    const isBusy = operationOf(this.#view, volume.key) !== undefined;
+    const isBusy = blockingOperationOf(this.#view, volume.key) !== undefined;
     return !isBusy && canBeFilled(this.#view, volume, this.#user) ? undefined : volume;
   }
 
@@ -95,7 +95,7 @@ export class SlotPlacement {
     const stays =
       this.#stays ||
       mayHaveBackups(this.#view, volume) ||
-      operationOf(this.#view, volume.key) !== undefined;
+      blockingOperationOf(this.#view, volume.key) !== undefined;
     return stays && hasContent(this.#view, volume);
   }
 

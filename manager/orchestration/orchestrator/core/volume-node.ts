@@ -11,7 +11,7 @@ import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { currentCopy } from "../../../volumes/core/current-copy.js";
 import { namesOfTask, slotName, sourcesOf, userOfTask } from "../../../volumes/core/mounts.js";
-import { namesakesOf, operationOf } from "../../../volumes/core/read-volumes.js";
+import { namesakesOf, blockingOperationOf } from "../../../volumes/core/read-volumes.js";
 import { describeNodeState } from "../../scheduler/core/filter-failure.js";
 import { describeVolumes, type SlotVolumes } from "../../scheduler/core/slot-volumes.js";
 import { oneOffPlace } from "./one-off-place.js";
@@ -53,7 +53,7 @@ export function usesWrongCopy(view: StoreView, task: Task): boolean {
     if (present === undefined || user === undefined) return false;
     const { key } = bySlot.get(slotName(user)) ?? present.volume;
     const isWrong = present.copy.role === "kept" || key !== present.volume.key;
-    return isWrong && operationOf(view, key) === undefined;
+    return isWrong && blockingOperationOf(view, key) === undefined;
   });
 }
 

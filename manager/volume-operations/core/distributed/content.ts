@@ -4,7 +4,7 @@
  */
 import { isKeptBackup } from "../../../../shared/model/backup.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
-import type { DistributedContent } from "../../../../shared/records/volume.js";
+import type { DistributedContent } from "../../../../shared/records/distributed-content.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { mountedName, sourcesOf } from "../../../volumes/core/mounts.js";
 import {

@@ -4,12 +4,13 @@
  */
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
-import { isKeptBackup, KEPT_LINEAGE, REPLICATED_SUFFIX } from "../../../../shared/model/backup.js";
+import { isKeptBackup, keptLineageOf, REPLICATED_SUFFIX } from "../../../../shared/model/backup.js";
 import { isJob, serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
+import { UnchangedError } from "../../../backups/core/unchanged-error.js";
 import { fail, waitUpTo } from "../../../operations/core/step.js";
 import { haveStopped } from "../../../orchestration/orchestrator/core/volume-stops.js";
 import { mountOf, servicesOnShare } from "../../../volumes/core/distributed.js";
@@ -93,14 +94,14 @@ function keepPresent(attempt: Attempt, snapshot: Snapshot): Step | undefined {
   if (discardsCurrent === true) return undefined;
   try {
     return (
-      store(attempt, { lineage: `${KEPT_LINEAGE}${id}-${momentMs}`, mayBeEmpty: true }) ??
+      store(attempt, { lineage: `${keptLineageOf(id)}${momentMs}`, mayBeEmpty: true }) ??
       listRepository(attempt, stepName(attempt, "stored"))
     );
   } catch (error) {
     if (!(error instanceof FailedPreconditionError)) throw error;
     const command = `\`skep backup restore --discard-current --id ${snapshot.id} ${attempt.data.volume.key}\``;
     return fail(
-      `the present content could not be backed up, and stays (${command} gives it up): ${error.message}`,
+      `the present content could not be backed up (${command} gives it up): ${error.message}`,
     );
   }
 }
@@ -109,6 +110,7 @@ function keepPresent(attempt: Attempt, snapshot: Snapshot): Step | undefined {
 function beginWriting(attempt: Attempt, snapshot: Snapshot): Step {
   const { data, operation, view } = attempt;
   const { momentMs: _, ...rest } = operation;
+  const formerContent = data.volume.content;
   const id = storedId(attempt);
   const kept = id === undefined ? {} : { keptId: id };
   const content = presentContent(
@@ -120,7 +122,7 @@ function beginWriting(attempt: Attempt, snapshot: Snapshot): Step {
   return {
     kind: "change",
     name: "overwrite",
-    operation: { ...rest, overwrite: kept },
+    operation: { ...rest, overwrite: kept, ...(formerContent && { formerContent }) },
     volumes: [
       { ...data.volume, content: { ...content, ...(isWhole && kept), isUnfinished: true } },
     ],
@@ -134,6 +136,10 @@ function write(attempt: Attempt, overwrite: Overwrite): Step {
   const target = liveSource(attempt);
   if (target.content === "dump" && !results.has("overwrite"))
     fail("the leader changed during the load, whose result is unknown");
+  const { cause } = results.get("write")?.error ?? {};
+  // A former leader may have restored a part of the files.
+  if (cause instanceof UnchangedError && results.has("overwrite"))
+    return endUnchanged(attempt, cause.message);
   const listing =
     untilConnected(attempt, nodeId) ?? listRepository(attempt, stepName(attempt, "list"));
   if (listing !== undefined) return listing;
@@ -164,6 +170,16 @@ function write(attempt: Attempt, overwrite: Overwrite): Step {
       },
     ],
   });
+}
+
+/** The content is not in doubt, so its scheduled backups go on. */
+function endUnchanged(attempt: Attempt, problem: string): Step {
+  const { formerContent, overwrite: _overwrite, ...operation } = attempt.operation;
+  const { content: _content, ...volume } = attempt.data.volume;
+  return {
+    ...end({ ...attempt, operation }, "failed", problem),
+    volumes: [{ ...volume, ...(formerContent && { content: formerContent }) }],
+  };
 }
 
 function mayWrite({ data, operation, view }: Attempt): boolean {

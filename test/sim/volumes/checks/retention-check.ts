@@ -7,7 +7,9 @@ export function checkRetention(world: World): void {
   const checkedBy = new Map<Backup, string>();
   const verified = new Set<Backup>();
   events.on("verified", (backup, operationId) => checkedBy.set(backup, operationId));
-  events.on("ended", ({ id }, { result }) => {
+  events.on("ended", ({ id, isAutomatic }, { result }) => {
+    // The backup of an automatic verification may expire.
+    if (isAutomatic) return;
     for (const [backup, by] of checkedBy)
       if (by === id && result === "completed") verified.add(backup);
   });

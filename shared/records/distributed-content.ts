@@ -1,0 +1,18 @@
+/** What is known of replicated or shared data, since its first backup or restore. */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { Text, TextList } from "../docker-api/schema.js";
+
+export const DistributedContent = Type.Object({
+  /** That of its backups. */
+  lineage: Text,
+  /** The members' copies that have had it, or nodes that could mount the share. Without any, it may have started empty. */
+  holders: TextList,
+  /** The identity that its archive has reported. Members with that identity have the content. */
+  database: Type.Optional(Text),
+  /** A restore has begun to overwrite it, and was not seen to succeed. */
+  isUnfinished: Type.Optional(Type.Boolean()),
+  /** The id of the backup to which a revert returns. */
+  keptId: Type.Optional(Text),
+});
+export type DistributedContent = Static<typeof DistributedContent>;
