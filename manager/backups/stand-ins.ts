@@ -4,8 +4,7 @@ import type { ServiceId } from "../../shared/model/ids.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { StandIn } from "./core/policy-commands.js";
 import { shellCommand } from "./core/shell-command.js";
-import { ADD_START_CHECK, hasStartCheck } from "./core/start-check.js";
-import { CommandFailedError, run, valuesToMask } from "./helper-commands.js";
+import { CommandFailedError, valuesToMask } from "./helper-commands.js";
 import {
   createHelper,
   HelperFailedError,
@@ -13,6 +12,7 @@ import {
   removeHelpers,
   untilRunning,
 } from "./helper-services.js";
+import { StartingCopy } from "./starting-copy.js";
 import type { Work } from "./work.js";
 
 export interface StandInCalls {
@@ -37,21 +37,21 @@ export async function startStandIn(
   work.onStep(`starting ${name}`);
   const spec = { key: commands[0].key, purpose: "service", template, loginOf: service.id } as const;
   const id = await createHelper(work, { ...spec, ...naming });
+  let copy: StartingCopy | undefined;
   for (const { key, kind, line } of commands) {
     try {
       const container = await untilRunning(work, id, name);
+      copy ??= await StartingCopy.of(work, container, template);
       work.onStep(kind === "load" ? "loading the dump" : "checking");
-      await run(work, container, {
+      const command = {
         command: shellCommand(line),
         variables: valuesToMask(work, template, line),
-        ...(kind === "load"
-          ? { title: "loading the dump", input: dumpOf(key) }
-          : { title: "the check" }),
-      });
+      };
+      if (kind === "load")
+        await copy.load({ ...command, title: "loading the dump" }, () => dumpOf(key));
+      else await copy.check({ ...command, title: "the check" });
     } catch (error) {
       if (!(error instanceof CommandFailedError || error instanceof HelperFailedError)) throw error;
-      if (kind === "load" && error instanceof CommandFailedError && !hasStartCheck(template))
-        error.message += `; if the server had not started yet, ${ADD_START_CHECK}`;
       onFailure(key, error);
     }
   }

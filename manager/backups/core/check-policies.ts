@@ -33,7 +33,6 @@ import type { StoreView } from "../../store/core/view.js";
 import { sourcesOf } from "../../volumes/core/mounts.js";
 import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
 import { distributedProblem } from "./check-distributed.js";
-import { ADD_START_CHECK, hasStartCheck } from "./start-check.js";
 
 /** Each policy is compared with those of all other services, and is a record of the state. */
 const POLICIES_MAX = 256;
@@ -154,7 +153,6 @@ export function backupWarnings(view: StoreView, service: Service): string[] {
     ...(repositoryFacts(view).settings === undefined
       ? [`no backups are taken: ${NO_REPOSITORY}.`]
       : []),
-    ...earlyLoadWarnings(view, service),
     ...disputes.slice(0, WARNINGS_MAX),
     ...left
       .slice(0, WARNINGS_MAX)
@@ -165,21 +163,9 @@ export function backupWarnings(view: StoreView, service: Service): string[] {
   ];
 }
 
-function earlyLoadWarnings(view: StoreView, { frame, id, revision }: Service): string[] {
-  const [loaded] = volumesWith(frame, "load");
-  if (loaded === undefined || hasStartCheck(view.revision(id, revision)?.template)) return [];
-  return [
-    `a restore of volume "${loaded}" fails if its load command runs before the server has started: ${ADD_START_CHECK}.`,
-  ];
-}
-
-function recoveredVolumes({ frame }: Service): string[] {
-  return volumesWith(frame, "recover_after");
-}
-
 /** It parses no policy, because their number has not been checked yet. */
-function volumesWith(frame: Service["frame"], name: "load" | "recover_after"): string[] {
-  const setting = BACKUP.rows[name];
+function recoveredVolumes({ frame }: Service): string[] {
+  const setting = BACKUP.rows.recover_after;
   return [...backupSettingsOf(frame.Labels)]
     .filter(([, settings]) => givenText(setting, settings[setting.name]) !== undefined)
     .map(([volume]) => volume);

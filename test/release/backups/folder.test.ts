@@ -61,7 +61,9 @@ describeIf("backups", condaObstacle(RESTIC), () => {
     test("a service's volumes are copied under one stop, and return with all attributes", async () => {
       await client.shell("bak-files", "echo first > text");
       const original = await onDisk("bak-log", `${FILL}; ${DESCRIBE}`);
-      expect(await client.skep("backup", "run", "bak-files")).toMatch(/backup \w{8} is stored$/);
+      expect(await client.skep("backup", "run", "bak-files")).toMatch(
+        /backup \w{8} is stored\n.* was restored/s,
+      );
       const [files, log] = await Promise.all([
         client.status("bak-files"),
         client.status("bak-log"),
@@ -87,10 +89,39 @@ describeIf("backups", condaObstacle(RESTIC), () => {
         load: "cat - /log/text > /data/text",
         check: "cat /data/text /log/text; false",
       });
-      await client.skep("backup", "run", "bak-files");
+      const failure = "the check failed with status 1: first; first; first\n";
+      expect(await client.attempt("backup", "run", "bak-files")).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining(failure),
+      });
       await onDisk("bak-log", "echo third > text");
-      const { stderr } = await client.attempt("backup", "verify", "bak-files");
-      expect(stderr).toContain("the check failed with status 1: first; first; first\n");
+      expect((await client.attempt("backup", "verify", "bak-files")).stderr).toContain(failure);
+    });
+
+    test("a load waits for a server that starts late, and is not repeated once it has read", async () => {
+      const server = "[ -e /data/rows ] || { sleep 5; echo >/data/rows; }; exec httpd -f -h /data";
+      const policy = (load: string) => ({ dump: "cat /data/rows", load });
+      const flags = [ON_HOST2, "--mount=source=bak-late,target=/data", "--update-monitor=1s"];
+      const anonymous = "--mount=type=volume,target=/cache";
+      await cluster.serve("bak-late", [...flags, anonymous], ["sh", "-c", server]);
+      await eventuallyPasses(() => client.shell("bak-late", "test -e rows; seq 2000000 >rows"));
+      const connect = "wget -qO /dev/null http://127.0.0.1/rows";
+      await client.setPolicy("bak-late", policy(`${connect} && cat >/data/rows`));
+      expect(await client.skep("backup", "run", "bak-late")).toContain("was restored");
+      await client.shell("bak-late", "echo >rows");
+      await client.skep("backup", "restore", "bak-late");
+      expect(await client.shell("bak-late", "wc -l <rows")).toBe("2000000");
+
+      await client.expectNoLeftovers();
+      const volumes = () => engine().output(["volume", "ls", "--quiet"]);
+      const before = await volumes();
+      const once = "read -r line; echo $line >>/data/tries; cat /data/tries; false";
+      await client.setPolicy("bak-late", policy(once));
+      expect((await client.attempt("backup", "restore", "bak-late")).stderr).toContain(
+        "loading the dump failed with status 1: 1; no data was changed\n",
+      );
+      await client.expectNoLeftovers();
+      await eventuallyPasses(async () => expect(await volumes()).toBe(before));
     });
 
     test("a dump that fails before a pipe is no backup", async () => {

@@ -1,0 +1,118 @@
+/** Runs the commands of a policy in the copy of a service, once its server accepts them. */
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
+import { newId } from "../../shared/model/ids.js";
+import { READY } from "../../shared/model/settings/table/ready.js";
+import { callEngine, type TaskContainer } from "../node-access/tunnels/task-exec.js";
+import {
+  afterPortOpens,
+  countingUnreadInput,
+  portExpected,
+  type PortExpected,
+} from "./core/server-start.js";
+import { CommandFailedError, type HelperCommand, run, stream } from "./helper-commands.js";
+import type { Work } from "./work.js";
+
+/** Enough to initialize an empty volume on a slow disk. A server that never opens its port costs this time. */
+const PORT_LIMIT_MS = 5 * MINUTE_MS;
+/** A load that can never work fails this much later. */
+const REFUSALS_LIMIT_MS = MINUTE_MS;
+const RETRY_PAUSE_MS = SECOND_MS;
+/** More than a failure quotes. */
+const OUTPUT_LENGTH_MAX = 8_192;
+/** A shell could not find or start the program. */
+const FINAL_STATUSES = [126, 127];
+
+interface InspectedContainer {
+  readonly Config?: { readonly ExposedPorts?: Readonly<Record<string, object>> | null };
+  readonly State?: { readonly Health?: object | null };
+}
+
+export class StartingCopy {
+  readonly #work: Work;
+  readonly #container: TaskContainer;
+  readonly #expected: PortExpected;
+  readonly #portDeadlineMs: number;
+
+  private constructor(work: Work, container: TaskContainer, expected: PortExpected) {
+    this.#work = work;
+    this.#container = container;
+    this.#expected = expected;
+    this.#portDeadlineMs = work.clock.nowMs() + PORT_LIMIT_MS;
+  }
+
+  /** Only the engine knows the ports and the health check of an image. */
+  static async of(work: Work, container: TaskContainer, template: TaskSpec): Promise<StartingCopy> {
+    const path = `/containers/${container.containerId}/json`;
+    const { Config, State } = await callEngine<InspectedContainer>(work, container.nodeId, path);
+    const hasReadyCommand = READY.read(template.ContainerSpec?.Labels).cmd !== undefined;
+    const expected = portExpected({
+      exposedPorts: Object.keys(Config?.ExposedPorts ?? {}),
+      isChecked: Boolean(State?.Health) || hasReadyCommand,
+    });
+    return new StartingCopy(work, container, expected);
+  }
+
+  /** @throws CommandFailedError */
+  async check(check: HelperCommand): Promise<void> {
+    await run(this.#work, this.#container, { ...check, command: this.#afterPort(check.command) });
+  }
+
+  /** A load is repeated only if it has read no byte of the dump, so none meets half-loaded data. @throws CommandFailedError */
+  async load(load: HelperCommand, dump: () => AsyncIterable<Uint8Array>): Promise<void> {
+    const { clock, onStep, signal } = this.#work;
+    let lastTryMs = Infinity;
+    for (;;) {
+      const isLast = clock.nowMs() >= lastTryMs;
+      const refusal = await this.#tryLoad(load, dump());
+      if (refusal === undefined) return;
+      if (isLast) {
+        refusal.message +=
+          "; it was tried for a minute: if the server needs longer to start, give the service a health check";
+        throw refusal;
+      }
+      if (lastTryMs === Infinity) {
+        lastTryMs = clock.nowMs() + REFUSALS_LIMIT_MS;
+        onStep("loading the dump, once the copy accepts it");
+      }
+      await clock.sleep(RETRY_PAUSE_MS, signal);
+    }
+  }
+
+  /** @returns the failure of a load that has not read its input @throws CommandFailedError any other failure */
+  async #tryLoad(
+    load: HelperCommand,
+    dump: AsyncIterable<Uint8Array>,
+  ): Promise<CommandFailedError | undefined> {
+    const mark = newId(this.#work.random);
+    const markLine = `\n${mark}\n`;
+    let output = "";
+    let sentBytes = 0;
+    async function* untilFailure(): AsyncIterable<Uint8Array> {
+      for await (const chunk of dump) {
+        if (output.endsWith(markLine)) return;
+        sentBytes += chunk.length;
+        yield chunk;
+      }
+    }
+    const command = countingUnreadInput(this.#afterPort(load.command), mark);
+    const request = { ...load, command, input: untilFailure() };
+    try {
+      for await (const chunk of stream(this.#work, this.#container, request))
+        output = (output + Buffer.from(chunk).toString()).slice(-OUTPUT_LENGTH_MAX);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof CommandFailedError)) throw error;
+      const [printed = "", unreadBytes = ""] = output.split(markLine);
+      error.addOutput(printed, load);
+      const isUnread = Number.parseInt(unreadBytes) === sentBytes;
+      if (isUnread && !FINAL_STATUSES.includes(error.exitCode)) return error;
+      throw error;
+    }
+  }
+
+  #afterPort(command: readonly string[]): readonly string[] {
+    const leftMs = Math.max(0, this.#portDeadlineMs - this.#work.clock.nowMs());
+    return afterPortOpens(command, this.#expected, Math.ceil(leftMs / SECOND_MS));
+  }
+}
