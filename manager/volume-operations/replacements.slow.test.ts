@@ -73,7 +73,10 @@ describe("a restore", () => {
     [{}, /a: backup 00000003.* b: backup 00000004/],
     [{ snapshotId: "0000" }, /^failed: .* several backups of a with the id 0000/],
     [{ untilMs: 0 }, /^failed: .* no backup of a up to that time/],
-    [{ volumes: ["other"] }, /^failed: the repository has no backup of other$/],
+    [
+      { volumes: ["other"] },
+      /^failed: the repository has no backup of other; no data was changed$/,
+    ],
   ])("chooses by %o", async (request, result) => {
     const world = await backedUp({ a: KEEP, b: KEEP });
     await world.run("backup");
@@ -243,13 +246,14 @@ describe.each([
   ["move", ["first pass", "hold", "last pass", "seal"], ["rename", "discard held"], ["n2 a=new"]],
 ] as const)("each step of a %s", (kind, early, late, disks) => {
   const request = kind === "move" ? TO_N2 : {};
+  const effect = kind === "restore" ? "; no data was changed" : "";
 
   test.each(early)("changes nothing if it fails or is cancelled: %s", async (call) => {
     const world = await backedUp({ a: { stop: "true" } });
     world.ports.refuse(call);
-    expect(await world.run(kind, request)).toBe("failed: it has failed");
+    expect(await world.run(kind, request)).toBe(`failed: it has failed${effect}`);
     world.ports.during(call, () => cancel(world));
-    expect(await world.run(kind, request)).toBe("failed: it was cancelled");
+    expect(await world.run(kind, request)).toBe(`failed: it was cancelled${effect}`);
     expect([world.disks, world.running, world.ports.unclosed()]).toEqual([
       ["n1 a=new"],
       ["db on n1"],
@@ -390,7 +394,7 @@ describe("a recovery", () => {
     await world.setAvailability(N1, "active");
     world.ports.refuse("download");
     await world.pass(179);
-    expect(world.result()).toBe("failed: it has failed");
+    expect(world.result()).toBe("failed: it has failed; no data was changed");
     await world.pass(10);
     expect(world.running).toEqual(["db on n2"]);
   });

@@ -137,7 +137,7 @@ describe.each([
     const { name } = world.ports.disks.find((disk) => disk.node === home && disk.text === "kept")!;
     await runAdvice(await refusal(line.replace(`${key}.kept`, name)), command, skep);
     expect([world.result(key), world.result(otherKey)]).toEqual([
-      "failed: it was cancelled",
+      "failed: it was cancelled; no data was changed",
       expect.not.stringContaining("cancelled"),
     ]);
   });
@@ -207,7 +207,10 @@ describe("for a service with one replica", () => {
     const options = { socketPath: world.api!.socketPath, clock, interrupted: control.signal };
     const { stderr } = await runSkep(["backup", "restore", "data"], options);
     await runAdvice(stderr, "backup cancel", skep);
-    expect([world.result("data"), replica(1)]).toEqual(["failed: it was cancelled", "n1 new"]);
+    expect([world.result("data"), replica(1)]).toEqual([
+      "failed: it was cancelled; no data was changed",
+      "n1 new",
+    ]);
   });
 
   test("an archive beside a volume in use is chosen", async () => {

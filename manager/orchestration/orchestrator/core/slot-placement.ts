@@ -20,7 +20,7 @@ import { currentCopy } from "../../../volumes/core/current-copy.js";
 import { canBeFilled } from "../../../volumes/core/members.js";
 import { isNumbered, slotName, userOfSlot, type VolumeUser } from "../../../volumes/core/mounts.js";
 import type { Namesakes } from "../../../volumes/core/namesakes.js";
-import { namesakesOf, blockingOperationOf } from "../../../volumes/core/read-volumes.js";
+import { blockingOperationOf, namesakesOf } from "../../../volumes/core/read-volumes.js";
 import { reportOf } from "../../../volumes/core/reports.js";
 import {
   currentNode,

@@ -11,7 +11,7 @@ import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { currentCopy } from "../../../volumes/core/current-copy.js";
 import { namesOfTask, slotName, sourcesOf, userOfTask } from "../../../volumes/core/mounts.js";
-import { namesakesOf, blockingOperationOf } from "../../../volumes/core/read-volumes.js";
+import { blockingOperationOf, namesakesOf } from "../../../volumes/core/read-volumes.js";
 import { describeNodeState } from "../../scheduler/core/filter-failure.js";
 import { describeVolumes, type SlotVolumes } from "../../scheduler/core/slot-volumes.js";
 import { oneOffPlace } from "./one-off-place.js";
