@@ -337,8 +337,8 @@ test.each([
     await runTask(DB);
     const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
     const target = { content: "dump", taskId: `of-${DB}` as TaskId } as const;
-    await expect(storage.overwrite(JOB, { key: "data", snapshot, target })).rejects.toSatisfy(
-      (error) => error instanceof UnchangedError === isKnown,
-    );
+    await expect(
+      storage.overwrite(JOB, { key: "data", snapshot, target, disks: [] }),
+    ).rejects.toSatisfy((error) => error instanceof UnchangedError === isKnown);
   },
 );

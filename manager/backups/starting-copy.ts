@@ -1,4 +1,5 @@
 /** Runs the commands of a policy in the copy of a service, once its server accepts them. */
+import { backOffMs } from "../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { newId } from "../../shared/model/ids.js";
@@ -17,7 +18,8 @@ import type { Work } from "./work.js";
 const PORT_LIMIT_MS = 5 * MINUTE_MS;
 /** A load that can never work fails this much later. */
 const REFUSALS_LIMIT_MS = MINUTE_MS;
-const RETRY_PAUSE_MS = SECOND_MS;
+/** Each try begins to read the dump from the repository. */
+const RETRY = { firstMs: SECOND_MS, limitMs: 10 * SECOND_MS };
 /** More than a failure quotes. */
 const OUTPUT_LENGTH_MAX = 8_192;
 /** A shell could not find or start the program. */
@@ -62,7 +64,7 @@ export class StartingCopy {
   async load(load: HelperCommand, dump: () => AsyncIterable<Uint8Array>): Promise<void> {
     const { clock, onStep, signal } = this.#work;
     let lastTryMs = Infinity;
-    for (;;) {
+    for (let tries = 1; ; tries++) {
       const isLast = clock.nowMs() >= lastTryMs;
       const refusal = await this.#tryLoad(load, dump());
       if (refusal === undefined) return;
@@ -71,11 +73,11 @@ export class StartingCopy {
           "; it was tried for a minute: if the server needs longer to start, give the service a health check";
         throw refusal;
       }
-      if (lastTryMs === Infinity) {
+      if (tries === 1) {
         lastTryMs = clock.nowMs() + REFUSALS_LIMIT_MS;
         onStep("loading the dump, once the copy accepts it");
       }
-      await clock.sleep(RETRY_PAUSE_MS, signal);
+      await clock.sleep(backOffMs(RETRY, tries), signal);
     }
   }
 

@@ -154,7 +154,7 @@ describe("replicated data", () => {
     const world = await withBackup(HOURLY);
     world.ports.freeBytes = { n1: 100, n2: 101 };
     expect(await world.run("restore", GROUP)).toBe(
-      "failed: there is no room for the restore, which needs 1B: node n1 has 100B free in /docker, and Skep leaves 100B to the services",
+      "failed: there is no room for the restore, which needs 1B: node n1 has 100B free in /docker, and Skep leaves 100B to the services; no data was changed",
     );
     expect([transfers(world), world.ports.live]).toEqual([[], "new"]);
     expect(listed(world).join()).not.toContain("unfinished");

@@ -24,7 +24,7 @@ test.each([
   const world = await withBackup({ stop: "true" });
   world.ports.freeBytes = { n1: 599, n2: 599, n3: 10_000 };
   expect(await world.run(kind, request)).toBe(
-    `failed: there is no room for the ${kind === "verify" ? "verification" : kind}, which needs 500B: node ${node} has 599B free in /docker, and Skep leaves 100B to the services`,
+    `failed: there is no room for the ${kind === "verify" ? "verification" : kind}, which needs 500B: node ${node} has 599B free in /docker, and Skep leaves 100B to the services${kind === "restore" ? "; no data was changed" : ""}`,
   );
   expect(world.ports.calls.filter((call) => call !== "list")).toEqual([]);
   expect(world.disks).toEqual(["n1 a=new"]);

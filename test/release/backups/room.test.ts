@@ -58,7 +58,7 @@ describeIf("room for backups", condaObstacle(RESTIC), () => {
       const dump = `dd if=/dev/zero bs=1M count=200 2>/dev/null`;
       await client.setPolicy("db", { dump, load: "wc -c >/data/rows" });
       await disk.leave(100 * MIB);
-      await client.skep("backup", "run", "db");
+      expect(await failureOf("backup", "run", "db")).toContain("no room for the verification");
       expect((await client.status("db")).Snapshots[0]).toMatchObject({ Bytes: 200 * MIB });
       expect(await failureOf("backup", "restore", "db")).toMatch(SHORT);
       await disk.leave(600 * MIB);
@@ -69,8 +69,7 @@ describeIf("room for backups", condaObstacle(RESTIC), () => {
     test("a fast load is stopped, and its backup is not blamed", LONG, async () => {
       await client.setPolicy("db", { dump: "echo rows", load: FLOOD });
       await disk.leave(900 * MIB);
-      await client.skep("backup", "run", "db");
-      const failure = await failureOf("backup", "verify", "db");
+      const failure = await failureOf("backup", "run", "db");
       expect(failure).toContain("was stopped for lack of room");
       expect(failure).toMatch(SHORT);
       expect(JSON.stringify((await client.status("db")).Snapshots)).not.toContain("failed");
@@ -79,10 +78,11 @@ describeIf("room for backups", condaObstacle(RESTIC), () => {
 
     test("a load in a running task is ended after its input", LONG, async () => {
       const load = `cat >/dev/null; trap 'rm /data/flood' EXIT; ${FLOOD}`;
-      const policy = { replicated: "true", dump: "cat /data/rows", load };
+      const policy = { replicated: "true", dump: "cat /data/rows", load: "cat >/dev/null" };
       await client.create("group", policy, [ON_HOST2]);
       await client.shell("group", "head -c 3000000 /dev/urandom >rows");
       await client.skep("backup", "run", "group");
+      await client.setPolicy("group", { load });
       const failure = await failureOf("backup", "restore", "--discard-current", "group");
       expect(failure).toContain("the load was stopped for lack of room");
       await eventuallyPasses(async () => expect(await disk.freeBytes()).toBeGreaterThan(850 * MIB));
@@ -96,7 +96,7 @@ describeIf("room for backups", condaObstacle(RESTIC), () => {
       expect(large).not.toEqual([]);
       for (const pack of large) writeFileSync(pack, "damaged", { flag: "r+" });
       const failure = await failureOf("backup", "restore", "--discard-current", "group");
-      expect(failure).toContain("restic dump failed");
+      expect(failure).toMatch(/restic dump failed.*; no data was changed/);
       expect(await client.shell("group", "ls")).not.toContain("loaded");
     });
 
