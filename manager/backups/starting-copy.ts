@@ -8,8 +8,8 @@ import { callEngine, type TaskContainer } from "../node-access/tunnels/task-exec
 import {
   afterPortOpens,
   countingUnreadInput,
-  portExpected,
   type PortExpected,
+  portExpected,
 } from "./core/server-start.js";
 import { CommandFailedError, type HelperCommand, run, stream } from "./helper-commands.js";
 import type { Work } from "./work.js";

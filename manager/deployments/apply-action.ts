@@ -1,5 +1,4 @@
 /** Makes the changes of a deployment or a rollback, with the functions that the routes of the API use. */
-import { releaseFile } from "../volume-operations/requests.js";
 import type { FileName } from "../../shared/docker-api/deployment.js";
 import type { LogLine } from "../../shared/docker-api/operation.js";
 import type { ObjectRestore } from "../../shared/docker-api/release.js";
@@ -26,6 +25,7 @@ import { type Deployer, leaseOf } from "../releases/deployments.js";
 import { stackOf } from "../routes/core/claimed-routes.js";
 import { switchRoutes } from "../routes/route-owners.js";
 import type { Transaction } from "../store/store-access.js";
+import { releaseFile } from "../volume-operations/requests.js";
 import { wantedFile, wantedService } from "./core/derive-stages.js";
 import type { Action, StagedService } from "./core/stage.js";
 import { applyImageCheck } from "./image-check.js";

@@ -10,8 +10,8 @@ import type { ApiAnswer } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { revealed } from "../../../test/setup/revealed.js";
 import { reportVolumes } from "../../../test/setup/volume-api.js";
-import { putRepository, readRepository } from "../../backups/repository.js";
 import { createHelper } from "../../backups/helper-services.js";
+import { putRepository, readRepository } from "../../backups/repository.js";
 import type { Work } from "../../backups/work.js";
 import { cancelOperation, storeOperation } from "../../volume-operations/requests.js";
 import { repositoryFacts } from "../../volumes/core/read-volumes.js";
@@ -198,7 +198,7 @@ test.each([
         isAutomatic,
       }),
     );
-    await createHelper(work as Work, { key: "data", purpose: "service", template });
+    await createHelper(work as unknown as Work, { key: "data", purpose: "service", template });
     const rotation = await api.post("/skep/v1/secrets/password/rotate", { Data: btoa("y") });
     expect(rotation.status).toBe(200);
     const removal = await api.callAs("operator", {

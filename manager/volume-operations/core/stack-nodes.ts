@@ -1,6 +1,6 @@
 /** A stack depends on every host that has one of its single volumes, so a restored volume joins the others, as a new one does. */
-import { hasOneCopy } from "../../../shared/model/local-volumes.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { hasOneCopy } from "../../../shared/model/local-volumes.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import { imageOf } from "../../orchestration/scheduler/core/stack-volumes.js";
