@@ -12,11 +12,11 @@ export const CLUSTER_BACKUP = "@cluster";
 export const REPLICATED_SUFFIX = "@replicated";
 
 /** Begins the lineage of a backup of content that a restore has overwritten. */
-const KEPT_LINEAGE = "kept-";
+export const KEPT_LINEAGE = "kept-";
 
-/** Begins the lineages of the backups that this operation takes before it overwrites data. */
+/** Begins the lineages of the backups that this operation takes of the data that it overwrites. */
 export function keptLineageOf(operationId: string): string {
-  return `${KEPT_LINEAGE}${operationId}-`;
+  return `${KEPT_LINEAGE}${operationId}-at-`;
 }
 
 /** Such a backup takes the place of a kept copy. It is alone in its lineage, so no other displaces it. */

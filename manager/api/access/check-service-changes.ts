@@ -1,5 +1,4 @@
 /** Refuses operators the services whose tasks have access to their hosts, and the settings of administrators. */
-import { isUnusedCopy } from "../../backups/helper-services.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import {
   InvalidArgumentError,
@@ -10,6 +9,7 @@ import { nodeHostname } from "../../../shared/model/node.js";
 import { isOneOff, ONE_OFF_LABEL } from "../../../shared/model/one-off.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { checkBackupPolicies } from "../../backups/core/check-policies.js";
+import { isUnusedCopy } from "../../backups/helper-services.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";

@@ -6,6 +6,7 @@ import { ConfigSpec } from "../../../shared/docker-api/config.js";
 import { FileRotateRequest } from "../../../shared/docker-api/file-rotation.js";
 import { SecretSpec } from "../../../shared/docker-api/secret.js";
 import { newId, type SecretId } from "../../../shared/model/ids.js";
+import { releaseFile } from "../../volume-operations/requests.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -24,7 +25,6 @@ import {
 import { type RequestWithBody, serve } from "../route-handler.js";
 import { checkFileSpec, type FileData, planFileUpdate } from "./core/file-changes.js";
 import { FILE_FILTERS, selectFiles, showFile } from "./core/show-file.js";
-import { releaseFile } from "../../volume-operations/requests.js";
 import { rotate } from "./rotate.js";
 
 /** Response to a repeated request, which has no content. */

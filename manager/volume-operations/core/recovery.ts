@@ -16,10 +16,10 @@ import type { StoreView } from "../../store/core/view.js";
 import { currentCopy } from "../../volumes/core/current-copy.js";
 import {
   backupLogOf,
+  blockingOperationOf,
   findVolume,
   newVolume,
   nodeOfCopy,
-  blockingOperationOf,
   operationOf,
   policyOf,
   repositoryFacts,
