@@ -6,7 +6,7 @@
  */
 import type { ReplicatedJob } from "../../../../shared/docker-api/service-spec.js";
 import type { Node } from "../../../../shared/model/node.js";
-import type { Task } from "../../../../shared/model/task.js";
+import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { Action } from "./action.js";
 import { planGlobalSlots } from "./global.js";
 import type { ServiceContext } from "./service-context.js";
@@ -27,12 +27,18 @@ export function planReplicatedJobSlots(
   const kept = open.slice(0, Math.max(0, total - done.length));
   const active = kept.filter((slot) => slot.active.length > 0).length;
   const missing = total - done.length - kept.length;
+  // A task can complete just after a stop of its volumes has given it a successor.
+  const needless = done.flatMap((slot) => slot.active.filter(waitsForHold));
   return {
     slots: run,
     vacant: vacantNumbers(held, Math.min(missing, concurrent - active)),
     kept,
     updatable: [],
-    actions: [...earlier.map(remove), ...open.slice(kept.length).flatMap(removeSlot)],
+    actions: [
+      ...earlier.map(remove),
+      ...needless.map(remove),
+      ...open.slice(kept.length).flatMap(removeSlot),
+    ],
   };
 }
 
