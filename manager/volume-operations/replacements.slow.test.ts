@@ -254,11 +254,8 @@ describe.each([
     expect(await world.run(kind, request)).toBe(`failed: it has failed${effect}`);
     world.ports.during(call, () => cancel(world));
     expect(await world.run(kind, request)).toBe(`failed: it was cancelled${effect}`);
-    expect([world.disks, world.running, world.ports.unclosed()]).toEqual([
-      ["n1 a=new"],
-      ["db on n1"],
-      [],
-    ]);
+    expect([world.disks, world.running]).toEqual([["n1 a=new"], ["db on n1"]]);
+    expect(world.ports.unclosed()).toEqual([]);
   });
 
   test.each([...early, ...late])("is finished by the next leader: %s", async (call) => {

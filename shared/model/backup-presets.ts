@@ -71,7 +71,7 @@ const MARIADB: MysqlFlavor = {
   adminProgram: "mariadb-admin",
   prefixes: ["MARIADB", "MYSQL"],
   dumpFlags: "",
-  // The password of `healthcheck` is in a file of the volume, which the entry point writes anew.
+  // The password of `healthcheck` is in a file of the volume, which the entry point writes again.
   accounts: `dump --system=users --insert-ignore | grep -avE '[\`'\\'']((healthcheck|mariadb.sys).@|root.@.localhost)'`,
 };
 

@@ -1,6 +1,6 @@
 /** The beginning and the end that all runs share: a cluster with its workloads and checks, and its repair. */
-import { isBackupHelper } from "../../../shared/model/backup.js";
 import { runningOperations } from "../../../manager/operations/core/read-operations.js";
+import { isBackupHelper } from "../../../shared/model/backup.js";
 import { pick } from "../pick.js";
 import { Administrator } from "./administrator.js";
 import { followAdvice, workloadsNeedingUser } from "./advice.js";
