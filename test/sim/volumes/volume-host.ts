@@ -2,6 +2,7 @@
 import type { EventEmitter } from "node:events";
 
 import type { ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
+import { isBackupHelper } from "../../../shared/model/backup.js";
 import { newId, type TaskId } from "../../../shared/model/ids.js";
 import {
   localVolumes,
@@ -60,6 +61,8 @@ export class VolumeHost {
     };
     engine.onOperation = (operation) => this.#onOperation(operation);
     engine.onStarted = (taskId) => {
+      // A restored copy belongs to no workload.
+      if (isBackupHelper({ Labels: this.#runs.get(taskId)!.template.serviceLabels })) return;
       const container = this.#containers.get(taskId)!;
       this.#started.add(taskId);
       context.events.emit("started", container);

@@ -68,8 +68,9 @@ export function checkDistributed(world: World, name: WorkloadName): void {
       world.report("what is reported has happened", `${operation} of ${key}: ${message}`);
     if (by === "schedule") takenBy(id).forEach((backup) => checkContinues(world, backup));
   });
-  events.on("forgotten", ({ quality, snapshot }) => {
-    if (isKeptBackup(snapshot) && quality !== "incomplete")
+  events.on("forgotten", ({ operationId, quality, snapshot }) => {
+    // A restore that has overwritten nothing does not need its backup.
+    if (isKeptBackup(snapshot) && quality !== "incomplete" && begun.has(operationId))
       world.report("a kept backup stays", snapshot.id);
   });
 }
