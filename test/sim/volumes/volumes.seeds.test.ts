@@ -23,7 +23,7 @@ describe("simulated clusters with volumes", () => {
     for (const seed of VOLUME_SEEDS.gate)
       for (const kind of (await runOnce(seed)).completed) kinds.add(kind);
     expect([...kinds].sort().join(" ")).toBe(
-      "backup list move recovery restore revert set-up verify",
+      "backup list move recovery restore restore-beside revert set-up verify verify-archive",
     );
   });
 });
