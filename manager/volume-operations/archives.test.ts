@@ -87,6 +87,15 @@ describe("an archive", () => {
     expect(verifications(world)).toEqual(["completed", "completed"]);
   });
 
+  test("ends its own verification for a user's restore", async () => {
+    const world = await withArchive(undefined);
+    world.ports.archive = ARCHIVE;
+    world.ports.hang("restore archive");
+    await world.pass(70);
+    expect(statusOf(world).Running!.Operation).toBe("verify-archive");
+    expect(await world.run("restore-beside", GROUP)).toMatch(/^completed/);
+  });
+
   test("that fails its verification twice is a problem, until one has passed", async () => {
     const world = await withArchive(undefined);
     world.ports.archive = ARCHIVE;

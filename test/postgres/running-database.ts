@@ -22,6 +22,8 @@ export interface DatabaseOptions {
   readonly compose?: object;
   /** Runs the image that each host has built, which saves its push and its pulls. */
   readonly isPrebuilt?: boolean;
+  /** This host is in no cluster, and needs no image. */
+  readonly storageHost?: string;
 }
 
 export interface Member {
@@ -51,7 +53,7 @@ export class RunningDatabase {
   /** Builds the image, and writes the recipe into the project. */
   static async prepare(lab: Laboratory, options: DatabaseOptions): Promise<RunningDatabase> {
     const database = new RunningDatabase(lab, options);
-    await buildDatabaseImage(lab.hosts.filter(({ name }) => lab.isOn(name)));
+    await buildDatabaseImage(lab.hosts.filter(({ name }) => lab.isOn(name) && name !== options.storageHost));
     copyRecipe(join(database.folder, "postgres"));
     if (options.isPrebuilt) {
       const file = join(database.folder, "postgres/compose.yaml");

@@ -31,7 +31,8 @@ export function end(
       ...(lastingFromMs !== undefined && { lastingFromMs }),
     };
     const history = [{ ...ended, ...failure }, ...log.history];
-    const rest = isAutomatic && result === "failed" ? afterAutomaticFailure(log, reason) : log;
+    const isFirstVerification = isAutomatic && operation === "verify";
+    const rest = isFirstVerification && result === "failed" ? afterAutomaticFailure(log, reason) : log;
     return [key, withoutNeedless({ ...rest, history })] as const;
   });
   return change({ ended: run.operation, logs });

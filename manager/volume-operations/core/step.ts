@@ -2,7 +2,7 @@
 import { backOffMs } from "../../../shared/core/back-off.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { DiskRoom } from "../../../shared/model/disk-room.js";
-import type { NodeId, ServiceId, TaskId } from "../../../shared/model/ids.js";
+import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { NodeOrder } from "../../../shared/model/volume-orders.js";
 import type {
@@ -79,8 +79,6 @@ export interface Answer {
   readonly restored?: Restored;
   /** Undefined if the archive is off. */
   readonly archive?: Archive | undefined;
-  /** The task that has reported `archive`. */
-  readonly reporterId?: TaskId;
   /** Undefined if the node cannot tell. */
   readonly room?: DiskRoom | undefined;
   readonly sizeBytes?: number | undefined;

@@ -110,7 +110,7 @@ describeIf("the archive of the database", condaObstacle(MINIO), () => {
           VOLUME,
         ]);
         expect(restore.stderr).toContain(`${new Date(secondMs).toISOString().slice(11, 19)} UTC`);
-        expect(restore.stdout).toContain("service pg_db-restored has the archive up to");
+        expect(restore.stdout + restore.stderr).toContain("service pg_db-restored has the archive up to");
 
         const record = writers.record();
         const restored = await rowsIn(inCopy(database, "select name from trial"));

@@ -15,6 +15,7 @@ import {
 import { planIdentity } from "../distributed/content.js";
 import { writingMembers } from "../distributed-access.js";
 import { FIRST_RETRY_MS, isLasting } from "../failures.js";
+import { hashPolicies } from "../first-verification.js";
 import { newOperation } from "../request.js";
 import { change, type Situation, type Step } from "../step.js";
 import { openSpan } from "./spans.js";
@@ -22,7 +23,6 @@ import { openSpan } from "./spans.js";
 const POLL_MS = MINUTE_MS;
 /** A user waits for the first span, or for the end of a problem. */
 const UNSETTLED_POLL_MS = 5 * SECOND_MS;
-const READ = "read";
 
 export function planArchive(now: Situation, key: string): Step | undefined {
   const { view } = now;
@@ -35,22 +35,24 @@ export function planArchive(now: Situation, key: string): Step | undefined {
   const [primary] = writingMembers(view, data);
   if (primary === undefined) return { kind: "wait", name: "primary" };
   const { node, task } = primary;
+  // A new primary is asked at once, and a call to the former one is aborted.
+  const name = `read ${task.id}`;
   const read: Step = {
     kind: "effect",
-    name: READ,
+    name,
     effect: { kind: "read-archive", nodeId: node.id, member: { key, taskId: task.id } },
   };
-  const result = now.results.get(READ);
+  const result = now.results.get(name);
   if (result === undefined) return read;
+  const isOutdated = [...now.results.values()].some(({ endedMs }) => endedMs > result.endedMs);
+  if (isOutdated) return read;
   const { archive: stored } = data.volume.backups;
   const reported = result.error ? withProblem(stored, result.error.message) : result.archive;
   if (canonicalText(reported) !== canonicalText(stored)) return storeReport(data, reported);
 
   const isSettled = stored === undefined || (openSpan(stored) && stored.problem === undefined);
   const wakeInMs = result.endedMs + (isSettled ? POLL_MS : UNSETTLED_POLL_MS) - now.nowMs;
-  // A new primary may have other settings.
-  const isNewPrimary = !result.error && result.reporterId !== task.id;
-  if (wakeInMs <= 0 || isNewPrimary) return read;
+  if (wakeInMs <= 0) return read;
   return (
     (result.archive && planIdentity(view, data, result.archive.database)) ??
     beginVerification(now, data, policy) ?? { kind: "wait", name: "poll", wakeInMs }
@@ -79,7 +81,9 @@ function beginVerification(
     by: "schedule",
     volumes: [key],
   });
-  return change({ operation });
+  // A user who needs the archive now must not wait for it.
+  const policies = hashPolicies(view, [key]);
+  return change({ operation: { ...operation, isAutomatic: true, policies } });
 }
 
 /** Each new span is verified at once, and then on the policy's schedule. */
