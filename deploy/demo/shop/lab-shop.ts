@@ -15,6 +15,7 @@ import { importImage, SHOP_FOLDER } from "./archives.js";
 import { type Order, STORED_ITEMS, withOrders } from "./orders.js";
 
 const BUILDER = "host1";
+const EXAMPLE = { folder: SHOP_FOLDER, recipe: join(SHOP_FOLDER, "../../recipes/postgres") };
 const RECIPE_IMAGE = "postgres-recipe";
 /** The hosts are offline, and what a run shows must not depend on the time of day. */
 const OVERRIDE = `
@@ -52,23 +53,24 @@ export class LabShop {
   readonly signal: AbortSignal;
   /** The host that gets commands and requests. Choose another before it fails. */
   manager = BUILDER;
+  readonly #folder: string;
 
-  /** Gives the hosts what they would pull from registries. It deploys nothing. */
-  static async prepare(lab: Laboratory, signal: AbortSignal): Promise<LabShop> {
-    const shop = new LabShop(lab, signal);
+  /**
+   * Gives the hosts what they would pull from registries. It deploys nothing.
+   * @param project the folders of a copy of the example, and of the recipe that it includes
+   */
+  static async prepare(lab: Laboratory, signal: AbortSignal, project = EXAMPLE): Promise<LabShop> {
+    const shop = new LabShop(lab, signal, project.folder);
     await importImage(shop.#dockerOn(BUILDER), "node");
     await shop.provideImages();
-    await buildOnDebian(
-      [lab.host(BUILDER)],
-      join(SHOP_FOLDER, "../../recipes/postgres"),
-      RECIPE_IMAGE,
-    );
+    await shop.providePackages(project.recipe);
     const address = `${shop.outsideAddress}/${PREFIX_LENGTH}`;
     await shop.#run(SWITCH, ["ip", "address", "replace", address, "dev", "br0"]);
     return shop;
   }
 
-  private constructor(lab: Laboratory, signal: AbortSignal) {
+  private constructor(lab: Laboratory, signal: AbortSignal, folder: string) {
+    this.#folder = folder;
     this.lab = lab;
     this.signal = signal;
   }
@@ -89,6 +91,11 @@ export class LabShop {
         await importImage(this.#dockerOn(name), kind);
   }
 
+  /** Gives the builder the packages that the Dockerfile of this recipe installs. */
+  async providePackages(recipe: string): Promise<void> {
+    await buildOnDebian([this.lab.host(BUILDER)], recipe, RECIPE_IMAGE);
+  }
+
   /** @param variables for the Compose files, as `NAME=VALUE` */
   async deploy(...variables: readonly string[]): Promise<void> {
     const override = join(scratchFolder(this.lab.dir), "override.yaml");
@@ -97,7 +104,7 @@ export class LabShop {
       ...this.program,
       "deploy",
       "-c",
-      join(SHOP_FOLDER, "compose.yaml"),
+      join(this.#folder, "compose.yaml"),
       "-c",
       override,
     ];

@@ -1,14 +1,16 @@
 // The life of a site on three managers: the example shop with the PostgreSQL recipe, behind the
 // router, while customers order. Each test goes on from the one before.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { beforeAll, beforeEach, expect, test } from "vitest";
 
-import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
+import { archivesObstacle, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
 import { isWhole, LabShop } from "../../../deploy/demo/shop/lab-shop.js";
 import { loseHost } from "../../../deploy/demo/shop/lose-host.js";
 import { isAcknowledged, judgeOrders, type Order } from "../../../deploy/demo/shop/orders.js";
+import { scratchFolder } from "../../../deploy/lab/record.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE } from "../../../shared/model/router.js";
 import { BackupClient } from "../../backups/backup-client.js";
@@ -30,12 +32,30 @@ const BROKEN_SERVER = `http.createServer(({ url }, answer) => answer.writeHead(u
 
 const obstacle = archivesObstacle() ?? condaObstacle(RESTIC) ?? releaseMissing(LAST_RELEASE);
 
+function edit(path: string, text: string | RegExp, replacement: string): void {
+  const before = readFileSync(path, "utf8");
+  expect(before).toMatch(text);
+  writeFileSync(path, before.replace(text, replacement));
+}
+
+/** A copy of the example, to which the last release has added its recipe, and a user has added a setting. */
+async function writeProject(folder: string): Promise<{ folder: string; recipe: string }> {
+  cpSync(SHOP_FOLDER, folder, { recursive: true });
+  edit(join(folder, "compose.yaml"), /^include: .*$/m, "");
+  const [node, skep] = await releaseSkep(LAST_RELEASE);
+  execFileSync(node, [skep, "add", "postgres"], { cwd: folder });
+  const recipe = join(folder, "postgres");
+  edit(join(recipe, "postgresql.conf"), "timezone = 'UTC'", "timezone = 'Europe/Oslo'");
+  return { folder, recipe };
+}
+
 describeWithLab("the shop", () => {
   describeIf("that began on the last release", obstacle, () => {
     const cluster = useFaultsLab({ managers: 0 });
     const backups = new BackupClient(cluster);
     const allOrders: Order[] = [];
     let shop: LabShop;
+    let project: Awaited<ReturnType<typeof writeProject>>;
     let backedUp: string[];
 
     const whole = () => shop.waitUntil("all tasks of the shop", isWhole);
@@ -86,7 +106,8 @@ describeWithLab("the shop", () => {
       const skepd = await releaseSkepd(LAST_RELEASE);
       await Promise.all(HOSTS.map((host) => restartSkepd(host, { skepd })));
       await form(cluster, { managers: 3 });
-      shop = await LabShop.prepare(cluster.lab, new AbortController().signal);
+      project = await writeProject(mkdtempSync(join(scratchFolder(cluster.dir), "shop-")));
+      shop = await LabShop.prepare(cluster.lab, new AbortController().signal, project);
       for (const engine of HOSTS.map((host) => cluster.engineOn(host))) {
         await importResticImage(engine);
         await engine.output(["tag", DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE]);
@@ -124,6 +145,28 @@ describeWithLab("the shop", () => {
       expect(failed).toEqual([]);
       expect((await whole()).running.toSorted()).toEqual(running.toSorted());
     });
+
+    test(
+      "gets this release's recipe, and keeps its setting and every order",
+      { timeout: SET_UP_TIMEOUT_MS },
+      async () => {
+        const file = join(project.folder, "compose.yaml");
+        const plan = () => cluster.skepOn("host1").run(["deploy", "--plan", "-c", file]);
+        const advice = adviceIn((await plan()).stderr).find(({ line }) => line.startsWith("add"));
+        expect(await shop.skep(...advice!.line.split(" "))).toContain("Fixed:");
+        expect((await plan()).stderr).not.toContain("lacks");
+
+        await shop.providePackages(project.recipe);
+        const members = (
+          await tasksOf("--filter=desired-state=running", "shop_db", "shop_db-etcd")
+        ).split("\n");
+        await underOrders(() => shop.deploy("VERSION=1"));
+        expect(
+          (await whole()).running.filter((id) => members.some((member) => id.startsWith(member))),
+        ).toEqual([]);
+        expect(await sql("show timezone")).toBe("Europe/Oslo");
+      },
+    );
 
     test("gives no order to a version that answers 500", async () => {
       const broken = [
