@@ -17,10 +17,21 @@ const LOAD = { count: 36_000, perSecond: 200 };
 /**
  * Node, mounted from the host: busybox's server has a backlog of nine and forks for each request,
  * and would drop some on a busy machine.
+ *
+ * On such a machine, a connection can wait many seconds for its client or for the server. So the server
+ * stops listening 3 s after its signal, once it has accepted what waits, and ends with its last connection.
+ * The `close` of HTTP would also end connections whose request has not arrived.
  */
 const SERVER = `
   const name = require("os").hostname();
-  require("http").createServer((_, answer) => answer.end(name)).listen({ port: 80, backlog: 1024 });
+  const server = require("http").createServer((_, answer) => answer.end(name));
+  let accepted = 0;
+  server.on("connection", () => accepted++).listen({ port: 80, backlog: 1024 });
+  function closeOnceAccepted(before) {
+    if (accepted === before) require("net").Server.prototype.close.call(server, () => process.exit());
+    else setImmediate(closeOnceAccepted, accepted);
+  }
+  process.once("SIGTERM", () => setTimeout(closeOnceAccepted, 3000));
 `;
 /** A task must answer before it counts as healthy. */
 const HEALTH = [
@@ -48,6 +59,7 @@ describeWithLab("a rolling update under steady requests", () => {
     const app = [
       ...[...published, "8081:80", "--replicas", String(REPLICAS)],
       ...["--constraint", "node.hostname!=host3", "--update-monitor", "500ms"],
+      `--stop-grace-period=${patienceMs(30_000)}ms`,
     ];
     await cluster.serve(
       "roll-app",
