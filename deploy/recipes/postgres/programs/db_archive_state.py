@@ -1,5 +1,6 @@
 """What the members know of the archive. It is in etcd, so that a new primary continues from it."""
 import os
+import subprocess
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
@@ -14,9 +15,15 @@ WAL_STATUS = f"{os.environ['PGDATA']}/pg_wal/archive_status"
 class Position:
     # The stanza that gets the WAL. Without one, WAL is discarded until the primary has begun another.
     stanza: str | None
-    # The last WAL segment in that stanza.
-    segment: str | None
+    # The WAL segment that was being written when the stanza began.
+    first: str
+    # The last WAL segment in the stanza, or empty.
+    last: str
     entry: db_etcd.Entry | None
+
+    def needs(self, segment: str) -> bool:
+        """A promoted standby offers old segments again, such as those from before the archive was on."""
+        return self.stanza is not None and segment >= self.first and segment > self.last
 
 
 class State:
@@ -26,12 +33,13 @@ class State:
 
     def position(self) -> Position:
         entry = db_etcd.read(self.position_key)
-        stanza, segment = entry.value if entry else (None, None)
-        return Position(stanza, segment, entry)
+        stanza, first, last = entry.value if entry else (None, "", "")
+        return Position(stanza, first, last, entry)
 
-    def move(self, former: Position, stanza: str | None, segment: str | None) -> None:
+    def move(self, former: Position, stanza: str | None, first: str = "", last: str = "") -> None:
         """A former primary that still runs must not undo what its successor has written."""
-        if not db_etcd.write_if_unchanged(self.position_key, former.entry, {self.position_key: [stanza, segment]}):
+        values = {self.position_key: [stanza, first, last]}
+        if not db_etcd.write_if_unchanged(self.position_key, former.entry, values):
             raise ArchiveError("another member writes to the archive")
 
     def spans(self) -> list[dict[str, Any]]:
@@ -40,6 +48,15 @@ class State:
 
     def store_spans(self, spans: list[dict[str, Any]]) -> None:
         db_etcd.write(self.spans_key, spans)
+
+
+def sql(*statements: str) -> str:
+    """Returns the last line of the result. No statement waits for a standby."""
+    commands = [f"--command={statement}" for statement in ("set synchronous_commit = local", *statements)]
+    result = subprocess.run(["psql", "-qAt", "--set=ON_ERROR_STOP=on", *commands], capture_output=True, text=True)
+    if result.returncode != 0:
+        raise ArchiveError(result.stderr.strip())
+    return result.stdout.splitlines()[-1]
 
 
 def is_standby() -> bool:
