@@ -13,7 +13,7 @@ const ATTRIBUTES = `# The scripts run on Linux, so a checkout on Windows must ke
 
 /**
  * Adds `.gitattributes`, and a `.gitignore` that takes precedence over rules of the project such as `*.sql`.
- * It names each file, so that a dump or a password beside them stays ignored.
+ * It names each file, so that a dump or a password in that directory stays ignored.
  */
 export function withGitFiles(files: RecipeFiles): RecipeFiles {
   const paths = [...Object.keys(files), RECORD_NAME, ".gitattributes", ".gitignore"];

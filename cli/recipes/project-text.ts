@@ -23,7 +23,7 @@ import { shownPath } from "../stack/project-files.js";
 /** Of a file that is being written. A repetition replaces the one that an interruption has left. */
 export const TEMPORARY_SUFFIX = ".skep-new";
 
-/** A recipe's files have a few KiB, whereas a dump beside them may not fit into the memory. */
+/** A recipe's files have a few KiB, whereas a dump in their directory may not fit into the memory. */
 const SEARCHED_BYTES_MAX = MIB;
 
 const BYTE_ORDER_MARK = "\uFEFF";

@@ -1,4 +1,4 @@
-/** An entry in the list of what is new in a recipe. */
+/** An entry in the list of the changes in a recipe. */
 
 export interface RecipeChange {
   readonly id: string;

@@ -1,11 +1,11 @@
 /** Reads what the `status` of an archive's command prints. docs/design/archive.md has the format. */
 import { Type } from "@sinclair/typebox";
 
-import { SECOND_MS } from "../../../shared/core/time.js";
-import { checkShape } from "../../../shared/docker-api/validate.js";
-import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
-import { printable } from "../../../shared/printable-text.js";
-import type { Archive } from "../../../shared/records/backups.js";
+import { SECOND_MS } from "../../shared/core/time.js";
+import { checkShape } from "../../shared/docker-api/validate.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { printable } from "../../shared/printable-text.js";
+import type { Archive } from "../../shared/records/backups.js";
 
 /** The report is stored in the volume's record. */
 const SPANS_MAX = 50;

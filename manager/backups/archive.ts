@@ -5,7 +5,7 @@ import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { printable } from "../../shared/printable-text.js";
 import type { Archive } from "../../shared/records/backups.js";
 import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
-import { parseArchiveReport } from "./core/archive-report.js";
+import { parseArchiveReport } from "./archive-report.js";
 import { standInTemplate, withOwnSocketFolders } from "./core/helper-templates.js";
 import { commandsOf, type PolicyCommands } from "./core/policy-commands.js";
 import { forArchive, restoredCopyName } from "./core/restored-copy.js";

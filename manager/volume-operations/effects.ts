@@ -79,7 +79,7 @@ export async function carryOut(
       return { restored: await storage.restoreArchive(job, effect.restore) };
     case "read-archive":
       return {
-        archive: await storage.readArchive(job, effect.member)
+        archive: await storage.readArchive(job, effect.member),
       };
     case "flush-archive":
       await storage.flushArchive(job, effect.member);

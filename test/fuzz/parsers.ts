@@ -2,8 +2,6 @@
  * Every parser of text and bytes that come from users, files, other hosts or programs, with parts of
  * its language from which inputs are made.
  */
-import { describeTime, typedTimeMs } from "../../cli/flags/typed-time.js";
-import { parseArchiveReport } from "../../manager/backups/core/archive-report.js";
 import { parseAddress } from "../../cli/daemon/endpoint.js";
 import { parseExtraHost, parseIp, parseSubnets } from "../../cli/flags/addresses.js";
 import { parseBytes, parseDuration, parseNanoCpus } from "../../cli/flags/amounts.js";
@@ -19,6 +17,7 @@ import { parseLabel } from "../../cli/flags/key-values.js";
 import { parseMount } from "../../cli/flags/mount.js";
 import { parsePublish } from "../../cli/flags/publish.js";
 import { shellWords } from "../../cli/flags/shell-words.js";
+import { describeTime, typedTimeMs } from "../../cli/flags/typed-time.js";
 import { inputsOf } from "../../cli/images/core/dockerfile.js";
 import { parseIgnoreRules } from "../../cli/images/core/path-patterns.js";
 import { parseRecord } from "../../cli/recipes/recipe-record.js";
@@ -31,6 +30,7 @@ import { parseFields } from "../../manager/api/containers/core/container-request
 import { parseFilters } from "../../manager/api/core/filters.js";
 import { parseEventQuery } from "../../manager/api/events/core/event-query.js";
 import { readRegistryAuth } from "../../manager/api/registries/registry-auth.js";
+import { parseArchiveReport } from "../../manager/backups/archive-report.js";
 import { parseExpired, parseSnapshots } from "../../manager/backups/core/snapshots.js";
 import { parseByteRange } from "../../manager/images/core/byte-range.js";
 import { parseRegistryRoute } from "../../manager/images/core/registry-route.js";

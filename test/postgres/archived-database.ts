@@ -24,7 +24,11 @@ export async function startWithRepository(
   await skepOn(lab, "host1", "swarm", "update", "--silence-limit=20s", "--election-tick=100");
   await joinAsManagers(lab, "host1", MEMBER_HOSTS.slice(1));
   await skepOn(lab, "host1", "backup", "setup", ...repository, "--schedule=@yearly");
-  return await RunningDatabase.start(lab, { compose: { volumes: UNSCHEDULED }, isPrebuilt: true, storageHost: STORAGE_HOST });
+  return await RunningDatabase.start(lab, {
+    compose: { volumes: UNSCHEDULED },
+    isPrebuilt: true,
+    storageHost: STORAGE_HOST,
+  });
 }
 
 export async function backupStatus(

@@ -53,7 +53,9 @@ export class RunningDatabase {
   /** Builds the image, and writes the recipe into the project. */
   static async prepare(lab: Laboratory, options: DatabaseOptions): Promise<RunningDatabase> {
     const database = new RunningDatabase(lab, options);
-    await buildDatabaseImage(lab.hosts.filter(({ name }) => lab.isOn(name) && name !== options.storageHost));
+    await buildDatabaseImage(
+      lab.hosts.filter(({ name }) => lab.isOn(name) && name !== options.storageHost),
+    );
     copyRecipe(join(database.folder, "postgres"));
     if (options.isPrebuilt) {
       const file = join(database.folder, "postgres/compose.yaml");

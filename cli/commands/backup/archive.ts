@@ -77,7 +77,10 @@ async function untilRestored(
       throw new PartialFailureError([printable(`the archive is turned on, but fails: ${Problem}`)]);
     const span = Spans.find(({ To }) => To === undefined);
     const ID = span && verificationSince(status, span.From);
-    if (ID !== undefined) return await follow(context, status.Name, { ID });
+    if (ID !== undefined) {
+      await follow(context, status.Name, { ID });
+      return;
+    }
     await poller.wait();
     poller.adjustInterval("same");
   }

@@ -86,7 +86,10 @@ export const restoreCommand = defineCommand({
     const { Volumes } = await listBackups(context.client);
     const query = await queryOf(context, flags, findStatus({ Volumes }, args[0] ?? ""));
     warnOfUnknownNames(context, args, Volumes);
-    if (flags.beside === true) return await restoreBeside(context, args, query, flags);
+    if (flags.beside === true) {
+      await restoreBeside(context, args, query, flags);
+      return;
+    }
     const choice = { ...query, "discard-current": flags["discard-current"] };
     const groups = inGroups(args, Volumes);
     if (flags.id !== undefined && groups.length > 1)

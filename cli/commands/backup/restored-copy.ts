@@ -1,4 +1,4 @@
-/** `skep backup restore --beside` leaves a restored copy of a service running, and `skep backup replace` makes its data the live data. */
+/** The commands that create a restored copy of a service, and that make its data the live data. */
 import type { Query } from "../../../shared/docker-api/route-request.js";
 import { printable } from "../../../shared/printable-text.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";

@@ -63,6 +63,27 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
     });
   }
 
+  serveRestoredCopies(app, context);
+
+  serve(app, "GET /skep/v1/backups/:id/restore/plan", async (request) => {
+    const { volumes, warnings } = await readCommitted(context, (view) =>
+      previewOperation(view, readRequest(request, view, "restore")),
+    );
+    return { Volumes: volumes, Warnings: warnings };
+  });
+
+  serve(app, "DELETE /skep/v1/backup-repository", async (request, reply) => {
+    const writer = writerFor(request, context, BACKUP_SECRETS);
+    await writer.update(
+      disconnectRepository,
+      idempotent(request, "remove-backup-repository", () => undefined),
+    );
+    reply.code(204);
+  });
+}
+
+function serveRestoredCopies(app: FastifyInstance, context: ApiContext): void {
+  const { random } = context;
   for (const operation of ["restore-beside", "verify-archive"] as const) {
     serve(app, `POST /skep/v1/backups/:id/${operation}`, async (request) => {
       return await writeOnce(request, context, { operation, volume: pathId(request) }, (tx) => {
@@ -82,22 +103,6 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
     return await writeOnce(request, context, subject, (tx) =>
       begin(tx, { ...readRequest(request, tx.view, "restore"), usesRestoredCopy: true }, random),
     );
-  });
-
-  serve(app, "GET /skep/v1/backups/:id/restore/plan", async (request) => {
-    const { volumes, warnings } = await readCommitted(context, (view) =>
-      previewOperation(view, readRequest(request, view, "restore")),
-    );
-    return { Volumes: volumes, Warnings: warnings };
-  });
-
-  serve(app, "DELETE /skep/v1/backup-repository", async (request, reply) => {
-    const writer = writerFor(request, context, BACKUP_SECRETS);
-    await writer.update(
-      disconnectRepository,
-      idempotent(request, "remove-backup-repository", () => undefined),
-    );
-    reply.code(204);
   });
 }
 

@@ -1,6 +1,6 @@
 /** Chooses the span of an archive that has a point in time. */
-import type { Archive, ArchiveSpan } from "../../../../shared/records/backups.js";
-import { fail } from "../../../operations/core/step.js";
+import type { Archive, ArchiveSpan } from "../../../shared/records/backups.js";
+import { fail } from "../../operations/core/step.js";
 
 /** The span that gets every new commit. */
 export function openSpan({ spans }: Archive): ArchiveSpan | undefined {

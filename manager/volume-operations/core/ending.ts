@@ -32,7 +32,8 @@ export function end(
     };
     const history = [{ ...ended, ...failure }, ...log.history];
     const isFirstVerification = isAutomatic && operation === "verify";
-    const rest = isFirstVerification && result === "failed" ? afterAutomaticFailure(log, reason) : log;
+    const rest =
+      isFirstVerification && result === "failed" ? afterAutomaticFailure(log, reason) : log;
     return [key, withoutNeedless({ ...rest, history })] as const;
   });
   return change({ ended: run.operation, logs });

@@ -14,7 +14,6 @@ import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import { allOperations, findDistributed, policyOf } from "../../volumes/core/read-volumes.js";
-import { planArchive } from "./archive/watch.js";
 import { planBackup } from "./back-up.js";
 import { chooseNode, firstKey } from "./choose-node.js";
 import { planCopies } from "./clean-up.js";
@@ -34,6 +33,7 @@ import { planArchiveVerification, planDumpOfCopy, planRestoreBeside } from "./re
 import { planSchedule, withVerification } from "./schedule.js";
 import { change, insist, type Run, type Situation, type Step } from "./step.js";
 import { planVerification } from "./verify.js";
+import { planArchive } from "./watch-archive.js";
 
 /** An operation that ends one leader after the other is given up. */
 const ATTEMPTS_MAX = 3;

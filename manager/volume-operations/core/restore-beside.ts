@@ -13,7 +13,7 @@ import { fail } from "../../operations/core/step.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { backupLogOf, findDistributed, policyOf } from "../../volumes/core/read-volumes.js";
-import { chooseSpan, describeTime } from "./archive/spans.js";
+import { chooseSpan, describeTime } from "./archive-spans.js";
 import { newMomentMs } from "./back-up.js";
 import { firstKey, type Intent } from "./choose-node.js";
 import { writingMembers } from "./distributed-access.js";

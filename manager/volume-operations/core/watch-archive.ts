@@ -1,9 +1,9 @@
 /** Asks the primary of replicated data for the state of its archive, stores each change, and has the archive verified. */
-import { DAY_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import type { BackupPolicy } from "../../../../shared/model/backup-policy.js";
-import { nextTimeMs } from "../../../../shared/model/cron.js";
-import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import type { Archive, BackupLog } from "../../../../shared/records/backups.js";
+import { DAY_MS, MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { BackupPolicy } from "../../../shared/model/backup-policy.js";
+import { nextTimeMs } from "../../../shared/model/cron.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import type { Archive, BackupLog } from "../../../shared/records/backups.js";
 import {
   backupLogOf,
   type DistributedData,
@@ -11,14 +11,14 @@ import {
   operationOf,
   policyOf,
   repositoryFacts,
-} from "../../../volumes/core/read-volumes.js";
-import { planIdentity } from "../distributed/content.js";
-import { writingMembers } from "../distributed-access.js";
-import { FIRST_RETRY_MS, isLasting } from "../failures.js";
-import { hashPolicies } from "../first-verification.js";
-import { newOperation } from "../request.js";
-import { change, type Situation, type Step } from "../step.js";
-import { openSpan } from "./spans.js";
+} from "../../volumes/core/read-volumes.js";
+import { openSpan } from "./archive-spans.js";
+import { planIdentity } from "./distributed/content.js";
+import { writingMembers } from "./distributed-access.js";
+import { FIRST_RETRY_MS, isLasting } from "./failures.js";
+import { hashPolicies } from "./first-verification.js";
+import { newOperation } from "./request.js";
+import { change, type Situation, type Step } from "./step.js";
 
 const POLL_MS = MINUTE_MS;
 /** A user waits for the first span, or for the end of a problem. */

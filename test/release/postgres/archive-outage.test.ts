@@ -45,7 +45,7 @@ describeIf("an archive that cannot be reached", condaObstacle(RESTIC), () => {
         await using writers = await startWriters(cluster.lab.dir, database);
         const writersGoOn = (sinceMs = Date.now()) =>
           eventuallyPasses(
-            () => expect(silentWriters(writers.record(), MEMBER_HOSTS, sinceMs)).toEqual([]),
+            async () => expect(silentWriters(writers.record(), MEMBER_HOSTS, sinceMs)).toEqual([]),
             PATIENCE_MS,
           );
         await writersGoOn();

@@ -43,7 +43,7 @@ describeIf("the archive of the database", condaObstacle(MINIO), () => {
     const status = () => backupStatus(cluster, database);
     const rowsIn = async (output: Promise<string>) => (await output).split("\n");
     const writersGoOn = (hosts: readonly string[] = MEMBER_HOSTS, sinceMs = Date.now()) =>
-      eventuallyPasses(() => {
+      eventuallyPasses(async () => {
         expect(silentWriters(writers.record(), hosts, sinceMs)).toEqual([]);
       }, PATIENCE_MS);
     const isIdle = () =>
@@ -110,7 +110,9 @@ describeIf("the archive of the database", condaObstacle(MINIO), () => {
           VOLUME,
         ]);
         expect(restore.stderr).toContain(`${new Date(secondMs).toISOString().slice(11, 19)} UTC`);
-        expect(restore.stdout + restore.stderr).toContain("service pg_db-restored has the archive up to");
+        expect(restore.stdout + restore.stderr).toContain(
+          "service pg_db-restored has the archive up to",
+        );
 
         const record = writers.record();
         const restored = await rowsIn(inCopy(database, "select name from trial"));

@@ -1,8 +1,8 @@
 /** What users, hosts and the network do in a run. The seed chooses the events and their objects. */
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { allOperations, allVolumes } from "../../../manager/volumes/core/read-volumes.js";
-import type { Random } from "../../../shared/ports/random.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
+import type { Random } from "../../../shared/ports/random.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import { cutHost } from "../cluster/faults.js";
 import { pick } from "../pick.js";

@@ -1,8 +1,8 @@
 /** What distinguishes a cluster from one in which everything runs and nothing is left over. */
 import { allHelpers } from "../../../../manager/backups/helper-services.js";
-import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { describeAbsence } from "../../../../manager/orchestration/orchestrator/core/volume-node.js";
 import { allOperations, allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
+import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
 import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
