@@ -27,7 +27,9 @@ const ABSENT: Readonly<Record<string, string>> = {
 const ADDED = [
   "add",
   "audit",
-  ...["cancel", "ls", "restore", "run", "setup", "verify"].map((verb) => `backup ${verb}`),
+  ...["archive", "cancel", "ls", "replace", "restore", "run", "setup", "verify"].map(
+    (verb) => `backup ${verb}`,
+  ),
   "client-cert create",
   "client-cert ls",
   "client-cert revoke",

@@ -51,7 +51,10 @@ test.each<[Keys, RegExp]>([
     { service: "x-schedule: { schedule: '@daily' }" },
     /not a setting of Skep; use one of cron, timezone/,
   ],
-  [{ volume: "x-backup: { cron: '@daily' }" }, /not a setting of Skep; use one of schedule, /],
+  [
+    { volume: "x-backup: { cron: '@daily' }" },
+    /not a setting of Skep; use one of preset, schedule, /,
+  ],
   [{ volume: "x-backup: { kep: 3 }" }, /not a setting of Skep \(did you mean keep/],
   [{ top: "x-backup: { keep: 3 }" }, /:1: x-backup is .* volumes.NAME.x-backup/],
   [{ service: "labels: [skep.route=a.test:80]" }, /skep.route of a container .*deploy.labels/],

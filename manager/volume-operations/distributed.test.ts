@@ -3,12 +3,10 @@ import { describe, expect, test } from "vitest";
 
 import type { Mount } from "../../shared/docker-api/mount.js";
 import type { BackupSettings } from "../../shared/model/backup-policy.js";
-import type { NodeId, ServiceId } from "../../shared/model/ids.js";
-import { PRIMARY } from "../../shared/model/settings/table/primary.js";
 import { READY } from "../../shared/model/settings/table/ready.js";
 import { N1, N2, OperationWorld } from "../../test/backups/operation-world.js";
-import { labelsOf, volumeMount } from "../../test/backups/policies.js";
-import { sampleService, sampleTask } from "../../test/samples/objects.js";
+import { volumeMount } from "../../test/backups/policies.js";
+import { APP, emptyDisks, promote, start } from "../../test/backups/replicated-world.js";
 import { showBackups } from "../api/backups/core/show-backups.js";
 import { explainVolumes } from "../api/explain/core/explain-volumes.js";
 import { checkBackupPolicies } from "../backups/core/check-policies.js";
@@ -17,7 +15,6 @@ import { UnchangedError } from "../backups/core/unchanged-error.js";
 import { backupKeyOf, findVolume } from "../volumes/core/read-volumes.js";
 import { cancelOperation } from "./requests.js";
 
-const APP = "app" as ServiceId;
 const KEY = "a@replicated";
 const GROUP = { volumes: [KEY] };
 const REPLICATED = { replicated: "true", dump: "dump", load: "load", keep: "all" };
@@ -28,65 +25,12 @@ const withOptions = (Options: Record<string, string>): Mount => ({
 });
 const NFS = withOptions({ type: "nfs", device: ":/a" });
 
-/** The service `app` has a task on each node, and that on n2 is its primary. */
-async function start(
-  policy: BackupSettings,
-  mount = volumeMount("a"),
-  checks = {},
-): Promise<OperationWorld> {
-  const world = await OperationWorld.start({});
-  const ContainerSpec = { Mounts: [mount], Labels: { ...checks, [PRIMARY.labels.cmd]: "true" } };
-  const { revision, service } = sampleService({ id: APP, name: APP, template: { ContainerSpec } });
-  const frame = {
-    ...service.frame,
-    Mode: { Replicated: { Replicas: 2 } },
-    Labels: labelsOf({ [mount.Source!]: policy }),
-  };
-  const tasks = [N1, N2].map((node, at) =>
-    sampleTask({ id: node, service: APP, node, slot: at + 1 }),
-  );
-  for (const { nodeId, slot } of mount.VolumeOptions ? [] : tasks) {
-    const name = mount.Source!.replace("{{.Task.Slot}}", String(slot));
-    world.ports.disks.push({
-      node: nodeId!,
-      id: `id${slot}`,
-      name,
-      text: "",
-      labels: { "skep.slot": `app.${slot}` },
-    });
-  }
-  await world.apply(
-    { kind: "remove-service", serviceId: "db" as ServiceId },
-    { kind: "create-service", service: { ...service, frame }, revision },
-    ...tasks.map((task) => ({ kind: "create-task", task }) as const),
-  );
-  await world.pass(1);
-  await promote(world, N2);
-  return world;
-}
-
 /** It has a backup of `old`, and the content `new`. */
 async function withBackup(policy: BackupSettings, mount?: Mount): Promise<OperationWorld> {
   const world = await start(policy, mount);
   await world.run("backup", { volumes: [backupKeyOf(world.view, "a")] });
   world.ports.live = "new";
   return world;
-}
-
-async function promote(world: OperationWorld, primary?: NodeId): Promise<void> {
-  for (const { id: taskId, nodeId, status } of world.view.tasksInState("running")) {
-    const role = { claim: nodeId === primary ? "primary" : "standby" } as const;
-    await world.apply({ kind: "observe-task", taskId, status: { ...status, role } });
-  }
-}
-
-async function emptyDisks(world: OperationWorld, ...nodes: string[]): Promise<void> {
-  const { ports } = world;
-  ports.disks = ports.disks.map((one) =>
-    nodes.includes(one.node) ? { ...one, id: `new${one.id}` } : one,
-  );
-  ports.onChange();
-  await world.pass(10);
 }
 
 const stored = ({ ports }: OperationWorld) => ports.stored.map(({ text }) => text);

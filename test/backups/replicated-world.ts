@@ -6,7 +6,7 @@ import { sampleService, sampleTask } from "../samples/objects.js";
 import { N1, N2, OperationWorld } from "./operation-world.js";
 import { labelsOf, volumeMount } from "./policies.js";
 
-const APP = "app" as ServiceId;
+export const APP = "app" as ServiceId;
 
 /** The service `app` has a task on each node, and that on n2 is its primary. */
 export async function start(

@@ -39,7 +39,7 @@ export function checkRestoredCopy(view: StoreView, intent: Intent): void {
 function requireArchive(view: StoreView, key: string): Archive {
   return (
     backupLogOf(view, key).archive ??
-    fail(`the archive of ${key} is off: see ${docsCommand("guides/point-in-time")}`)
+    fail(`the archive of ${key} is off: see ${docsCommand("point-in-time")}`)
   );
 }
 

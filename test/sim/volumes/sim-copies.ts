@@ -1,7 +1,7 @@
 /** Archives, and the restored copies of services. An archive is ideal: it always has the live data. */
 import type { StorageJob } from "../../../manager/backups/backup-storage.js";
 import { restoredCopyName } from "../../../manager/backups/core/restored-copy.js";
-import type { Restored } from "../../../manager/backups/core/transfers.js";
+import type { Member, Restored } from "../../../manager/backups/core/transfers.js";
 import {
   allHelpers,
   createHelper,
@@ -12,10 +12,10 @@ import type { Work } from "../../../manager/backups/work.js";
 import { policyOf } from "../../../manager/volumes/core/read-volumes.js";
 import type { Archive } from "../../../shared/records/backups.js";
 import type { Term } from "../cluster/sim-manager.js";
-import type { Content } from "./facts.js";
 
-export function archiveOf({ root }: Content): Archive {
-  return { address: "simulated", database: root, spans: [{ id: "all", fromMs: 0, bytes: 1 }] };
+/** A simulated member that starts empty does not restore the archive, so no other task has its identity. */
+export function archiveOf({ taskId }: Member): Archive {
+  return { address: "simulated", database: taskId, spans: [{ id: "all", fromMs: 0, bytes: 1 }] };
 }
 
 /** A real helper service, so that the cluster schedules it, and loses it with its host. */

@@ -137,9 +137,10 @@ export class SimStorage implements BackupStorage {
     return restored;
   }
 
-  readArchive({ nodeId, signal }: StorageJob, { key }: Member): Promise<Archive> {
-    const read = (): Archive => archiveOf(this.#repository.live.get(key)!);
-    return this.#calls.run(nodeId, `read the archive of ${key}`, signal, read);
+  readArchive({ nodeId, signal }: StorageJob, member: Member): Promise<Archive> {
+    return this.#calls.run(nodeId, `read the archive of ${member.key}`, signal, () =>
+      archiveOf(member),
+    );
   }
 
   flushArchive(job: StorageJob, { key }: Member): Promise<void> {

@@ -31,7 +31,7 @@ function archiveProblem(view: StoreView, { backups, key }: Volume): Finding | un
     return {
       ...common,
       cause: `New commits of volume ${key} do not reach the archive ${address}: ${problem}`,
-      remedy: `Repair the storage, or the access to it. The archive then continues by itself. See ${docsCommand("guides/point-in-time")}.`,
+      remedy: `Repair the storage, or the access to it. The archive then continues by itself. See ${docsCommand("point-in-time")}.`,
       causedBy: taskCauses(serviceName(service.frame)),
     };
   const failure = lastFailure(backups, "verify-archive");

@@ -83,7 +83,7 @@ export const BACKUP = group(
       role: "operator",
     },
     archive_secret: {
-      summary: "The target of the secret into which `skep backup archive` puts the address",
+      summary: "The target of the secret that gets the address and the credentials of the archive",
       syntax: anyText("the name of a file in /run/secrets"),
       role: "operator",
     },
