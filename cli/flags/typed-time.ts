@@ -7,6 +7,8 @@ import { BadValueError } from "../errors.js";
 import { daysAsHours } from "./unix-time.js";
 
 const LAST_MS = Date.UTC(9999, 0);
+/** The search for words takes quadratic time. */
+const LENGTH_MAX = 200;
 /** A zone of the tz database, such as Europe/Berlin. */
 const NAMED_ZONE = /\s+([a-z]+(?:\/[a-z_-]+)+)$/i;
 /** The day comes first in some countries, and the month in others. */
@@ -23,6 +25,7 @@ export function typedTimeMs(flag: string, value: string, nowMs: number): number 
   const refuse = (reason: string): never => {
     throw new BadValueError(`invalid value for --${flag}: "${value}" ${reason}`);
   };
+  if (text.length > LENGTH_MAX) refuse("is too long for a time");
   // The forms of Docker take precedence, also with the space that logs and psql print.
   const docker = text
     .replace(/^(\d{4}-\d\d-\d\d) (?=\d\d:)/, "$1T")

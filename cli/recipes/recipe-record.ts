@@ -72,7 +72,7 @@ export function formatRecord({ changes, skep, ...content }: RecipeRecord): strin
 /** @throws BadValueError */
 export function parseRecord(text: string, path: string): RecipeRecord {
   try {
-    const header: unknown = parse(text, { logLevel: "error" });
+    const header: unknown = parse(text, { logLevel: "error", prettyErrors: false });
     Value.Assert(Header, header);
     const { version } = new SemVer(header.skep);
     const packed = Buffer.from(header.content, "base64");

@@ -52,7 +52,7 @@ const BUGS: readonly Bug[] = [
   [
     "retention removes the last verified backup",
     "manager/volume-operations/core/log-limits.ts",
-    'snapshots.filter(({ check }) => check === "passed")',
+    'snapshots.filter(({ check, mayExpire }) => check === "passed" && !mayExpire)',
     "[]",
   ],
   [
