@@ -153,7 +153,9 @@ describeWithLab("the shop", () => {
         const file = join(project.folder, "compose.yaml");
         const plan = () => cluster.skepOn("host1").run(["deploy", "--plan", "-c", file]);
         const advice = adviceIn((await plan()).stderr).find(({ line }) => line.startsWith("add"));
-        expect(await shop.skep(...advice!.line.split(" "))).toContain("Fixed:");
+        expect(await cluster.run("host1", ["sh", "-c", `skep ${advice!.line}`])).toContain(
+          "Fixed:",
+        );
         expect((await plan()).stderr).not.toContain("lacks");
 
         await shop.providePackages(project.recipe);
