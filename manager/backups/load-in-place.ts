@@ -4,7 +4,8 @@ import type { DiskPlace } from "../../shared/model/disk-room.js";
 import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
 import { stoppedForRoom } from "./core/no-room-error.js";
 import { endingProcess, printingProcessId } from "./core/shell-command.js";
-import { AwaitedLine, type HelperCommand, run } from "./helper-commands.js";
+import { UNCHANGED_STATUS, UnchangedError } from "./core/unchanged-error.js";
+import { AwaitedLine, CommandFailedError, type HelperCommand, run } from "./helper-commands.js";
 import type { Work } from "./work.js";
 
 export interface Load extends Omit<HelperCommand, "input"> {
@@ -16,7 +17,7 @@ export interface Load extends Omit<HelperCommand, "input"> {
 /**
  * A second command ends the load when its own input ends, which also happens if the leader is lost. The end of
  * the load's input would not do: a load may commit what it has got, or go on to build indexes.
- * @throws NoRoomError a disk has reached its reserve; what the input or the load throws
+ * @throws UnchangedError the load says so; NoRoomError a disk has reached its reserve; what the input or the load throws
  */
 export async function loadInPlace(
   work: Work,
@@ -50,9 +51,9 @@ export async function loadInPlace(
         yield chunk;
       }
     } catch (error) {
+      // A thrown error would close the connection, on which the load's exit status is still to come.
       stop(error);
       await ended;
-      throw error;
     }
   }
   const command = printingProcessId(load.command);
@@ -61,7 +62,10 @@ export async function loadInPlace(
     // A load of several commands can succeed although one of them was ended.
     stopping.signal.throwIfAborted();
   } catch (error) {
-    throw stopping.signal.aborted && !work.signal.aborted ? stopping.signal.reason : error;
+    const isStopped = stopping.signal.aborted && !work.signal.aborted;
+    const cause = (isStopped ? stopping.signal.reason : error) as Error;
+    const isUnchanged = error instanceof CommandFailedError && error.exitCode === UNCHANGED_STATUS;
+    throw isUnchanged ? new UnchangedError(cause) : cause;
   } finally {
     stopping.abort();
   }

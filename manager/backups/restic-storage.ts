@@ -14,9 +14,8 @@ import { restoredCopyName } from "./core/restored-copy.js";
 import { shareProblem } from "./core/share-mount.js";
 import { CONTENT_PATHS, describeSnapshot, type Snapshots } from "./core/snapshots.js";
 import type { ArchiveRestore, Member, Overwrite, Restored } from "./core/transfers.js";
-import { UNCHANGED_STATUS, UnchangedError } from "./core/unchanged-error.js";
+import { UnchangedError } from "./core/unchanged-error.js";
 import { loadDump, uploadDump } from "./dump.js";
-import { CommandFailedError } from "./helper-commands.js";
 import { imagesOnlyOf } from "./image-snapshots.js";
 import { putRepository, readRepository } from "./repository.js";
 import type { Restic } from "./restic.js";
@@ -102,8 +101,7 @@ export class ResticStorage implements BackupStorage {
       await restic.restore(snapshot, RESTORE_FOLDER, ["--sparse", "--delete"]);
       await restic.sync([path]);
     }).catch((error: unknown) => {
-      const isRefused = error instanceof CommandFailedError && error.exitCode === UNCHANGED_STATUS;
-      const isUnchanged = error instanceof ClusterError && (isRefused || !progress.hasBegun);
+      const isUnchanged = error instanceof ClusterError && !progress.hasBegun;
       throw isUnchanged && !job.signal.aborted ? new UnchangedError(error) : error;
     });
   }
@@ -228,7 +226,8 @@ export class ResticStorage implements BackupStorage {
     try {
       return await call(work);
     } catch (error) {
-      if (error instanceof ClusterError && !(error instanceof NoRoomError) && !job.signal.aborted)
+      const hasCause = error instanceof NoRoomError || error instanceof UnchangedError;
+      if (error instanceof ClusterError && !hasCause && !job.signal.aborted)
         await this.#checkNotStopped(job, startedMs);
       throw error;
     } finally {

@@ -77,14 +77,14 @@ describeIf("room for backups", condaObstacle(RESTIC), () => {
     });
 
     test("a load in a running task is ended after its input", LONG, async () => {
-      const load = `cat >/dev/null; trap 'rm /data/flood' EXIT; ${FLOOD}`;
+      const load = `cat >/dev/null; trap 'rm /data/flood; exit 86' EXIT; ${FLOOD}`;
       const policy = { replicated: "true", dump: "cat /data/rows", load: "cat >/dev/null" };
       await client.create("group", policy, [ON_HOST2]);
       await client.shell("group", "head -c 3000000 /dev/urandom >rows");
       await client.skep("backup", "run", "group");
       await client.setPolicy("group", { load });
       const failure = await failureOf("backup", "restore", "--discard-current", "group");
-      expect(failure).toContain("the load was stopped for lack of room");
+      expect(failure).toMatch(/the load was stopped for lack of room.*; no data was changed/);
       await eventuallyPasses(async () => expect(await disk.freeBytes()).toBeGreaterThan(850 * MIB));
     });
 

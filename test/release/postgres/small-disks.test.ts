@@ -86,7 +86,7 @@ describeIf("a database of 60 % of its disk", condaObstacle(RESTIC), () => {
     test("has a verification and a restore stopped, and gets their room back", LONG, async () => {
       const before = await Promise.all(disks.map((disk) => disk.freeBytes()));
       expect(await failureOf("verify")).toContain("was stopped for lack of room");
-      expect(await failureOf("restore")).toContain("was stopped for lack of room");
+      expect(await failureOf("restore")).toMatch(/stopped for lack of room.*; no data was changed/);
       await eventuallyPasses(async () => {
         const after = await Promise.all(disks.map((disk) => disk.freeBytes()));
         // The WAL of the load stays until it is used again.
