@@ -52,9 +52,9 @@ export const archiveCommand = defineCommand({
     });
     printLine(stdout, `The archive ${Address} can be written. The members restart in turn.`);
     await waitForServices(context, Services, "quiet");
+    await backUpState(context);
     printLine(stdout, "Waiting for the first full backup.");
     await untilRestored(context, id, Address);
-    await backUpState(context);
     printLine(
       stdout,
       "Keep the password outside the cluster: without it, the archive cannot be read.",
