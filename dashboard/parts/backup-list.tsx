@@ -42,6 +42,8 @@ export function Backups({ serviceId }: { readonly serviceId?: string }): VNode |
             LastGoodAt ? formatAge(Date.parse(LastGoodAt)) : "never",
           Next: ({ NextAt }) => (NextAt ? formatTime(Date.parse(NextAt)) : ""),
           Verified: verified,
+          ...(rows.some(({ Archive }) => Archive) && { Archive: spans }),
+          ...(rows.some(({ RestoredCopy }) => RestoredCopy) && { "Restored copy": restoredCopy }),
           State: state,
           Problem: ({ Problems }) => Problems.join("; "),
         }}
@@ -55,6 +57,22 @@ function verified({ History }: BackupStatus): string {
   return last?.Result === "completed"
     ? formatAge(Date.parse(last.EndedAt))
     : (last?.Result ?? "never");
+}
+
+function spans({ Archive }: BackupStatus): string {
+  const time = (text: string): string => formatTime(Date.parse(text));
+  const texts = Archive?.Spans.map(({ From, To }) => `${time(From)} to ${To ? time(To) : "now"}`);
+  return texts?.join(", ") ?? "";
+}
+
+function restoredCopy({ RestoredCopy }: BackupStatus): VNode | string {
+  if (RestoredCopy === undefined) return "";
+  const { IsRunning, ServiceName: name, Source } = RestoredCopy;
+  return (
+    <>
+      <a href={linkTo("services", name)}>{name}</a> {IsRunning ? `has ${Source}` : "has stopped"}
+    </>
+  );
 }
 
 function state(status: BackupStatus): VNode | string {
