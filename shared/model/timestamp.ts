@@ -43,6 +43,11 @@ export function formatUnixTime(ns: bigint): string {
   return `${digits.slice(0, -NS_DIGITS)}.${digits.slice(-NS_DIGITS)}`;
 }
 
+/** RFC 3339 in UTC, in whole seconds: the form of times in messages. */
+export function formatUtc(atMs: number): string {
+  return new Date(atMs).toISOString().replace(/\.\d+/, "");
+}
+
 export function msToNs(ms: number): bigint {
   return BigInt(Math.round(ms)) * BigInt(NS_PER_MS);
 }

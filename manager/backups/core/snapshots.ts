@@ -3,6 +3,7 @@
  * path, which says what it contains.
  */
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { formatUtc } from "../../../shared/model/timestamp.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
 
 export const SNAPSHOT_TAG = "skep";
@@ -119,5 +120,5 @@ export function parseList(json: string): readonly unknown[] {
 }
 
 export function describeSnapshot({ atMs, id }: Snapshot): string {
-  return `backup ${id.slice(0, 8)} of ${new Date(atMs).toISOString().replace(/\.\d+/, "")}`;
+  return `backup ${id.slice(0, 8)} of ${formatUtc(atMs)}`;
 }

@@ -3,6 +3,7 @@ import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Route } from "../../../shared/model/route.js";
 import { ROUTER_SECRET_PREFIX } from "../../../shared/model/router.js";
+import { formatUtc } from "../../../shared/model/timestamp.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { findRecord, listRecords } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -111,7 +112,10 @@ function ownStatus(view: StoreView, host: string, name: string, wallMs: number):
     chainWarning: chainWarning(view, name),
   };
   if (wallMs < pair.notBeforeMs)
-    return { ...status, problem: `the certificate is not valid until ${dateOf(pair.notBeforeMs)}` };
+    return {
+      ...status,
+      problem: `the certificate is not valid until ${formatUtc(pair.notBeforeMs)}`,
+    };
   if (status.problem === undefined) return status;
   return {
     ...status,
@@ -145,20 +149,20 @@ function obstacleOf(state: NameState, wallMs: number): Obstacle {
     const offer = allowedMs(failure) > wallMs ? "" : ", or now with `skep route retry`";
     return {
       state: "failing",
-      problem: `${failure.problem}; the next attempt is at ${dateOf(failure.retryAtMs)}${offer}`,
+      problem: `${failure.problem}; the next attempt is at ${formatUtc(failure.retryAtMs)}${offer}`,
     };
   }
   const step = nextStep(state, wallMs);
   const problem =
     step.kind === "wait" && step.reason === "orders"
-      ? `the limit of orders is reached until ${dateOf(step.untilMs)}`
+      ? `the limit of orders is reached until ${formatUtc(step.untilMs)}`
       : "the certificate is being ordered";
   return { state: "pending", problem };
 }
 
 function statusOf(served: ServedCertificate, wallMs: number): CertificateStatus {
   if (wallMs < warningMs(served)) return { served, state: "ready" };
-  const end = dateOf(served.notAfterMs);
+  const end = formatUtc(served.notAfterMs);
   return wallMs < served.notAfterMs
     ? { served, state: "ready", problem: `the certificate expires at ${end}` }
     : { served, state: "failing", problem: `the certificate expired at ${end}` };
@@ -168,8 +172,4 @@ function servedOf(record: StoredRecord | undefined): ServedCertificate | undefin
   if (record === undefined) return undefined;
   const pair = keyPairOf(record);
   return typeof pair === "string" ? undefined : { ...pair, id: record.uid };
-}
-
-function dateOf(wallMs: number): string {
-  return new Date(wallMs).toISOString().replace(/\.\d+/, "");
 }

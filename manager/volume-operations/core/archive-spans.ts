@@ -1,4 +1,5 @@
 /** Chooses the span of an archive that has a point in time. */
+import { formatUtc } from "../../../shared/model/timestamp.js";
 import type { Archive, ArchiveSpan } from "../../../shared/records/backups.js";
 import { fail } from "../../operations/core/step.js";
 
@@ -17,13 +18,9 @@ export function chooseSpan({ spans }: Archive, untilMs: number | undefined): Arc
   if (span !== undefined) return span;
   const covered = spans.map(
     ({ fromMs, toMs }) =>
-      `from ${describeTime(fromMs)} to ${toMs === undefined ? "now" : describeTime(toMs)}`,
+      `from ${formatUtc(fromMs)} to ${toMs === undefined ? "now" : formatUtc(toMs)}`,
   );
   return fail(
-    `the archive cannot be restored to ${describeTime(untilMs)}: it reaches ${covered.join(", and ")}. For a dump of another time, give its --id`,
+    `the archive cannot be restored to ${formatUtc(untilMs)}: it reaches ${covered.join(", and ")}. For a dump of another time, give its --id`,
   );
-}
-
-export function describeTime(atMs: number): string {
-  return new Date(atMs).toISOString().replace(".000", "");
 }

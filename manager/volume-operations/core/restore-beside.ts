@@ -4,6 +4,7 @@ import { ARCHIVES_FORMAT, KEPT_LINEAGE } from "../../../shared/model/backup.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import { serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
+import { formatUtc } from "../../../shared/model/timestamp.js";
 import type { Archive } from "../../../shared/records/backups.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { findRestoredCopy, restoredCopyName } from "../../backups/core/restored-copy.js";
@@ -13,7 +14,7 @@ import { fail } from "../../operations/core/step.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { backupLogOf, findDistributed, policyOf } from "../../volumes/core/read-volumes.js";
-import { chooseSpan, describeTime } from "./archive-spans.js";
+import { chooseSpan } from "./archive-spans.js";
 import { newMomentMs } from "./back-up.js";
 import { firstKey, type Intent } from "./choose-node.js";
 import { writingMembers } from "./distributed-access.js";
@@ -74,7 +75,7 @@ export function planRestoreBeside(run: Run): Step {
   const { nodeId, operation, view } = run;
   const key = firstKey(operation);
   if (backupLogOf(view, key).archive !== undefined && operation.snapshotId === undefined) {
-    const time = operation.untilMs === undefined ? "its end" : describeTime(operation.untilMs);
+    const time = operation.untilMs === undefined ? "its end" : formatUtc(operation.untilMs);
     return restoreArchive(run, "keep") ?? keep(run, `the archive up to ${time}`);
   }
   const listing = listRepository(run, "list");

@@ -6,6 +6,7 @@ import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { formatUtc } from "../../../../shared/model/timestamp.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { EndedOperation } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -161,7 +162,7 @@ function overdueBackup(view: StoreView, source: Source, nowMs: number): Finding 
   const lastGood =
     log.lastGoodMs === undefined
       ? "there is no good backup yet"
-      : `the last good backup is from ${new Date(log.lastGoodMs).toISOString().replace(/\.\d+/, "")}`;
+      : `the last good backup is from ${formatUtc(log.lastGoodMs)}`;
   const isDue = isScheduledNow(source, nowMs);
   // A user's backup is refused while the schedule's backup runs.
   const afterwards = isDue ? ". The next backup then begins by itself" : ` and then ${run}`;

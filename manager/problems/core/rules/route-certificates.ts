@@ -1,6 +1,7 @@
 /** Host names whose certificate is missing, expires, or cannot be renewed. */
 import { HOUR_MS, MINUTE_MS } from "../../../../shared/core/time.js";
 import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
+import { formatUtc } from "../../../../shared/model/timestamp.js";
 import { type NameState, presentFailure } from "../../../routes/certificates/core/attempts.js";
 import { warningMs } from "../../../routes/certificates/core/lifetime.js";
 import { allowedMs } from "../../../routes/certificates/core/retry.js";
@@ -98,7 +99,7 @@ function diagnoseOrder(
   const failure = presentFailure(acme, nowMs);
   if (failure === undefined) return undefined;
   const concernsAll = failure === acme.usage?.facts.failure || failure.kind === "unavailable";
-  const retryAt = new Date(failure.retryAtMs).toISOString().replace(/\.\d+/, "");
+  const retryAt = formatUtc(failure.retryAtMs);
   return {
     reason: failure.problem,
     remedy:
