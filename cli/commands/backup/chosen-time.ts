@@ -21,12 +21,20 @@ export async function chosenTime(
 ): Promise<string | undefined> {
   if (at !== undefined && release !== undefined)
     throw new UsageError("--at and --before-release are mutually exclusive");
-  const { describeTime, typedTimeMs } = await import("../../flags/typed-time.js");
-  let atMs: number;
-  if (at !== undefined) atMs = typedTimeMs("at", at, context.clock.wallMs());
-  else if (release !== undefined) atMs = await startOfRelease(context, volume, release);
-  else return undefined;
-  printLine(context.stderr, `Using the data up to ${describeTime(atMs)}`);
+  if (at !== undefined) return await timeOfAtFlag(context, at);
+  if (release === undefined) return undefined;
+  return await announce(context, await startOfRelease(context, volume, release));
+}
+
+/** @returns RFC 3339 @throws BadValueError */
+export async function timeOfAtFlag(context: CommandContext, at: string): Promise<string> {
+  const { typedTimeMs } = await import("../../flags/typed-time.js");
+  return await announce(context, typedTimeMs("at", at, context.clock.wallMs()));
+}
+
+async function announce({ stderr }: CommandContext, atMs: number): Promise<string> {
+  const { describeTime } = await import("../../flags/typed-time.js");
+  printLine(stderr, `Using the data up to ${describeTime(atMs)}`);
   return new Date(atMs).toISOString();
 }
 

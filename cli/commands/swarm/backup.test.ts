@@ -222,7 +222,7 @@ test.each(["horse", "horse\n", "\uFEFFhorse\r\n", "horse \t\r\n \r\n"])(
   "a repository is opened with the password in %j",
   async (password) => {
     const files = { "/password": password, "/env": "export KEY='a b'\r\n" };
-    const flags = ["--password-file=/password", "--env-file=/env", "--at=2026-01-31T10:00:00Z"];
+    const flags = ["--password-file=/password", "--env-file=/env", "--at=Jan 31 2026 10am UTC"];
     await runWith({ files }, ["restore", "s3:host/bucket", ...flags]);
     expect(JSON.parse(String(restored))).toEqual({
       Repository: "s3:host/bucket",

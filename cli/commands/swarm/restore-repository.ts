@@ -11,17 +11,17 @@ import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
-import { isoTime } from "../../flags/unix-time.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { unless } from "../../optional-answer.js";
 import { humanSize } from "../../output/human.js";
 import { printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
+import { timeOfAtFlag } from "../backup/chosen-time.js";
 import { readPassword, readRepositoryFlags, REPOSITORY_FLAGS } from "./repository-flags.js";
 
 export const FROM_REPOSITORY_FLAGS = {
   ...REPOSITORY_FLAGS,
-  at: text("Use the repository's newest backup up to this time, or up to this duration ago"),
+  at: text(`Use the repository's newest backup up to this time, such as "yesterday 9pm" or 2h`),
   id: text("Use the repository's backup with this id"),
   list: toggle("Only list the repository's backups of the state"),
   "skip-images": toggle("Do not restore the cluster's images from the repository"),
@@ -57,7 +57,7 @@ export async function listStates(
   repository: string,
   flags: Flags,
 ): Promise<void> {
-  const body = requestOf(context, repository, flags);
+  const body = await requestOf(context, repository, flags);
   const all = await supported(context.client.request("POST /skep/v1/swarm/restore/list", { body }));
   await printList(context.stdout, VIEW, all, { format: undefined, ids: "with-columns" });
 }
@@ -69,7 +69,7 @@ export async function restoreRepository(
   query: Query,
 ): Promise<RestoredSwarm> {
   const { client, interrupted, stderr, stdout } = context;
-  const body = requestOf(context, repository, flags);
+  const body = await requestOf(context, repository, flags);
   printLine(stdout, "Reading the repository.");
   const restoring = client.request("POST /skep/v1/swarm/restore/repository", { body, query });
   const restored = await supported(restoring).catch((error: unknown) => {
@@ -83,11 +83,11 @@ export async function restoreRepository(
   return restored;
 }
 
-function requestOf(
+async function requestOf(
   context: CommandContext,
   repository: string,
   flags: Flags,
-): RepositoryRestoreRequest {
+): Promise<RepositoryRestoreRequest> {
   const { at, id, "passphrase-file": former } = flags;
   if (flags["password-file"] === undefined)
     throw new UsageError("a repository needs --password-file");
@@ -100,7 +100,7 @@ function requestOf(
     Repository: repository,
     Passphrase: former === undefined ? undefined : readPassword(context, former),
     Snapshot: id,
-    Until: at === undefined ? undefined : isoTime("at", at, context.clock.wallMs()),
+    Until: at === undefined ? undefined : await timeOfAtFlag(context, at),
     SkipImages: flags["skip-images"],
   });
 }
