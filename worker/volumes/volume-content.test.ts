@@ -22,9 +22,11 @@ const TASK = { "skep.cluster.id": "c1", "skep.node.id": "n1", "skep.task.id": "t
 let engine: ScriptedEngine;
 let containers: object[];
 let content: VolumeContent;
+let disk: FakeDisk;
 
 beforeEach(async () => {
   containers = [];
+  disk = new FakeDisk(systemClock);
   engine = await ScriptedEngine.listen((request, response) => {
     const path = (request.url ?? "").replace(/\?.*/, "");
     if (path === "/containers/json") reply(response, 200, containers);
@@ -37,7 +39,7 @@ beforeEach(async () => {
   const identity = { clusterId: "c1" as ClusterId, nodeId: "n1" as NodeId, hostname: "host1" };
   ({ content } = hostVolumes({
     ...{ client, identity, list, clock: systemClock, logger: silentLogger },
-    guard: new FakeDisk(systemClock).guard,
+    guard: disk.guard,
     holds: new VolumeHolds({ clock: systemClock }),
     dataDir: `${engine.socketPath}-data`,
     random: seededRandom("content"),
@@ -118,4 +120,22 @@ test("a volume is written by an engine that answers as soon as it has the archiv
   const volume = { name: "missing", slot: "", restoredAt: "" };
   await content.write(volume, emptyArchive(), NEVER);
   expect(removals()).not.toContain("DELETE /volumes/missing");
+});
+
+test("a volume is not written beyond the reserve of its disk, and is removed", async () => {
+  const others = engine.answer;
+  engine.answer = (request, response) => {
+    if (request.method !== "PUT") return others(request, response);
+    disk.freeBytes = 0;
+    return request.resume();
+  };
+  async function* slowArchive() {
+    yield Buffer.alloc(2 * BLOCK_BYTES);
+    while (!removals().includes("DELETE /volumes/missing")) await delay(10);
+  }
+  const volume = { name: "missing", slot: "", restoredAt: "" };
+  await expect(content.write(volume, slowArchive(), NEVER)).rejects.toThrow(
+    "the restore was stopped for lack of room",
+  );
+  expect(removals()).toContain("DELETE /volumes/missing");
 });

@@ -34,6 +34,7 @@ import {
   VOLUME_ARCHIVE_TYPE,
   VOLUME_FOLDER,
 } from "../../shared/tar/volume-archive.js";
+import type { DiskGuard } from "../disk-guard/disk-guard.js";
 import { taskOf } from "../engine/docker/container-labels.js";
 import {
   contentLabels,
@@ -57,6 +58,7 @@ const FOLDER = `/${VOLUME_FOLDER}`;
 export interface VolumeContentOptions {
   readonly engine: VolumeEngine;
   readonly copier: Copier;
+  readonly guard: Pick<DiskGuard, "whileRoom">;
   readonly random: Random;
   readonly identity: Omit<EngineIdentity, "hostname">;
   readonly list: VolumeList;
@@ -107,7 +109,9 @@ export class VolumeContent {
   ): Promise<void> {
     await this.#create(volume, {}, signal, async (container) => {
       // With the whole trailer, newer engines answer and hang up before the request has ended.
-      await this.#upload(container, checkedArchive(content, "cut"), signal);
+      const upload = (until: AbortSignal): Promise<void> =>
+        this.#upload(container, checkedArchive(content, "cut"), until);
+      await this.#options.guard.whileRoom("the restore", upload, signal);
       await this.#sync(volume.name, signal);
     });
   }
