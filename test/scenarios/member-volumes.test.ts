@@ -70,6 +70,16 @@ test("a lost member does not get the volume that has moved to its former node", 
   expect(await world.tasks()).toEqual(["n2", "n1"]);
 });
 
+test("a member that was rejected on a node does not get the volume that another creates there", async () => {
+  const world = await VolumeWorld.start({});
+  await world.create("db", { image: "missing" }, LABEL);
+  await world.report("n1", diskOf(2));
+  await world.join("n2", {});
+  await world.world.updateService("db", (spec) => editSpec(spec, { image: "v1", replicas: "2" }));
+  await world.settle();
+  expect(await world.tasks()).toEqual(["n2", "n1"]);
+});
+
 test("a lost member returns to its host, which has joined again with its disk", async () => {
   const world = await afterLoss(LABEL);
   await world.settle();

@@ -25,12 +25,19 @@ export function claimsOn(
     for (const task of view.tasksOfNode(report.node.id)) {
       const user = isPlaced(task) && taskMounts(view, task, name) && userOfTask(view, task);
       if (user === false || user === undefined || borrowsVolumes(user.service)) continue;
+      if (endedUnstarted(task) && report.slot !== slotName(user)) continue;
       const claim = { slot: slotName(user), user, task, report, usedMs: usedMs(task, report) };
       const other = claims.get(claim.slot);
       if (other === undefined || isLater(claim, other)) claims.set(claim.slot, claim);
     }
   }
   return claims;
+}
+
+/** Such a task has not used the copy, which another slot may have created on its node later. */
+function endedUnstarted({ ranAtMs, status: { container, state } }: Task): boolean {
+  if (ranAtMs !== undefined) return false;
+  return state === "rejected" || (state === "shutdown" && container === undefined);
 }
 
 function usedMs({ createdAtMs, status }: Task, { node }: Report): number {
