@@ -19,7 +19,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { withoutRoutesOfKept } from "./kept-services.js";
 import { rollbackOrder } from "./rollback-order.js";
 
-const COMMANDS = ["preset", "dump", "load", "check"];
+const COMMANDS = ["preset", "dump", "load", "check", "archive"];
 
 /** The specs of the services that a rollback restores. @param keeps see `rollbackOrder` */
 export function specsToRestore(
