@@ -45,6 +45,13 @@ describeIf("a database of 60 % of its disk", condaObstacle(RESTIC), () => {
       return stderr;
     }
 
+    /** No host has room for a copy, so the first verification fails after each dump. */
+    async function dump(): Promise<void> {
+      const { code, stderr, stdout } = await client.attempt("backup", "run", KEY);
+      expect(stdout).toContain("is stored");
+      expect([code, stderr]).toEqual([1, expect.stringMatching(FIGURES)]);
+    }
+
     beforeAll(async () => {
       for (const host of HOSTS) await importResticImage(cluster.engineOn(host));
       database = await RunningDatabase.start(cluster.lab, { isPrebuilt: true });
@@ -76,7 +83,7 @@ describeIf("a database of 60 % of its disk", condaObstacle(RESTIC), () => {
     }, SET_UP_TIMEOUT_MS);
 
     test("is dumped by a standby", LONG, async () => {
-      await client.skep("backup", "run", KEY);
+      await dump();
       const read = psql("select seq_tup_read from pg_stat_user_tables where relname = 'large'");
       const counts = await Promise.all([primary, ...standbys].map((one) => inMember(one, read)));
       const [onPrimary, ...onStandbys] = counts.map(({ stdout }) => Number(stdout));
@@ -100,7 +107,7 @@ describeIf("a database of 60 % of its disk", condaObstacle(RESTIC), () => {
 
     test("is dumped with less room than the dump, which is not loaded then", LONG, async () => {
       for (const disk of disks) await disk.leave(100 * MIB);
-      await client.skep("backup", "run", KEY);
+      await dump();
       expect((await client.status(KEY)).Snapshots[0]!.Bytes).toBeGreaterThan(100 * MIB);
       expect(await failureOf("verify")).toContain("there is no room for the verification");
       expect(await failureOf("restore")).toContain("there is no room for the restore");
