@@ -100,9 +100,7 @@ describeIf("a database of 60 % of its disk", condaObstacle(RESTIC), () => {
         for (const [at, bytes] of after.entries())
           expect(bytes).toBeGreaterThan(before[at]! - 64 * MIB);
       });
-      expect(await database.sql("select pg_relation_size('large')")).toBe(
-        String(pages * PAGE_BYTES),
-      );
+      expect(await database.sql("select count(*) from large")).toBe(String(pages));
     });
 
     test("is dumped with less room than the dump, which is not loaded then", LONG, async () => {
