@@ -20,6 +20,8 @@ const LOG_IN_FOREVER = `while sleep 0.5; do
   PGPASSWORD=$$(cat /run/secrets/db_password) psql -Atc "select 'logged in'"
 done`;
 
+type Sections = Partial<Record<"services" | "volumes", object>>;
+
 describeWithLab("the guide to PostgreSQL", () => {
   const cluster = useOwnLab({ hosts: 3, managers: 1 });
   let database: RunningDatabase;
@@ -40,10 +42,11 @@ describeWithLab("the guide to PostgreSQL", () => {
 
   function addToProject(title: string): void {
     const file = join(database.folder, "compose.yaml");
-    const project = parse(readFileSync(file, "utf8")) as { services: object };
-    const added = parse(blocksOf(title, "yaml")[0]!) as { services?: object };
+    const project = parse(readFileSync(file, "utf8")) as Sections;
+    const added = parse(blocksOf(title, "yaml")[0]!) as Sections;
     const services = { ...project.services, ...added.services };
-    writeFileSync(file, JSON.stringify({ ...project, ...added, services }));
+    const volumes = { ...project.volumes, ...added.volumes };
+    writeFileSync(file, JSON.stringify({ ...project, services, volumes }));
   }
 
   async function onAllMembers(sql: string): Promise<string[]> {
