@@ -28,7 +28,7 @@ const GUIDE = readFileSync(
   new URL("../../../docs/guides/point-in-time.md", import.meta.url),
   "utf8",
 );
-const COPY_BACK = /^skep exec shop_db-restored pg_dump .*$/m.exec(GUIDE)![0];
+const COPY_BACK = /^skep exec shop_db-restored db-rows .*$/m.exec(GUIDE)![0];
 const PATIENCE_MS = patienceMs(180_000);
 
 describeIf("the archive of the database", condaObstacle(MINIO), () => {

@@ -184,6 +184,52 @@ describeWithEngine("the recipe's programs", (socket) => {
     });
   });
 
+  describe("db-rows", { timeout: SET_UP_TIMEOUT_MS }, () => {
+    /** The database app is the restored copy, and its clone is the live one. */
+    const WITH_CLONE = `
+      psql -q app -c 'create table "Orders" (id int generated always as identity primary key, note text);
+        create table items (id serial primary key, "order" int references "Orders" on delete cascade);
+        create table visits (page text);
+        insert into "Orders" (note) select null from generate_series(1, 3);
+        insert into items ("order") values (1), (3)'
+      createdb --template=app live
+      live() { psql -qAt live "$@"; }
+      counts() { live -c 'select count(*), max(id) from "Orders"' -c 'select count(*) from items'; }
+      order() { live -c "insert into \\"Orders\\" (note) select 'new' from generate_series(1, $1)"; }
+    `;
+
+    test("adds the missing rows, and turns no sequence back", () => {
+      const output = runWithServer(`${WITH_CLONE}
+        order 100; live -c 'delete from "Orders" where id < 3'
+        db-rows items '"Orders"' | live; order 1; counts
+        live -c 'truncate "Orders" restart identity cascade'
+        db-rows items '"Orders"' | live; order 1; counts`);
+      expect(output.split("\n").filter((line) => !line.startsWith("NOTICE"))).toEqual([
+        "104|104",
+        "2",
+        "4|4",
+        "2",
+      ]);
+    });
+
+    test("creates a dropped table with the foreign keys to it", () => {
+      const output = runWithServer(`${WITH_CLONE}
+        live -c 'drop table "Orders" cascade' 2> /dev/null
+        db-rows --dropped '"Orders"' | live; order 1
+        live -c 'delete from "Orders" where id = 1'; counts`);
+      expect(output.split("\n")).toEqual(["3|4", "1"]);
+    });
+
+    test("changes nothing if a table is unknown, has no key, or exists already", () => {
+      const output = runWithServer(`${WITH_CLONE}
+        live -c 'delete from items'
+        db-rows items ordres | live; db-rows items visits | live; db-rows --dropped items | live; counts`);
+      expect(output).toMatch(
+        /"ordres" does not exist.*visits has no primary key.*already exists.*\n0$/s,
+      );
+    });
+  });
+
   describe("an extension from the guide", { timeout: SET_UP_TIMEOUT_MS }, () => {
     test("is restored with its data, and an image without it is not ready", async ({
       onTestFinished,
