@@ -113,10 +113,12 @@ describeIf("a database of 60 % of its disk", condaObstacle(RESTIC), () => {
 
     test("has a dump wait for the replay, which a dump holds up only briefly", LONG, async () => {
       const standby = standbys[0]!;
-      await inMember(standby, psql("select pg_wal_replay_pause()"));
+      // Patroni would end a pause of the replay within a second.
+      const signal = (name: string) => ["pkill", `-${name}`, "--full", "^postgres: db: startup"];
+      expect(await inMember(standby, signal("STOP"))).toMatchObject({ code: 0 });
       await database.sql("create table late ()");
       const wait = await inMember(standby, ["timeout", "3", "db-await-replay"]);
-      await inMember(standby, psql("select pg_wal_replay_resume()"));
+      await inMember(standby, signal("CONT"));
       expect(wait.code).toBe(124);
       expect(await inMember(standby, ["db-await-replay"])).toMatchObject({ code: 0 });
 
