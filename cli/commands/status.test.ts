@@ -78,6 +78,12 @@ describe("skep status", () => {
         { Name: "@cluster", HasPolicy: true, LastGoodAt: minutesAgo(10) },
         { Name: "shop_data", HasPolicy: true, LastGoodAt: minutesAgo(180) },
         { Name: "shop_files", HasPolicy: true },
+        {
+          Name: "rows",
+          HasPolicy: true,
+          Archive: { Spans: [{ From: minutesAgo(5) }] },
+          RestoredCopy: { ServiceName: "db-restored" },
+        },
         { Name: "former", HasPolicy: false, LastGoodAt: minutesAgo(9000) },
       ],
     });
@@ -103,8 +109,9 @@ describe("skep status", () => {
       STACK  TASKS  RELEASE        URL
       shop   3/5    9 (back to 7)  https://shop.test (+1)
 
-      Backups: 3 scheduled. The least recent was taken 3 hours ago (shop_data). There
-               is none yet of shop_files.
+      Backups: 4 scheduled. The least recent was taken 3 hours ago (shop_data). There
+               is none yet of shop_files. The archive of rows is up to date. A
+               restored copy is left in db-restored.
       Outside monitor: none; set one with \`skep monitor set\`
       "
     `);

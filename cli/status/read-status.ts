@@ -11,6 +11,7 @@ import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
 import { withNextStep } from "../help/next-steps.js";
+import { omitUndefined } from "../omit-undefined.js";
 import { isUnknownRoute, unless } from "../optional-answer.js";
 import { compareNaturally } from "../output/human.js";
 
@@ -37,9 +38,14 @@ export interface UnknownStatus {
   readonly Remedy?: string;
 }
 
+type VolumeSummary = Pick<
+  BackupStatus,
+  "Archive" | "LastGoodAt" | "Name" | "NextAt" | "RestoredCopy"
+>;
+
 export interface BackupSummary {
   readonly HasRepository: boolean;
-  readonly Volumes: readonly Pick<BackupStatus, "LastGoodAt" | "Name" | "NextAt">[];
+  readonly Volumes: readonly VolumeSummary[];
 }
 
 export async function readStatus({
@@ -88,11 +94,12 @@ async function askManager(client: Client): Promise<KnownStatus> {
 function summarizeBackups({ Repository, Volumes }: BackupList): BackupSummary {
   return {
     HasRepository: Repository !== undefined,
-    Volumes: Volumes.filter(({ HasPolicy }) => HasPolicy).map(({ LastGoodAt, Name, NextAt }) => ({
-      Name,
-      ...(LastGoodAt !== undefined && { LastGoodAt }),
-      ...(NextAt !== undefined && { NextAt }),
-    })),
+    Volumes: Volumes.filter(({ HasPolicy }) => HasPolicy).map(
+      ({ Archive, LastGoodAt, Name, NextAt, RestoredCopy }) => ({
+        Name,
+        ...omitUndefined({ LastGoodAt, NextAt, Archive, RestoredCopy }),
+      }),
+    ),
   };
 }
 

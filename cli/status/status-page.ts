@@ -1,4 +1,5 @@
 /** The screen of `skep status`: problems, hosts, stacks and backups. */
+import type { ArchiveStatus } from "../../shared/docker-api/backups.js";
 import type { HostSummary, StackSummary } from "../../shared/docker-api/overview.js";
 import {
   headline,
@@ -128,7 +129,13 @@ function safeguardSection({ Backups, Monitor }: KnownStatus, layout: Layout): st
 
 function describeBackups({ HasRepository, Volumes }: BackupSummary, { wallMs }: Layout): string {
   if (!HasRepository) return NO_REPOSITORY;
-  const lacking = Volumes.filter(({ LastGoodAt }) => LastGoodAt === undefined);
+  const archived = Volumes.filter(({ Archive }) => isUpToDate(Archive));
+  const lacking = Volumes.filter(
+    (volume) => volume.LastGoodAt === undefined && !archived.includes(volume),
+  );
+  const copies = Volumes.map(({ RestoredCopy }) => RestoredCopy?.ServiceName).filter(
+    (name) => name !== undefined,
+  );
   const [oldest] = Volumes.filter(({ LastGoodAt }) => LastGoodAt !== undefined).sort(
     (a, b) => Date.parse(a.LastGoodAt ?? "") - Date.parse(b.LastGoodAt ?? ""),
   );
@@ -139,7 +146,15 @@ function describeBackups({ HasRepository, Volumes }: BackupSummary, { wallMs }: 
     );
   if (lacking.length > 0)
     sentences.push(`There is none yet of ${someOf(lacking.map(({ Name }) => Name))}.`);
+  if (archived.length > 0)
+    sentences.push(`The archive of ${someOf(archived.map(({ Name }) => Name))} is up to date.`);
+  if (copies.length > 0) sentences.push(`A restored copy is left in ${someOf(copies)}.`);
   return sentences.join(" ");
+}
+
+function isUpToDate(archive: ArchiveStatus | undefined): boolean {
+  if (archive === undefined || archive.Problem !== undefined) return false;
+  return archive.Spans.some(({ To }) => To === undefined);
 }
 
 /** @param worstFirst decides which items of a long list are shown */
