@@ -8,13 +8,16 @@ export function openSpan({ spans }: Archive): ArchiveSpan | undefined {
   return spans.find(({ toMs }) => toMs === undefined);
 }
 
+export function spanAt({ spans }: Archive, atMs: number): ArchiveSpan | undefined {
+  return spans.findLast(({ fromMs, toMs = Infinity }) => fromMs <= atMs && atMs <= toMs);
+}
+
 /** Without a time, the newest span. @throws FailedPreconditionError */
-export function chooseSpan({ spans }: Archive, untilMs: number | undefined): ArchiveSpan {
+export function chooseSpan(archive: Archive, untilMs: number | undefined): ArchiveSpan {
+  const { spans } = archive;
   const newest = spans.at(-1) ?? fail("the archive has no full backup yet: see `skep backup ls`");
   if (untilMs === undefined) return newest;
-  const span = spans.findLast(
-    ({ fromMs, toMs = Infinity }) => fromMs <= untilMs && untilMs <= toMs,
-  );
+  const span = spanAt(archive, untilMs);
   if (span !== undefined) return span;
   const covered = spans.map(
     ({ fromMs, toMs }) =>

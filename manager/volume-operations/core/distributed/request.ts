@@ -21,12 +21,19 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../../volumes/core/read-volumes.js";
+import { spanAt } from "../archive-spans.js";
 import { leavesDataAlone } from "../choose-node.js";
 import { contentDoubt } from "./content.js";
 
 type Request = Pick<
   VolumeOperation,
-  "copy" | "discardsCurrent" | "nodeId" | "operation" | "snapshotId" | "usesRestoredCopy"
+  | "copy"
+  | "discardsCurrent"
+  | "nodeId"
+  | "operation"
+  | "snapshotId"
+  | "untilMs"
+  | "usesRestoredCopy"
 >;
 
 /** @throws FailedPreconditionError, InvalidArgumentError */
@@ -38,6 +45,7 @@ export function checkDistributed(view: StoreView, key: string, request: Request)
       throw new InvalidArgumentError(
         `the data of ${key} is ${data.kind}, and cannot be put on one node`,
       );
+    if (operation === "restore") checkNotInArchive(data.volume, request.untilMs);
     if (operation !== "revert") return;
     if (repositoryFacts(view).settings === undefined) fail(NO_REPOSITORY);
     keptBackup(data.volume, copy);
@@ -61,6 +69,18 @@ export function checkDistributed(view: StoreView, key: string, request: Request)
     throw new InvalidArgumentError(
       `--discard-current is for replicated and shared data: the present copy of ${key} is always kept`,
     );
+}
+
+/** A restore in place takes the last dump before the time, which may be a day older than the user expects. */
+function checkNotInArchive(
+  { backups: { archive }, key }: Volume,
+  untilMs: number | undefined,
+): void {
+  if (archive === undefined || untilMs === undefined || !spanAt(archive, untilMs)) return;
+  const time = new Date(untilMs).toISOString();
+  fail(
+    `this would restore a dump from before that time, although the archive has the time itself. Run \`skep backup restore --beside --at ${time} ${key}\`, and then \`skep backup replace ${key}\`. To restore a dump, give its --id`,
+  );
 }
 
 /** Replicated data has its backups as a whole, and the key of one member never stands for the others. */
@@ -94,7 +114,8 @@ export function distributedWarnings(
     return [`the present content of ${key} is overwritten without a backup`];
   if (policyOf(view, key)?.policy.dump === undefined) return [];
   const clients = `service ${serviceName(data.service.frame)} keeps running, and what its clients write during the ${request.operation} may be lost`;
-  const isDumpChosen = request.snapshotId !== undefined || request.usesRestoredCopy === true;
+  const isDumpChosen =
+    (request.snapshotId ?? request.untilMs ?? request.usesRestoredCopy) !== undefined;
   if (data.volume.backups.archive === undefined || request.operation !== "restore" || isDumpChosen)
     return [clients];
   return [
