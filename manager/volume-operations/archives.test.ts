@@ -1,12 +1,14 @@
 /** Archives, and restores beside the live data, through the keeper. */
 import { describe, expect, test } from "vitest";
 
+import { runAtOnce } from "../../shared/core/steps.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import type { Archive } from "../../shared/records/backups.js";
 import { N1, type OperationWorld } from "../../test/backups/operation-world.js";
 import { emptyDisks, promote, start } from "../../test/backups/replicated-world.js";
 import { sampleService } from "../../test/samples/objects.js";
 import { showBackups } from "../api/backups/core/show-backups.js";
+import { predictDrain } from "../api/maintenance/core/predict-drain.js";
 import { findRestoredCopy } from "../backups/core/restored-copy.js";
 import { allHelpers } from "../backups/helper-services.js";
 import { findArchiveProblems } from "../problems/core/rules/archives.js";
@@ -23,7 +25,11 @@ async function withArchive(archive: Archive | undefined): Promise<OperationWorld
   const world = await start(ARCHIVED);
   world.ports.archive = archive;
   world.ports.startCopy = async ({ operationId }, key) => {
-    const { revision, service } = sampleService({ id: "copy", name: "app-restored" });
+    const { revision, service } = sampleService({
+      id: "copy",
+      name: "app-restored",
+      template: { RestartPolicy: { Condition: "none" } },
+    });
     const Labels = { "skep.backup": key, "skep.volume-operation": operationId };
     const frame = { ...service.frame, Labels, Mode: { Replicated: { Replicas: 1 } } };
     await world.apply({ kind: "create-service", service: { ...service, frame }, revision });
@@ -158,6 +164,28 @@ describe("a restore beside the live data", () => {
     expect(await world.run("restore-beside", GROUP)).toMatch(/^failed: .*no route to host/);
     world.ports.refuse("flush", "no route to host");
     expect(await world.run("restore-beside", { ...GROUP, untilMs: 9_000 })).toMatch(/^completed/);
+  });
+
+  test("is advised for a time that a restore in place would miss", async () => {
+    const world = await withArchive(ARCHIVE);
+    await world.run("backup", GROUP);
+    await expect(world.begin("restore", { ...GROUP, untilMs: 9_500 })).rejects.toThrow(
+      `skep backup restore --beside --at 1970-01-01T00:00:09.500Z ${KEY}`,
+    );
+  });
+
+  test("leaves a copy that a drain announces and stops", async () => {
+    const world = await withArchive(ARCHIVE);
+    await world.run("restore-beside", GROUP);
+    const { id: nodeId, spec } = world.view.node(findRestoredCopy(world.view, KEY)!.task!.nodeId!)!;
+    const time = { nowMs: 0, atMs: world.clock.wallMs() };
+    const plan = runAtOnce(predictDrain(world.view, { Nodes: [nodeId] }, time));
+    expect(plan.Services.find(({ Name }) => Name === "app-restored")).toMatchObject({
+      Tasks: [{ Outcome: "stops" }],
+    });
+    await world.apply({ kind: "update-node", nodeId, spec: { ...spec, Availability: "drain" } });
+    await world.pass(30);
+    expect(statusOf(world).RestoredCopy).toMatchObject({ IsRunning: false });
   });
 
   test("takes a dump without an archive", async () => {

@@ -50,6 +50,15 @@ export const ARCHIVES_FORMAT = 10;
 
 export const DEFAULT_ARCHIVE_DAYS = 14;
 
+export function isRestoredCopy(frame: Pick<ServiceFrame, "Labels"> | undefined): boolean {
+  return frame?.Labels?.[RESTORED_COPY_LABEL] !== undefined;
+}
+
+/** A helper of a running operation ends by itself, so it may stay on a drained node. A restored copy does not end. */
+export function outlastsDrain(frame: Pick<ServiceFrame, "Labels"> | undefined): boolean {
+  return isBackupHelper(frame) && !isRestoredCopy(frame);
+}
+
 export function isBackupHelper(frame: Pick<ServiceFrame, "Labels"> | undefined): boolean {
   return frame?.Labels?.[BACKUP_HELPER_LABEL] !== undefined;
 }

@@ -8,9 +8,9 @@ import {
   BACKUP_HELPER_LABEL,
   BACKUPS_FORMAT,
   isBackupHelper,
+  isRestoredCopy,
   isVolumeName,
   NO_REPOSITORY,
-  RESTORED_COPY_LABEL,
 } from "../../../shared/model/backup.js";
 import {
   backupPolicyOf,
@@ -41,7 +41,7 @@ const PLACEHOLDERS = /\{\{ ?\.(?:Task\.Slot|Service\.Name|Node\.(?:ID|Hostname))
 
 /** @throws InvalidArgumentError, FailedPreconditionError */
 export function checkBackupPolicies(view: StoreView, service: Service, before?: Service): void {
-  if (before?.frame.Labels?.[RESTORED_COPY_LABEL] !== undefined)
+  if (before !== undefined && isRestoredCopy(before.frame))
     throw new FailedPreconditionError(
       `service ${serviceName(before.frame)} is a restored copy, which a change would start empty: it can only be removed`,
     );

@@ -4,6 +4,7 @@ import { assert } from "../../../shared/errors/assert.js";
 import {
   BACKUP_HELPER_LABEL,
   HELPER_OPERATION_LABEL,
+  isRestoredCopy,
   RESTORED_COPY_LABEL,
 } from "../../../shared/model/backup.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
@@ -26,7 +27,7 @@ export interface RestoredCopy {
   readonly task?: Task;
 }
 
-const restoredServices = serviceSubset(({ frame }) => RESTORED_COPY_LABEL in (frame.Labels ?? {}));
+const restoredServices = serviceSubset(({ frame }) => isRestoredCopy(frame));
 
 export function findRestoredCopy(view: StoreView, key: string): RestoredCopy | undefined {
   const service = restoredServices(view).find(

@@ -5,7 +5,7 @@ import type {
   DrainPlan,
   DrainPlanRequest,
 } from "../../../../shared/docker-api/maintenance.js";
-import { isBackupHelper } from "../../../../shared/model/backup.js";
+import { isRestoredCopy, outlastsDrain } from "../../../../shared/model/backup.js";
 import { isDnsChallenge } from "../../../../shared/model/dns-challenge.js";
 import { isDown } from "../../../../shared/model/node.js";
 import { primaryOf } from "../../../../shared/model/primary.js";
@@ -41,7 +41,7 @@ export function* predictDrain(
     .filter((task) => isPlaced(task) && isActive(task));
   // Skep's own jobs end by themselves, or are tried again.
   const services = [...new Set(leaving.flatMap(({ serviceId }) => before.service(serviceId) ?? []))]
-    .filter(({ frame }) => !isBackupHelper(frame) && !isDnsChallenge(frame))
+    .filter(({ frame }) => !outlastsDrain(frame) && !isDnsChallenge(frame))
     .sort((a, b) => (serviceName(a.frame) < serviceName(b.frame) ? -1 : 1));
   const { carried, members, moves, obstacles, unconfirmed } = drainedVolumes(
     before,
@@ -50,7 +50,9 @@ export function* predictDrain(
   );
   const simulation = new SimulatedState(new Head(before), time);
   const { view: after } = simulation;
-  const lasting = services.filter(({ frame }) => !isJob(frame)).map(({ id }) => id);
+  const lasting = services
+    .filter(({ frame }) => !isJob(frame) && !isRestoredCopy(frame))
+    .map(({ id }) => id);
   const interrupted = yield* dryRunDrain(simulation, nodes, lasting, request);
 
   const Services = services.map((service): DrainedService => {
@@ -87,6 +89,7 @@ export function* predictDrain(
 
 function fateOf(after: StoreView, service: Service, task: Task): Omit<DrainedTask, "Name"> {
   if (isJob(service.frame)) return { Outcome: "aborts" };
+  if (isRestoredCopy(service.frame)) return { Outcome: "stops", Reason: "it is a restored copy" };
   if (isActive(after.task(task.id))) return { Outcome: "blocks" };
   if (isGlobal(service)) return { Outcome: "ends" };
   const next = successorOf(after, task);

@@ -6,7 +6,7 @@ import { NS_PER_MS } from "../../../../shared/core/time.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import type { UpdateConfig } from "../../../../shared/docker-api/service-spec.js";
 import type { RestartPolicy, TaskSpec } from "../../../../shared/docker-api/task-spec.js";
-import { isBackupHelper } from "../../../../shared/model/backup.js";
+import { outlastsDrain } from "../../../../shared/model/backup.js";
 import { isCanary, stableRevision } from "../../../../shared/model/canary.js";
 import {
   type Constraint,
@@ -190,7 +190,7 @@ export class ServiceContext {
       return "leaving";
     if (eligibility === "eligible" && waitsForNetwork(task, node) && this.#canStartElsewhere(task))
       return "leaving";
-    if (eligibility === "leaving" && isBackupHelper(this.service.frame)) return "eligible";
+    if (eligibility === "leaving" && outlastsDrain(this.service.frame)) return "eligible";
     // No other node has its volumes, and its container may well be alive.
     return eligibility === "lost" && staysOnNode(this.view, task) ? "eligible" : eligibility;
   }
