@@ -187,6 +187,7 @@ describeWithEngine("the recipe's programs", (socket) => {
   describe("db-rows", { timeout: SET_UP_TIMEOUT_MS }, () => {
     /** The database app is the restored copy, and its clone is the live one. */
     const WITH_CLONE = `
+      createdb app
       psql -q app -c 'create table "Orders" (id int generated always as identity primary key, note text);
         create table items (id serial primary key, "order" int references "Orders" on delete cascade);
         create table visits (page text);
