@@ -107,6 +107,24 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       await reviewPage(page, "task");
     });
 
+    test("shows the spans of an archive, and a restored copy", async ({ onTestFinished }) => {
+      const Spans = [
+        { From: "2026-03-01T10:00:00Z", To: "2026-03-02T10:00:00Z" },
+        { From: "2026-03-03T10:00:00Z" },
+      ];
+      const RestoredCopy = { ServiceName: "db-restored", Source: "the archive", IsRunning: true };
+      const status = { Name: "rows@replicated", HasPolicy: true, Problems: [], History: [] };
+      const Volumes = [{ ...status, Archive: { Spans }, RestoredCopy }];
+      // A real archive needs a database, which has its own tests.
+      await page.route("**/skep/v1/backups", (route) =>
+        route.fulfill({ json: { Repository: "/backups", Volumes } }),
+      );
+      onTestFinished(() => page.unrouteAll());
+      await open("");
+      await see(/rows@replicated .* to .*, .* to now db-restored has the archive/);
+      await reviewPage(page, "archive");
+    });
+
     test("keys reach the sections and the search", async () => {
       await page.keyboard.press("2");
       await see(/web healthy 2\/2/);
