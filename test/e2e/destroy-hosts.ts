@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import { runProgram } from "../../deploy/lab/run-program.js";
+import { eventually } from "./eventually.js";
 
 /** Cuts the power of all at once, and boots them with empty disks. Their engines keep only these directories. */
 export async function destroyHosts(
@@ -45,6 +46,17 @@ export async function restoreCluster(
     .split("\n")
     .filter((id) => id !== own);
   await joinAsManagers(lab, first, others);
+  await eventually("the lost nodes to be down", async () => {
+    const states = await skepOn(
+      lab,
+      first,
+      "node",
+      "inspect",
+      "--format={{.Status.State}}",
+      ...lost,
+    );
+    return states.split("\n").every((state) => state === "down") || undefined;
+  });
   await skepOn(lab, first, "node", "rm", "--force", ...lost);
 }
 
