@@ -42,12 +42,12 @@ export function Backups({ serviceId }: { readonly serviceId?: string }): VNode |
             LastGoodAt ? formatAge(Date.parse(LastGoodAt)) : "never",
           Next: ({ NextAt }) => (NextAt ? formatTime(Date.parse(NextAt)) : ""),
           Verified: verified,
-          ...(rows.some(({ Archive }) => Archive) && { Archive: spans }),
-          ...(rows.some(({ RestoredCopy }) => RestoredCopy) && { "Restored copy": restoredCopy }),
           State: state,
           Problem: ({ Problems }) => Problems.join("; "),
         }}
       />
+      {rows.map(describeSpans)}
+      {rows.map(describeCopy)}
     </>
   );
 }
@@ -59,19 +59,23 @@ function verified({ History }: BackupStatus): string {
     : (last?.Result ?? "never");
 }
 
-function spans({ Archive }: BackupStatus): string {
+function describeSpans({ Archive, Name }: BackupStatus): VNode[] {
   const time = (text: string): string => formatTime(Date.parse(text));
-  const texts = Archive?.Spans.map(({ From, To }) => `${time(From)} to ${To ? time(To) : "now"}`);
-  return texts?.join(", ") ?? "";
+  return (Archive?.Spans ?? []).map(({ From, To }) => (
+    <p>
+      {Name} can be restored to any time from {time(From)} to {To ? time(To) : "now"}.
+    </p>
+  ));
 }
 
-function restoredCopy({ RestoredCopy }: BackupStatus): VNode | string {
-  if (RestoredCopy === undefined) return "";
+function describeCopy({ RestoredCopy }: BackupStatus): VNode | null {
+  if (RestoredCopy === undefined) return null;
   const { IsRunning, ServiceName: name, Source } = RestoredCopy;
   return (
-    <>
-      <a href={linkTo("services", name)}>{name}</a> {IsRunning ? `has ${Source}` : "has stopped"}
-    </>
+    <p>
+      The restored copy <a href={linkTo("services", name)}>{name}</a>{" "}
+      {IsRunning ? `has ${Source}` : "has stopped"}.
+    </p>
   );
 }
 

@@ -121,7 +121,7 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       );
       onTestFinished(() => page.unrouteAll());
       await open("");
-      await see(/rows@replicated .* to .*, .* to now db-restored has the archive/);
+      await see(/any time from .* to .*any time from .* to now\. .* db-restored has the archive/);
       await reviewPage(page, "archive");
     });
 
