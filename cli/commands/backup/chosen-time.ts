@@ -1,10 +1,11 @@
-/** The time that `--at` or `--before-release` names. It is printed, so that a wrong zone or day is noticed. */
+/** The time that `--at` or `--before-release` names. */
 import type { BackupStatus } from "../../../shared/docker-api/backups.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { findReleases } from "../../stack/releases/find-releases.js";
+import { announceTime, timeOfAtFlag } from "../swarm/restore-time.js";
 
 export const TIME_FLAGS = {
   at: text('Use the data up to this time, such as 14:32:07, "yesterday 9pm" or "10 minutes ago"'),
@@ -23,19 +24,7 @@ export async function chosenTime(
     throw new UsageError("--at and --before-release are mutually exclusive");
   if (at !== undefined) return await timeOfAtFlag(context, at);
   if (release === undefined) return undefined;
-  return await announce(context, await startOfRelease(context, volume, release));
-}
-
-/** @returns RFC 3339 @throws BadValueError */
-export async function timeOfAtFlag(context: CommandContext, at: string): Promise<string> {
-  const { typedTimeMs } = await import("../../flags/typed-time.js");
-  return await announce(context, typedTimeMs("at", at, context.clock.wallMs()));
-}
-
-async function announce({ stderr }: CommandContext, atMs: number): Promise<string> {
-  const { describeTime } = await import("../../flags/typed-time.js");
-  printLine(stderr, `Using the data up to ${describeTime(atMs)}`);
-  return new Date(atMs).toISOString();
+  return await announceTime(context, await startOfRelease(context, volume, release));
 }
 
 async function startOfRelease(

@@ -16,8 +16,8 @@ import { unless } from "../../optional-answer.js";
 import { humanSize } from "../../output/human.js";
 import { printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
-import { timeOfAtFlag } from "../backup/chosen-time.js";
 import { readPassword, readRepositoryFlags, REPOSITORY_FLAGS } from "./repository-flags.js";
+import { timeOfAtFlag } from "./restore-time.js";
 
 export const FROM_REPOSITORY_FLAGS = {
   ...REPOSITORY_FLAGS,
