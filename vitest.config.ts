@@ -26,6 +26,9 @@ const SLOW_TESTS = "{cli,manager,node,scripts,test}/**/*.slow.test.ts";
 
 const SEED_TESTS = "test/sim/**/*.seeds.test.ts";
 
+/** Whole commands, and simulated clusters. They take a third of the unit tests' time, so the gate runs them beside its journeys. */
+const LARGE_UNIT_TESTS = "{cli/commands,test/sim}/**/*.test.ts";
+
 /** Part of `npm run check`: they need the AWS CDK, whose packages `npm test` does without. */
 const CDK_TESTS = "deploy/aws/cdk/*.test.ts";
 
@@ -96,7 +99,7 @@ export default defineConfig({
             "test/{e2e,release}/**",
             ...QUICK_TESTS,
             SLOW_TESTS,
-            SEED_TESTS,
+            LARGE_UNIT_TESTS,
             CDK_TESTS,
             TIDY,
           ],
@@ -108,6 +111,17 @@ export default defineConfig({
       { test: { ...common, name: "aws-cdk", include: [CDK_TESTS], sequence: { groupOrder: 4 } } },
       { test: oneAtATime("slow", SLOW_TESTS, 5) },
       { test: oneAtATime("seeds", SEED_TESTS, 5) },
+      {
+        test: {
+          ...unit,
+          name: "large-unit",
+          include: [LARGE_UNIT_TESTS],
+          exclude: [...QUICK_TESTS, SLOW_TESTS, SEED_TESTS],
+          globalSetup: PROGRAMS,
+          maxWorkers: 1,
+          sequence: { groupOrder: 5 },
+        },
+      },
       { test: endToEnd("e2e", "e2e/{one-host,kernel}", 1) },
       { test: endToEnd("journeys", "e2e/journeys", 2) },
       { test: { ...endToEnd("release", "release", 3), env: { SKEP_TEST_TIER: "release" } } },

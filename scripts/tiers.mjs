@@ -54,7 +54,7 @@ export function gateStages() {
   return [
     [projects(["unit"])],
     // A database gives up a primary that gets no CPU time, so only one file at a time runs beside the journeys.
-    [projects(["journeys"], MIXED), projects(["e2e", "seeds"])],
+    [projects(["journeys"], MIXED), projects(["e2e", "seeds", "large-unit"])],
   ];
 }
 
@@ -68,7 +68,10 @@ export function releaseRuns() {
     { subject: "engines", ...vitest("engines", ["--config=vitest.matrix.config.ts"]) },
     { subject: "mutants", name: "npm run mutate", command: ["npm", "run", "mutate"] },
     { subject: "lts", ...onNode(PACKAGED_NODE, projects(["quick", "main-job", "e2e"])) },
-    { subject: "lts", ...onNode(NEWEST_NODE, projects(["quick", "main-job", "unit"])) },
+    {
+      subject: "lts",
+      ...onNode(NEWEST_NODE, projects(["quick", "main-job", "unit", "large-unit"])),
+    },
   ];
   return [
     ...LONG_SUBJECTS.flatMap((long) => runs.filter(({ subject }) => subject === long)),
