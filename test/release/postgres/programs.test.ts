@@ -221,6 +221,13 @@ describeWithEngine("the recipe's programs", (socket) => {
       expect(output.split("\n")).toEqual(["3|4", "1"]);
     });
 
+    test("refuses a key that may be null, and lets the whole pipe fail", () => {
+      const output = runWithServer(`${WITH_CLONE}
+        psql -q app -c 'create unique index on visits (page)'
+        db-rows visits | live; echo "exit $?"`);
+      expect(output).toMatch(/visits has no primary key.*\nexit 3$/s);
+    });
+
     test("changes nothing if a table is unknown, has no key, or exists already", () => {
       const output = runWithServer(`${WITH_CLONE}
         live -c 'delete from items'
