@@ -26,7 +26,7 @@ const SLOW_TESTS = "{cli,manager,node,scripts,test}/**/*.slow.test.ts";
 
 const SEED_TESTS = "test/sim/**/*.seeds.test.ts";
 
-/** Whole commands, and simulated clusters. They take a third of the unit tests' time, so the gate runs them beside its journeys. */
+/** The tests of whole commands and of simulated clusters take long, so the gate runs them beside its journeys. */
 const LARGE_UNIT_TESTS = "{cli/commands,test/sim}/**/*.test.ts";
 
 /** Part of `npm run check`: they need the AWS CDK, whose packages `npm test` does without. */

@@ -115,7 +115,9 @@ export function distributedWarnings(
   if (policyOf(view, key)?.policy.dump === undefined) return [];
   const clients = `service ${serviceName(data.service.frame)} keeps running, and what its clients write during the ${request.operation} may be lost`;
   const isDumpChosen =
-    (request.snapshotId ?? request.untilMs ?? request.usesRestoredCopy) !== undefined;
+    request.snapshotId !== undefined ||
+    request.untilMs !== undefined ||
+    request.usesRestoredCopy === true;
   if (data.volume.backups.archive === undefined || request.operation !== "restore" || isDumpChosen)
     return [clients];
   return [
