@@ -46,7 +46,7 @@ export function proxy(upstreams: Upstreams, more: Json = {}): Json {
   const first = {
     // Servers close idle connections after 2 s or more, and a request that meets that moment is lost.
     ...reverseProxy(upstreams, { idle_timeout: "1500ms" }),
-    load_balancing: { ...ONCE, selection_policy: selection(upstreams, "round_robin") },
+    load_balancing: { ...ONCE, selection_policy: selection(upstreams, "least_conn") },
     // Failures are only noted for the second attempt: no request may take a task out of service.
     health_checks: { passive: { fail_duration: "1s", max_fails: 1e9 } },
     ...more,
@@ -115,7 +115,7 @@ function pauseOf({ cookie, ports }: Upstreams): string {
   return ports.length === 1 ? "100ms" : "10ms";
 }
 
-function selection({ cookie }: Upstreams, policy: "random" | "round_robin"): Json {
+function selection({ cookie }: Upstreams, policy: "least_conn" | "random"): Json {
   return cookie === undefined
     ? { policy }
     : { policy: "cookie", name: cookie, fallback: { policy } };

@@ -1,0 +1,33 @@
+/** How a real Caddy spreads requests over tasks of different speeds. */
+import type { ServerResponse } from "node:http";
+
+import { expect, test } from "vitest";
+
+import { waitFor } from "../setup/wait-for.js";
+import { describeWithCaddy, served, startCaddy, startReplicas } from "./real-caddy.js";
+
+const SITE = "http://shop.test";
+const HANGING = "127.0.0.2";
+const HEALTHY = ["127.0.0.3", "127.0.0.4"];
+
+describeWithCaddy("balancing", () => {
+  test("a task that hangs gets no further request while others are idle", async () => {
+    const caddy = await startCaddy();
+    const held: ServerResponse[] = [];
+    const { port } = await startReplicas([HANGING, ...HEALTHY], ({ socket }, response) => {
+      if (socket.localAddress === HANGING && held.length === 0) held.push(response);
+      else response.end(socket.localAddress);
+    });
+    caddy.pools.main = [HANGING];
+    await caddy.load({ routes: [served(`shop.test:${port}`)] });
+    const hanging = caddy.ask(SITE);
+    await waitFor(() => expect(held).toHaveLength(1));
+    caddy.pools.main = [HANGING, ...HEALTHY];
+    await waitFor(async () => expect(HEALTHY).toContain((await caddy.ask(SITE)).text));
+
+    for (let count = 0; count < 30; count++)
+      expect(HEALTHY).toContain((await caddy.ask(SITE)).text);
+    held[0]?.end();
+    await hanging;
+  });
+});
