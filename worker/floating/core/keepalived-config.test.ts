@@ -24,3 +24,16 @@ test.each([
     peers,
   );
 });
+
+// The former holder of a partition can announce the address after the new one, and neighbours keep the last.
+test("a new holder repeats its announcement within a second", () => {
+  const config = keepalivedConfig(GROUPS, "a" as NodeId);
+  const seconds = (setting: string, keepalivedDefault: number): number =>
+    Number(new RegExp(`${setting} (\\d+)`).exec(config)?.[1] ?? keepalivedDefault);
+
+  // keepalived begins the period only after the delay.
+  const firstRepeatS =
+    seconds("vrrp_garp_master_delay", 5) + seconds("vrrp_garp_master_refresh", Infinity);
+
+  expect(firstRepeatS).toBe(1);
+});

@@ -7,10 +7,12 @@ import { HEALTH_PATH } from "../../../shared/model/router.js";
 
 /**
  * A host that loses its peers announces the address until its router turns unhealthy. The holder cannot
- * notice that, so it repeats its own announcement every second.
+ * notice that, so it repeats its own announcement every second. A new holder begins these repeats only after
+ * `vrrp_garp_master_delay`, whose default is 5 s.
  */
 const GLOBALS = `global_defs {
   vrrp_version 3
+  vrrp_garp_master_delay 0
   vrrp_garp_master_refresh 1
   script_user root
   enable_script_security
