@@ -5,6 +5,7 @@
 import type { ReleasedFile, ReleasedService } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { backupPolicyOf, backupSettingsOf } from "../../../shared/model/backup-policy.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { COMMIT_LABEL } from "../../../shared/model/commit-label.js";
 import { comparableSpec } from "../../../shared/model/comparable-spec.js";
@@ -114,7 +115,10 @@ function specOf(view: StoreView, { frame, id, revision }: Service): ServiceSpec 
   return { ...frame, TaskTemplate: { ...template, ...(Networks && { Networks }) } };
 }
 
-/** The secrets and configs of the stack that these services mount, or that their routes name. */
+/**
+ * The secrets and configs of the stack that these services mount, or that their routes name. The
+ * settings of an archive are left out, so that a rollback does not turn the archive off.
+ */
 function ownFiles(view: StoreView, stack: string, specs: readonly ServiceSpec[]): ReleasedFile[] {
   const files = new Map<string, ReleasedFile>();
   const add = (Kind: ReleasedFile["Kind"], file: Secret | Config | undefined): void => {
@@ -139,5 +143,17 @@ function ownFiles(view: StoreView, stack: string, specs: readonly ServiceSpec[])
       if (tls.kind === "own") add("secret", view.secretByName(tls.secret));
     }
   }
+  for (const id of specs.flatMap(archiveSecretIds)) files.delete(id);
   return [...files.values()].sort((a, b) => (`${a.Name} ${a.ID}` < `${b.Name} ${b.ID}` ? -1 : 1));
+}
+
+/** The secrets that the backup policies of a service name as their `archive_secret`. */
+function archiveSecretIds({ Labels, TaskTemplate }: ServiceSpec): string[] {
+  const targets = [...backupSettingsOf(Labels).keys()]
+    .map((volume) => backupPolicyOf(Labels, volume)?.archive?.secret)
+    .filter((target) => target !== undefined);
+  const { Secrets = [] } = TaskTemplate?.ContainerSpec ?? {};
+  return Secrets.filter(({ File }) => targets.includes(File?.Name ?? ""))
+    .map(({ SecretID }) => SecretID)
+    .filter((id) => id !== undefined);
 }
