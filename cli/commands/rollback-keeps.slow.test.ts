@@ -126,6 +126,25 @@ describe("the present backup policy", () => {
     }
   });
 
+  test("gets a warning if its archive command differs from the release's", async () => {
+    for (const archive of ["former", "present"])
+      await shop.deployed(`
+services:
+  db:
+    image: db
+    command: ${archive}
+    secrets: [key]
+    volumes: [data:/data]
+    deploy: { replicas: 1, placement: { max_replicas_per_node: 1 } }
+secrets: { key: { x-generate: true } }
+volumes:
+  data:
+    x-backup: { replicated: true, dump: a, load: b, archive: ${archive}, archive_secret: key }`);
+    const { status, stderr } = await shop.swarm.skep("rollback -p myshop");
+    expect(stderr).toContain("keeps its present backup commands (archive)");
+    expect(status).toBe(0);
+  });
+
   test("stays with the service to which it has moved", async () => {
     for (const policy of ["service: a, keep: 1", "service: b, keep: 30"])
       await shop.deployed(
