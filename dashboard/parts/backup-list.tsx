@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 
 import type { BackupStatus } from "../../shared/docker-api/backups.js";
+import { describeRestoredCopy, describeSpans } from "../../shared/model/archive-text.js";
 import { backupState } from "../../shared/model/backup-state.js";
 import { NO_REPOSITORY } from "../../shared/model/status-text.js";
 import { jsonOf } from "../api/requests.js";
@@ -46,8 +47,8 @@ export function Backups({ serviceId }: { readonly serviceId?: string }): VNode |
           Problem: ({ Problems }) => Problems.join("; "),
         }}
       />
-      {rows.map(describeSpans)}
-      {rows.map(describeCopy)}
+      {rows.map(spans)}
+      {rows.map(restoredCopy)}
     </>
   );
 }
@@ -59,24 +60,15 @@ function verified({ History }: BackupStatus): string {
     : (last?.Result ?? "never");
 }
 
-function describeSpans({ Archive, Name }: BackupStatus): VNode[] {
-  const time = (text: string): string => formatTime(Date.parse(text));
-  return (Archive?.Spans ?? []).map(({ From, To }) => (
-    <p>
-      {Name} can be restored to any time from {time(From)} to {To ? time(To) : "now"}.
-    </p>
-  ));
+function spans(status: BackupStatus): VNode[] {
+  return describeSpans(status, formatTime).map((sentence) => <p>{sentence}</p>);
 }
 
-function describeCopy({ RestoredCopy }: BackupStatus): VNode | null {
+function restoredCopy({ RestoredCopy }: BackupStatus): VNode | null {
   if (RestoredCopy === undefined) return null;
-  const { IsRunning, ServiceName: name, Source } = RestoredCopy;
-  return (
-    <p>
-      The restored copy <a href={linkTo("services", name)}>{name}</a>{" "}
-      {IsRunning ? `has ${Source}` : "has stopped"}.
-    </p>
-  );
+  const { ServiceName: name } = RestoredCopy;
+  const link = <a href={linkTo("services", name)}>{name}</a>;
+  return <p>{describeRestoredCopy(RestoredCopy, link)}</p>;
 }
 
 function state(status: BackupStatus): VNode | string {

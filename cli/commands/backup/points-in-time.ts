@@ -1,5 +1,6 @@
 /** What `skep backup ls` prints below its table: the spans of archives, and restored copies. */
 import type { BackupStatus } from "../../../shared/docker-api/backups.js";
+import { describeRestoredCopy, describeSpans } from "../../../shared/model/archive-text.js";
 import { printable } from "../../../shared/printable-text.js";
 import { type CommandContext, printLine } from "../../context.js";
 
@@ -12,20 +13,12 @@ export async function printPointsInTime(
   );
   if (shown.length === 0) return;
   const { describeTime } = await import("../../flags/typed-time.js");
-  const time = (text: string): string => describeTime(Date.parse(text));
-  for (const { Archive, Name, RestoredCopy } of shown) {
-    const lines = [""];
-    if (Archive?.Spans.length === 0) lines.push(`The archive of ${Name} has no full backup yet.`);
-    for (const { From, To } of Archive?.Spans ?? [])
-      lines.push(
-        `${Name} can be restored to any time from ${time(From)} to ${To === undefined ? "now" : time(To)}.`,
-      );
-    if (RestoredCopy !== undefined) {
-      const { IsRunning, ServiceName, Source } = RestoredCopy;
-      const state = IsRunning ? `has ${Source}` : "has stopped";
-      lines.push(
-        `The restored copy ${ServiceName} ${state}. To remove it: skep service rm ${ServiceName}`,
-      );
+  for (const volume of shown) {
+    const lines = ["", ...describeSpans(volume, describeTime)];
+    if (volume.RestoredCopy !== undefined) {
+      const { ServiceName } = volume.RestoredCopy;
+      const sentence = describeRestoredCopy(volume.RestoredCopy, ServiceName).join("");
+      lines.push(`${sentence} To remove it: skep service rm ${ServiceName}`);
     }
     for (const line of lines) printLine(stdout, printable(line));
   }
