@@ -19,6 +19,7 @@ import { createApp } from "../test/routes/routed-app.js";
 import { importRouterImage } from "../test/routes/router-image.js";
 import { recordGone } from "./record-gone.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
+import { slowTask } from "./routes/slow-task.js";
 import { waitUntil } from "./wait-until.js";
 
 const HOSTS = ["host1", "host2", "host3"];
@@ -43,6 +44,7 @@ export async function benchRoutes(progress: Progress): Promise<Report> {
     await site.open();
     const figures = [
       ...(await throughput(site)),
+      ...(await slowTask(site, lab.host("host1").address, CLIENT)),
       ...(await changes(site)),
       await manyRoutes(site),
       await lostHosts(site),

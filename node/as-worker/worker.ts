@@ -309,6 +309,7 @@ export class Worker {
       probePort,
       isRetired: (taskId) => this.#agent.isRetired(taskId),
       report: (report) => this.#agent.reportRouter(report),
+      avoidTasks: (taskIds) => this.#network?.avoidTasks(taskIds),
       clock,
       logger: logger.child({ part: "router" }),
     });

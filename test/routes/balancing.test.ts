@@ -30,4 +30,23 @@ describeWithCaddy("balancing", () => {
     held[0]?.end();
     await hanging;
   });
+
+  test("open streams do not keep other requests from their task", async () => {
+    const caddy = await startCaddy();
+    const held: ServerResponse[] = [];
+    const { port } = await startReplicas([HANGING, ...HEALTHY], ({ socket, url }, response) => {
+      if (url === "/events") held.push(response);
+      else response.end(socket.localAddress);
+    });
+    caddy.pools.main = [HANGING];
+    await caddy.load({ routes: [served(`shop.test:${port}`)] });
+    const stream = caddy.ask(`${SITE}/events`, { headers: { accept: "text/event-stream" } });
+    await waitFor(() => expect(held).toHaveLength(1));
+    caddy.pools.main = [HANGING, ...HEALTHY];
+    await waitFor(async () => expect(HEALTHY).toContain((await caddy.ask(SITE)).text));
+
+    await waitFor(async () => expect((await caddy.ask(SITE)).text).toBe(HANGING));
+    held[0]?.end();
+    await stream;
+  });
 });

@@ -78,7 +78,7 @@ export async function startCaddy() {
   const names = new Map<string, readonly string[]>();
   const resolver = await startResolver((name) => {
     if (name.startsWith("other.")) return names.get(name) ?? ["255.255.255.255"];
-    return pools[name.startsWith("canary.") ? "canary" : "main"];
+    return pools[/^(preferred\.)?canary\./.test(name) ? "canary" : "main"];
   });
   const admin = join(folder, ADMIN_SOCKET);
   const env = { HOME: folder, CADDY_ADMIN: `unix/${admin}` };

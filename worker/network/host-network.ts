@@ -10,6 +10,7 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 
 import { pause } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
@@ -84,6 +85,7 @@ export class HostNetwork implements NetworkPlane {
   /** Last applied state; a pass is due while it differs from the desired one. */
   #applied: NodeNetworks | undefined;
   #isPassDue = false;
+  #slowTasks: ReadonlySet<TaskId> = new Set();
   readonly #firewall: FirewallKeeper;
   readonly #checks: DriftCheckSchedule;
   readonly #failures: PassFailures;
@@ -147,6 +149,13 @@ export class HostNetwork implements NetworkPlane {
     await this.#file.write(stored);
     if (this.#applied === desired) applied();
     else this.#onApplied.set(desired, applied);
+  }
+
+  avoidTasks(slow: ReadonlySet<TaskId>): void {
+    if (isDeepStrictEqual(slow, this.#slowTasks)) return;
+    this.#logger.info({ tasks: [...slow] }, "the tasks that the router avoids have changed");
+    this.#slowTasks = slow;
+    this.#requestPass();
   }
 
   get desired(): NodeNetworks | undefined {
@@ -337,7 +346,8 @@ export class HostNetwork implements NetworkPlane {
     // Names last: a name must resolve only to addresses that work.
     const [programmed] = await applying;
     this.#tasks.setProgrammed(programmed);
-    const state = withRouterNames(dnsState(node, this.#tasks.dnsClients(), names), node);
+    const ofTasks = dnsState(node, this.#tasks.dnsClients(), names);
+    const state = withRouterNames(ofTasks, node, this.#slowTasks);
     await this.#options.dnsServer.apply({ ...state, ipv6Ports: this.#ingress.ipv6Ports(node) });
   }
 

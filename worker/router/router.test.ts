@@ -28,6 +28,7 @@ async function servingRouter() {
     isRetired: () => false,
     probePort: 0,
     report: () => undefined,
+    avoidTasks: () => undefined,
     clock: new ManualClock(),
     logger: testLogger,
   });

@@ -37,6 +37,8 @@ export interface RouterOptions extends Pick<
   readonly kernel: Pick<Kernel, "run">;
   readonly networks: () => readonly OverlayNetwork[];
   readonly report: (report: RouterReport) => void;
+  /** Takes these tasks out of most answers of the router's DNS, and all others back in. */
+  readonly avoidTasks: (taskIds: ReadonlySet<TaskId>) => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -67,7 +69,11 @@ export class Router {
 
   constructor(options: RouterOptions) {
     this.#options = options;
-    this.traffic = new TrafficMeter({ ...options, onTraffic: () => this.#report() });
+    const onTraffic = (): void => {
+      options.avoidTasks(this.traffic.counter.slowTasks.judge(options.networks()));
+      this.#report();
+    };
+    this.traffic = new TrafficMeter({ ...options, onTraffic });
     this.#ports = new RouterPorts(options.kernel, options.clock, options.logger);
     this.#prefix = `skep.router.${options.nodeId}.`;
     const caddies = (): Caddy[] => [...this.#caddies.values(), ...this.#stopping.values()];

@@ -10,6 +10,7 @@ import { ERROR_PAGES } from "./caddy-errors.js";
 import { type DirectivesOf, DROP_FINAL_DOT, namedRoutes, servedRoute } from "./caddy-handlers.js";
 import { challenge, placeholderFor, securedOverHttp } from "./caddy-https.js";
 import { logAccess, logFailure, logging, SERVER_LOGS } from "./caddy-logging.js";
+import { COUNT_STREAMS_APART } from "./caddy-proxy.js";
 import { answer, type Json } from "./caddy-responses.js";
 
 /** While this file exists in the router's folder, clients are asked to reconnect. */
@@ -92,6 +93,7 @@ function server(port: number, table: RouteTable, routes: Json[]): Json {
       ...logAccess(table),
       RECONNECT,
       DROP_FINAL_DOT,
+      COUNT_STREAMS_APART,
       ...routes,
       { handle: [answer(404, "No route leads here.")] },
     ],

@@ -64,9 +64,16 @@ function handlers(route: RouteWithCookie, directivesOf: DirectivesOf): Json[] {
     ...(isStripped ? [strip(path)] : []),
     ...(target.kind === "redirect"
       ? [redirect(target.url)]
-      : [forwardedHeaders(route, target), ...toTasks(route, target)]),
+      : [forwardedHeaders(route, target), LOG_TASK, ...toTasks(route, target)]),
   ];
 }
+
+/** For the search for slow tasks, and for the counts of canaries. */
+const LOG_TASK: Json = {
+  handler: "log_append",
+  key: "task",
+  value: "{http.reverse_proxy.upstream.host}",
+};
 
 type Tasks = Extract<RouteTarget, { kind: "tasks" }>;
 
@@ -91,7 +98,6 @@ function toTasks(route: RouteWithCookie, target: Tasks): Json[] {
     { handle: [{ handler: "copy_response" }] },
   ];
   return [
-    { handler: "log_append", key: "task", value: "{http.reverse_proxy.upstream.host}" },
     { handler: "invoke", name: choiceName(route) },
     ...sticky,
     proxy(upstreams, splitsVisitors(canary) ? onNotFound(routes) : {}),

@@ -6,7 +6,7 @@
  * new connections, so their errors tell whether the request was sent, and they end once it was.
  */
 import { DAY_MS } from "../../../shared/core/time.js";
-import { ROUTER_RESOLVER } from "../../network/dns/core/router-names.js";
+import { preferredName, ROUTER_RESOLVER } from "../../network/dns/core/router-names.js";
 import { onError, RETHROW } from "./caddy-errors.js";
 import { LOG_ERROR_RESPONSE } from "./caddy-logging.js";
 import type { Json } from "./caddy-responses.js";
@@ -41,12 +41,30 @@ export const REPEATABLE = {
 /** One nanosecond. Without a duration, Caddy closes the request's body when a connection fails. */
 const ONCE = { try_duration: 1 };
 
+/**
+ * Caddy counts the requests under way by the text of a task's address. A task with many open streams is not
+ * busy, and a new one without any must not get all requests. So streams have a zero in front of the port.
+ */
+export const COUNT_STREAMS_APART: Json = {
+  match: [{ header: { Upgrade: ["*"] } }, { header: { Accept: ["text/event-stream"] } }],
+  handle: [{ handler: "vars", stream: "0" }],
+};
+
 /** @param more settings of the first attempt */
 export function proxy(upstreams: Upstreams, more: Json = {}): Json {
+  const { cookie, name, ports } = upstreams;
+  const preferred = {
+    ...upstreams,
+    name: preferredName(name),
+    ports: ports.map((port) => `{http.vars.stream}${port}`),
+  };
+  // A port that a task refuses has no requests under way.
+  const policy = ports.length === 1 ? "least_conn" : "random";
   const first = {
     // Servers close idle connections after 2 s or more, and a request that meets that moment is lost.
-    ...reverseProxy(upstreams, { idle_timeout: "1500ms" }),
-    load_balancing: { ...ONCE, selection_policy: selection(upstreams, "least_conn") },
+    // A sticky visitor's cookie stands for the text of an address, and the visitor stays with a slow task.
+    ...reverseProxy(cookie === undefined ? preferred : upstreams, { idle_timeout: "1500ms" }),
+    load_balancing: { ...ONCE, selection_policy: selection(upstreams, policy) },
     // Failures are only noted for the second attempt: no request may take a task out of service.
     health_checks: { passive: { fail_duration: "1s", max_fails: 1e9 } },
     ...more,

@@ -15,6 +15,7 @@ import {
   type RouteTraffic,
   type Traffic,
 } from "../../../shared/model/traffic.js";
+import { SlowTasks } from "./slow-tasks.js";
 
 export interface RouteTotal extends RouteTraffic {
   /** The sum of the latencies. */
@@ -54,6 +55,7 @@ export const ROUTES_PER_REPORT = 250;
 const SWITCHING_PROTOCOLS = 101;
 
 export class TrafficCounter {
+  readonly slowTasks = new SlowTasks();
   #routes = new Map<string, CountedRoute>();
   /** The route that has waited longest comes first. */
   readonly #unreported = new Map<CountedRoute, Counts>();
@@ -100,7 +102,8 @@ export class TrafficCounter {
       const route = this.#routes.get(address);
       if (route === undefined) continue;
       if (!this.#unreported.has(route)) this.#unreported.set(route, noCounts());
-      const request = { client, status, durationMs: duration * SECOND_MS };
+      const request = { client, status, task, durationMs: duration * SECOND_MS };
+      if (status !== SWITCHING_PROTOCOLS && duration > 0) this.slowTasks.observe(request);
       for (const counts of [route.total, this.#unreported.get(route), revisions.get(task)])
         if (counts !== undefined) count(counts, request);
     }

@@ -30,6 +30,9 @@ export type DnsAnswer =
  */
 const UNREACHABLE = "255.255.255.255";
 
+/** Of so many answers for a name, one has its occasional addresses. */
+export const OCCASIONAL_PERIOD = 20;
+
 interface Client {
   readonly client: DnsClient;
   readonly networks: readonly IndexedNetwork[];
@@ -40,6 +43,10 @@ interface IndexedNetwork {
   readonly names: ReadonlyMap<string, readonly string[]>;
   readonly pointers: ReadonlyMap<string, string>;
   readonly withheld: NonNullable<NetworkNames["withheld"]>;
+  readonly occasional: ReadonlyMap<
+    string,
+    { readonly addresses: readonly string[]; answers: number }
+  >;
 }
 
 /** The state, indexed for lookups. */
@@ -68,7 +75,8 @@ export class NameIndex {
     const found = question.type === "PTR" ? findPointer(name, networks) : findName(name, networks);
     if (found === undefined) return withheldAnswer(name, networks) ?? externalAnswer(client);
     if (typeof found === "string") return { kind: "pointer", name: found };
-    const fitting = found.filter((address) => isOfType(question.type, address));
+    const all = [...found, ...takeOccasional(name, networks)];
+    const fitting = all.filter((address) => isOfType(question.type, address));
     if (fitting.length === 0) return { kind: "nothing" };
     const first = turn % fitting.length;
     return {
@@ -76,6 +84,14 @@ export class NameIndex {
       addresses: [...fitting.slice(first), ...fitting.slice(0, first)],
     };
   }
+}
+
+function takeOccasional(name: string, networks: readonly IndexedNetwork[]): readonly string[] {
+  for (const { occasional } of networks) {
+    const entry = occasional.get(name);
+    if (entry !== undefined && ++entry.answers % OCCASIONAL_PERIOD === 0) return entry.addresses;
+  }
+  return [];
 }
 
 /** This answer shows the members of a cluster whether the host of another one is down. */
@@ -94,8 +110,16 @@ function externalAnswer({ resolvers, fallback }: DnsClient): DnsAnswer {
   return fallback === "host" ? { kind: "forward", resolvers: "host" } : { kind: "unknown" };
 }
 
-function indexed({ name, names, pointers, withheld = [] }: NetworkNames): IndexedNetwork {
-  return { suffix: `.${name}`, names: new Map(names), pointers: new Map(pointers), withheld };
+function indexed(network: NetworkNames): IndexedNetwork {
+  const { names, occasional = [], pointers, withheld = [] } = network;
+  const suffix = `.${network.name}`;
+  return {
+    suffix,
+    names: new Map(names),
+    pointers: new Map(pointers),
+    withheld,
+    occasional: new Map(occasional.map(([name, addresses]) => [name, { addresses, answers: 0 }])),
+  };
 }
 
 /** Unqualified names on any of the networks first, then names with a network suffix. */

@@ -43,6 +43,8 @@ export interface NetworkNames {
   readonly pointers: readonly (readonly [string, string])[];
   /** Host names of tasks that have no address now. Absent before release 0.4.0. */
   readonly withheld?: readonly { readonly name: string; readonly isDown: boolean }[];
+  /** Further addresses of names, which only a few of the answers have. Absent up to release 0.4.0. */
+  readonly occasional?: NetworkNames["names"];
 }
 
 /** A DNS client: a task of this node. */

@@ -2,7 +2,7 @@
  * The names by which this host's router finds the tasks of a service. It asks for them several times a
  * second, so a change of tasks needs no change of its configuration, and no running `skepd`.
  */
-import type { ServiceId } from "../../../../shared/model/ids.js";
+import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import {
   type Endpoint,
   isIpv6,
@@ -25,6 +25,11 @@ export function poolName(serviceId: ServiceId, pool: RoutedTask["pool"] | `{${st
   return `${pool}.${serviceId}.${ZONE}`;
 }
 
+/** Leads to the tasks of a pool that get a request's first attempt: those that are not slow. */
+export function preferredName(pool: string): string {
+  return `preferred.${pool}`;
+}
+
 /**
  * Leads to tasks of the same service with another version than the task at this address.
  * @param address may be a placeholder of Caddy
@@ -34,27 +39,60 @@ export function otherVersionName(address: string): string {
 }
 
 /** While no canary serves, the requests for canaries go to the other tasks. */
-export function withRouterNames(state: DnsState, { networks }: NodeNetworks): DnsState {
+export function withRouterNames(
+  state: DnsState,
+  { networks }: NodeNetworks,
+  slowTasks: ReadonlySet<TaskId>,
+): DnsState {
   const endpoints = networks.flatMap((network) => network.endpoints);
   const names = otherVersionNames(endpoints);
-  const services = new Set<ServiceId>();
-  for (const { addresses, routed, state: health } of endpoints) {
-    if (routed === undefined || health !== "serving") continue;
-    const name = poolName(routed.serviceId, routed.pool);
-    const own = addresses.filter((address) => !isIpv6(address));
-    if (names.get(name)?.push(...own) === undefined) names.set(name, own);
-    services.add(routed.serviceId);
+  const occasional = new Map<string, string[]>();
+  const prefer = (name: string, tasks: readonly Endpoint[]): void => {
+    const fast = tasks.filter(({ taskId }) => !slowTasks.has(taskId));
+    const slow = tasks.filter(({ taskId }) => slowTasks.has(taskId));
+    names.set(name, addressesOf(fast.length > 0 ? fast : slow));
+    // The few requests that a slow task still gets show when it has recovered.
+    if (fast.length > 0 && slow.length > 0) occasional.set(name, addressesOf(slow));
+  };
+  for (const [serviceId, tasks] of routedByService(endpoints)) {
+    const serving = tasks.filter((task) => task.state === "serving");
+    const main = serving.filter(({ routed }) => routed.pool === "main");
+    const canaries = serving.filter(({ routed }) => routed.pool === "canary");
+    const pools = { main, canary: canaries.length > 0 ? canaries : main };
+    for (const pool of ["main", "canary"] as const) {
+      if (pools[pool].length === 0) continue;
+      names.set(poolName(serviceId, pool), addressesOf(pools[pool]));
+      prefer(preferredName(poolName(serviceId, pool)), pools[pool]);
+    }
   }
-  for (const id of services)
-    if (!names.has(poolName(id, "canary")))
-      names.set(poolName(id, "canary"), names.get(poolName(id, "main")) ?? []);
+  const zone = { networkId: ZONE, name: ZONE, names: [...names], pointers: [] };
   const client = { addresses: [ROUTER], networkIds: [ZONE], resolvers: [] };
   return {
     ...state,
     listen: [...state.listen, ADDRESS],
-    networks: [...state.networks, { networkId: ZONE, name: ZONE, names: [...names], pointers: [] }],
+    networks: [...state.networks, { ...zone, occasional: [...occasional] }],
     clients: [...state.clients, { ...client, namespace: "programmed", fallback: "unreachable" }],
   };
+}
+
+type RoutedEndpoint = Endpoint & { readonly routed: RoutedTask };
+
+function routedByService(endpoints: readonly Endpoint[]): Map<ServiceId, RoutedEndpoint[]> {
+  const services = new Map<ServiceId, RoutedEndpoint[]>();
+  for (const endpoint of endpoints.filter(isRouted)) {
+    const { serviceId } = endpoint.routed;
+    if (!services.has(serviceId)) services.set(serviceId, []);
+    services.get(serviceId)?.push(endpoint);
+  }
+  return services;
+}
+
+function isRouted(endpoint: Endpoint): endpoint is RoutedEndpoint {
+  return endpoint.routed !== undefined;
+}
+
+function addressesOf(tasks: readonly Endpoint[]): string[] {
+  return tasks.flatMap(({ addresses }) => addresses.filter((address) => !isIpv6(address)));
 }
 
 interface VersionTasks {
