@@ -4,7 +4,8 @@
  * A request is sent again, and counted as repeated, only where browsers do so: if HTTP/2 has refused it
  * unread (RFC 9113, 8.7), and if an idle connection of the pool was closed just then (RFC 9112, 9.5).
  *
- * Usage: `clients-main [--path PATH] [--source ADDRESS]… NAME ROOT-FILE ADDRESS…`.
+ * Usage: `clients-main [--path PATH] [--source ADDRESS]… [--slow] NAME ROOT-FILE ADDRESS…`.
+ * With `--slow`, further clients pause between the handshake and the request, as a slow link makes them do.
  * It prints a line once all have had an answer, and a
  * `ClientsResult` when its input ends.
  */
@@ -21,12 +22,17 @@ import { systemClock } from "../../shared/ports/system-clock.js";
 import type { ClientsResult, Failure } from "./clients.js";
 
 const PERIOD_MS = 100;
+const SLOW_LINK_MS = 500;
 const LIMIT_MS = 15_000;
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { path: { type: "string" }, source: { type: "string", multiple: true } },
+  options: {
+    path: { type: "string" },
+    source: { type: "string", multiple: true },
+    slow: { type: "boolean" },
+  },
 });
-const { path = "/", source: sources = [] } = values;
+const { path = "/", slow: hasSlowClients = false, source: sources = [] } = values;
 const [name = "", rootFile = "", ...addresses] = positionals;
 const tls = { servername: name, ca: readFileSync(rootFile), port: 443 };
 
@@ -41,7 +47,7 @@ class ReusedConnectionError extends Error {}
 
 let repeated = 0;
 
-function overHttp1(ends: Ends, agent: Agent | false): Send {
+function overHttp1(ends: Ends, agent: Agent | false, pauseMs = 0): Send {
   return () =>
     new Promise((resolve, reject) => {
       const signal = AbortSignal.timeout(LIMIT_MS);
@@ -51,7 +57,12 @@ function overHttp1(ends: Ends, agent: Agent | false): Send {
           text(response).then((body) => resolve([response.statusCode ?? 0, body]), reject);
         },
       );
-      sent.end("order").on("error", (error: NodeJS.ErrnoException) => {
+      if (pauseMs === 0) sent.end("order");
+      else
+        sent.on("socket", (socket) =>
+          socket.once("secureConnect", () => systemClock.after(pauseMs, () => sent.end("order"))),
+        );
+      sent.on("error", (error: NodeJS.ErrnoException) => {
         const isClosed = sent.reusedSocket && ["ECONNRESET", "EPIPE"].includes(error.code ?? "");
         reject(isClosed ? new ReusedConnectionError(error.message) : error);
       });
@@ -119,6 +130,12 @@ const senders = addresses.flatMap((host) => [
   { kind: "pool", send: overPool({ host, localAddress: sources[2] }) },
   { kind: "new connection", send: overHttp1({ host, localAddress: sources[3] }, false) },
 ]);
+if (hasSlowClients)
+  for (const host of addresses)
+    senders.push({
+      kind: "slow link",
+      send: overHttp1({ host, localAddress: sources[3] }, false, SLOW_LINK_MS),
+    });
 const failures: Failure[] = [];
 const versions: Record<string, number> = {};
 const rounds: Promise<unknown>[] = [];

@@ -41,10 +41,12 @@ export interface Clients {
   readonly path?: string;
   /** Addresses of the host `from`, one for each kind of connection. */
   readonly sources?: readonly string[];
+  /** Adds clients that send their request half a second after the handshake. */
+  readonly hasSlowClients?: boolean;
 }
 
 export async function withClients(
-  { from, lab, name, path = "/", rootFile, routers, sources = [] }: Clients,
+  { from, hasSlowClients = false, lab, name, path = "/", rootFile, routers, sources = [] }: Clients,
   change: () => Promise<unknown>,
 ): Promise<ClientsResult> {
   const addresses = routers.map((host) => lab.host(host).address);
@@ -53,6 +55,7 @@ export async function withClients(
     ROUTE_CLIENTS,
     `--path=${path}`,
     ...sources.map((address) => `--source=${address}`),
+    ...(hasSlowClients ? ["--slow"] : []),
     name,
     rootFile,
     ...addresses,
@@ -61,7 +64,7 @@ export async function withClients(
 }
 
 export async function withVisitor(
-  { from, lab, name, rootFile }: Omit<Clients, "path" | "routers" | "sources">,
+  { from, lab, name, rootFile }: Omit<Clients, "hasSlowClients" | "path" | "routers" | "sources">,
   change: () => Promise<unknown>,
 ): Promise<Visit[]> {
   const command = lab.commandFor(from, [process.execPath, VISITOR, name, rootFile]);

@@ -13,7 +13,6 @@ import { InvalidArgumentError, UnavailableError } from "../../shared/errors/clus
 import { routeAddress } from "../../shared/model/route.js";
 import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import { ADMIN_SOCKET } from "../../shared/model/router.js";
-import type { Clock } from "../../shared/ports/clock.js";
 import { caddyConfig, PROBE_PASSED, probeConfig, RELOADING } from "./core/caddy-config.js";
 import type { Json } from "./core/caddy-responses.js";
 import { asCaddyfile, handlerOf, withOwnLines } from "./core/directives.js";
@@ -25,14 +24,11 @@ export const MOUNTED = "caddy";
 const LOADED = "loaded";
 /** In the folder: the directives that each route has, for the next `skepd` and the next Caddy. */
 export const SERVED = "directives.json";
-/** A handshake and its first request take three round trips. */
-const HANDSHAKE_MS = 300;
 const JSON_TYPE = "application/json";
 const REQUEST_LIMIT_MS = 30_000;
 /** A Caddy that hangs delays the confirmation of each network state by this time. */
 const COUNT_LIMIT_MS = 2_000;
 const PROBLEM_LENGTH_MAX = 500;
-const NEVER = new AbortController().signal;
 
 interface Directives {
   readonly text: string;
@@ -53,8 +49,7 @@ export class Caddy {
   /** A container that is restarted has another, and no configuration. */
   readonly pid: number;
   readonly #folder: string;
-  readonly #ports: Pick<RouterPorts, "holding">;
-  readonly #clock: Clock;
+  readonly #ports: RouterPorts;
   /** By the address of the route. They stay in use while newer ones are refused. */
   #served: ReadonlyMap<string, Directives> | undefined;
   /** The problems of directives by their text, and of certificates by their id. */
@@ -62,14 +57,12 @@ export class Caddy {
 
   constructor(
     { folder, pid }: { readonly folder: string; readonly pid: number },
-    ports: Pick<RouterPorts, "holding">,
-    clock: Clock,
+    ports: RouterPorts,
   ) {
     this.health = new HealthFiles(folder, join(folder, MOUNTED));
     this.pid = pid;
     this.#folder = folder;
     this.#ports = ports;
-    this.#clock = clock;
   }
 
   get refused(): RouterReport["refused"] {
@@ -97,19 +90,17 @@ export class Caddy {
 
   /**
    * Go's HTTP server drops the requests that arrive while it shuts down, as it does in every reload. So
-   * no connection may be about to send one: new ones are held back, and busy ones are asked to reconnect.
+   * no connection may be about to send one: busy ones are asked to reconnect, and then new ones are held back.
    */
   async whileQuiet<T>(act: () => Promise<T>): Promise<T> {
-    return await this.#ports.holding(async () => {
-      try {
-        // Without the file, a few more requests have to be repeated.
-        await writeFile(this.#flag, "", { flag: "wx" }).catch(() => undefined);
-        await this.#clock.sleep(HANDSHAKE_MS, NEVER);
-        return await act();
-      } finally {
-        await this.#removeFlag();
-      }
-    });
+    try {
+      // Without the file, a few more requests have to be repeated.
+      await writeFile(this.#flag, "", { flag: "wx" }).catch(() => undefined);
+      await this.#ports.untilReconnected();
+      return await this.#ports.holding(act);
+    } finally {
+      await this.#removeFlag();
+    }
   }
 
   /** The addresses of the tasks to which requests are under way, also from before a reload. */
@@ -193,7 +184,7 @@ export class Caddy {
     if (loaded === undefined) await load();
     else {
       await writeFile(path, "unknown");
-      await this.whileQuiet(load);
+      await this.whileQuiet(() => this.#ports.replacingListeners(load));
     }
     await writeFile(path, hash);
   }

@@ -44,8 +44,6 @@ export interface RouterOptions extends Pick<
 }
 
 const RETRY = { firstMs: 500, limitMs: 30_000 };
-/** After its stop signal, Caddy closes its ports within this time. */
-const CLOSE_MS = 300;
 const NEVER = new AbortController().signal;
 
 export class Router {
@@ -142,7 +140,7 @@ export class Router {
     const folder = this.#folderOf(taskId);
     await this.traffic.follow(taskId, join(folder, MOUNTED));
     if (this.#caddies.get(taskId)?.pid === pid) return;
-    this.#caddies.set(taskId, new Caddy({ folder, pid }, this.#ports, this.#options.clock));
+    this.#caddies.set(taskId, new Caddy({ folder, pid }, this.#ports));
     await this.health.caddiesChanged();
     this.#serveAfter(0);
   }
@@ -160,7 +158,7 @@ export class Router {
     if (caddy === undefined || this.#caddies.size === 1) return await stop();
     const begin = async (): Promise<{ readonly stopped: Promise<T> }> => {
       const stopped = stop();
-      await Promise.race([stopped, this.#options.clock.sleep(CLOSE_MS, NEVER)]);
+      await Promise.race([stopped, this.#ports.untilHandedOver()]);
       return { stopped };
     };
     this.#caddies.delete(taskId);

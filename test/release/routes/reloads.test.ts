@@ -1,5 +1,5 @@
-// Reloads and replacements of routers under requests. A reload leaves 0.3 s to a handshake, so these
-// tests need an idle machine. Each test goes on from the one before.
+// Reloads and replacements of routers under requests. A reload takes a client that is silent for a second
+// for idle, so these tests need a machine that does not stall the clients. Each test goes on from the one before.
 import { beforeAll, expect, test } from "vitest";
 
 import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/router.js";
@@ -37,6 +37,7 @@ describeIf("a router under requests", condaObstacle(CADDY), () => {
           routers: HOSTS,
           name: "shop.test",
           rootFile: client.rootFile,
+          hasSlowClients: true,
         },
         change,
       );

@@ -19,7 +19,7 @@ const GLOBALS = `global_defs {
   max_auto_priority -1
 }`;
 
-/** A reload of Caddy holds back connections for up to 2 s, on all hosts at once. That is no failure. */
+/** A reload of Caddy can break one check, and a busy Caddy answers late. Neither is a failure. */
 const HEALTH_CHECK = `vrrp_script router {
   script "wget -q -O /dev/null http://${HEALTH_CHECK_ADDRESS}${HEALTH_PATH}"
   interval 0.25
