@@ -14,6 +14,7 @@ import type { HostPort } from "../shared/rpc/host-port.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { CertifiedNode } from "../shared/rpc/tls-identity.js";
 import type { ApiManager } from "./api/api-host.js";
+import type { LoadOf } from "./autoscaling/core/show-autoscaling.js";
 import { Consensus, type ConsensusOptions } from "./consensus/consensus.js";
 import { type Backup, createBackup } from "./consensus/force-new-cluster.js";
 import type { ManagerAddress, ManagerReachability } from "./consensus/membership/manager-list.js";
@@ -37,16 +38,15 @@ import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
 import { NodeAccess } from "./node-access/node-access.js";
 import { Notifier } from "./notifications/notifier.js";
-import { RecentlyReleased } from "./orchestration/allocator/core/recently-released.js";
 import {
   type LeaderObservations,
   NO_OBSERVATIONS,
 } from "./orchestration/orchestrator/core/leader-observations.js";
-import { TaskLoops } from "./orchestration/task-loops.js";
 import { parseCertificates } from "./routes/certificates/route-certificates.js";
 import type { RouterObservations } from "./routes/route-publisher.js";
 import { RouteMonitor } from "./routes/traffic/route-monitor.js";
 import { serveCalls } from "./serve-calls.js";
+import { ServiceLoops } from "./service-loops.js";
 import type { Store } from "./store/store.js";
 import { Autolock } from "./trust/autolock/autolock.js";
 import { KeyConfirmation } from "./trust/autolock/key-confirmation.js";
@@ -76,7 +76,7 @@ export class Manager implements ApiManager {
   readonly volumes: NodeAccess["volumes"];
   readonly #options: ManagerOptions;
   readonly #consensus: Consensus;
-  readonly #recentlyReleased = new RecentlyReleased();
+  readonly #serviceLoops: ServiceLoops;
   readonly #leaderClient: LeaderClient;
   readonly #requests: RequestForwarder;
   readonly #loops: LeaderLoops;
@@ -89,8 +89,6 @@ export class Manager implements ApiManager {
   readonly #closing = new AbortController();
   #started = false;
   #knownManagers = "";
-  /** The loops of the current term, or of the last one. */
-  #taskLoops: TaskLoops | undefined;
 
   /**
    * Recovers the state from disk. A single manager is the leader once this resolves.
@@ -143,8 +141,8 @@ export class Manager implements ApiManager {
       // A leader without a quorum steps down after an election timeout.
       quorum: () => (consensus.isLeader() ? "fresh" : "stale"),
       answers,
-      onTraffic: (nodeId, traffic) => this.#taskLoops?.traffic.report(nodeId, traffic),
-      onDownProposed: (nodeIds) => this.#taskLoops?.replaceTasksOf(nodeIds),
+      onTraffic: (nodeId, traffic) => this.#serviceLoops.tasks?.traffic.report(nodeId, traffic),
+      onDownProposed: (nodeIds) => this.#serviceLoops.tasks?.replaceTasksOf(nodeIds),
     });
     this.#nodeAccess = new NodeAccess({
       leader: this.#leaderClient,
@@ -158,7 +156,7 @@ export class Manager implements ApiManager {
     this.tunnels = this.#nodeAccess.tunnels;
     this.usage = this.#nodeAccess.usage;
     this.volumes = this.#nodeAccess.volumes;
-    store.watch(({ events }) => this.#recentlyReleased.observe(events, clock.nowMs()));
+    this.#serviceLoops = new ServiceLoops({ store, tunnels: this.tunnels, clock, random, logger });
     this.#loops = this.#createLoops(consensus);
     const locking = { ...options, store, catchUp: () => this.#catchUp() };
     const spareKeys = new SpareKeys(options.dataDir, random);
@@ -278,7 +276,7 @@ export class Manager implements ApiManager {
 
   get knowledge(): LeaderObservations {
     return this.#leader === "here"
-      ? (this.#taskLoops?.orchestrator.observations ?? NO_OBSERVATIONS)
+      ? (this.#serviceLoops.tasks?.orchestrator.observations ?? NO_OBSERVATIONS)
       : NO_OBSERVATIONS;
   }
 
@@ -289,9 +287,13 @@ export class Manager implements ApiManager {
   /** Undefined unless this manager leads. */
   get leaderFigures(): LeaderFigures | undefined {
     if (this.#leader !== "here") return undefined;
-    const waiting = this.#taskLoops?.scheduler.waiting ?? new Map();
-    return { view: this.store.committed, sessions: this.#dispatcher.sessionCount, waiting };
+    const waiting = this.#serviceLoops.tasks?.scheduler.waiting ?? new Map();
+    const sessions = this.#dispatcher.sessionCount;
+    return { view: this.store.committed, sessions, waiting, loadOf: this.loadOf };
   }
+
+  readonly loadOf: LoadOf = (serviceId) =>
+    this.#leader === "here" ? this.#serviceLoops.autoscaler?.loadOf(serviceId) : undefined;
 
   backup(): Backup {
     return createBackup(this.store, this.#consensus.log);
@@ -379,7 +381,7 @@ export class Manager implements ApiManager {
       loops: () =>
         loopsOfLeader(options, consensus, this, [
           this.#dispatcher,
-          ...this.#createTaskLoops().all,
+          ...this.#serviceLoops.createForTerm(),
           notifier,
           new RouteMonitor({ ...options, store, routers: () => this.routers }),
         ]),
@@ -388,12 +390,5 @@ export class Manager implements ApiManager {
       logger,
       onFailed: onFatal,
     });
-  }
-
-  #createTaskLoops(): TaskLoops {
-    const { clock, logger, random } = this.#options;
-    const options = { store: this.store, clock, random: random.fork("orchestrator"), logger };
-    this.#taskLoops = new TaskLoops({ ...options, recentlyReleased: this.#recentlyReleased });
-    return this.#taskLoops;
   }
 }

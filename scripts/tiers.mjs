@@ -12,11 +12,13 @@ import { ROOT } from "./bootstrap.mjs";
 
 /** These files have limits that a busy machine misses, so no other run shares it with them. */
 export const ALONE = [
+  "test/release/demos/demo.test.ts",
   "test/release/drill/large-cluster.test.ts",
   "test/release/networks/encrypted-networks.test.ts",
   "test/release/networks/host-network.test.ts",
   "test/release/overload/large-input.test.ts",
   "test/release/routes/reloads.test.ts",
+  "test/release/services/autoscaling.test.ts",
   "test/release/set-up/latency.test.ts",
 ];
 

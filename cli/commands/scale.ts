@@ -1,5 +1,6 @@
 /** `skep scale`: sets the number of replicas of the project's services. */
 import type { Service } from "../../shared/docker-api/service-spec.js";
+import { isAutoscaled } from "../../shared/model/autoscaling.js";
 import { isScheduled } from "../../shared/model/schedule.js";
 import { isJob, serviceName } from "../../shared/model/service.js";
 import { shortName } from "../../shared/model/stack.js";
@@ -45,7 +46,8 @@ export const scaleCommand = defineCommand({
     const scale = async ({ fullName, name, replicas }: Scaling): Promise<DeployedService> => {
       const before = await scaleService(context, fullName, replicas, flags);
       const inFile = stated.get(fullName) ?? replicas;
-      if (inFile !== replicas)
+      const keepsNumber = isAutoscaled(before.Spec) && replicas > 0;
+      if (inFile !== replicas && !keepsNumber)
         printLine(
           context.stderr,
           `The next deployment returns ${name} to \`replicas: ${inFile}\` of the Compose file. To keep ${replicas}, change or remove that line.`,

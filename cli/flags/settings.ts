@@ -58,7 +58,7 @@ export function withServiceSettings(
 }
 
 /**
- * An empty value removes its setting, and a main setting of 0 removes those of its group.
+ * An empty value removes its setting, and a main setting or a switch of 0 removes those of its group.
  * @throws UsageError, BadValueError
  */
 export function withSettingFlags<Spec extends { readonly Labels?: Labels }>(
@@ -69,13 +69,14 @@ export function withSettingFlags<Spec extends { readonly Labels?: Labels }>(
 ): Spec {
   const labels = new Map(Object.entries(spec.Labels ?? {}));
   for (const setting of withFlags(settings)) {
-    const { flag = "", heading, id, label, syntax } = setting;
-    const isGroupOff = flags[heading.flagPrefix ?? ""] === 0;
+    const { flag = "", heading, label, syntax } = setting;
+    const switchFlag = heading.switch ? flagNamed(heading, heading.switch) : heading.flagPrefix;
+    const isGroupOff = flags[switchFlag ?? ""] === 0;
     const text =
       syntax.notation === "lines"
         ? editedLines(flag, labels.get(label), flags)
         : labelText(setting, flags[flag]);
-    if (text === "" || (isGroupOff && (text === undefined || id === heading.main)))
+    if (text === "" || (isGroupOff && (text === undefined || flag === switchFlag)))
       labels.delete(label);
     else if (text !== undefined)
       labels.set(

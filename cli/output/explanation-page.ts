@@ -1,4 +1,5 @@
 /** Renders `service explain` and `task explain`. */
+import type { AutoscalingStatus } from "../../shared/docker-api/autoscaling.js";
 import { CANARY_COLUMNS, verdictText } from "../../shared/docker-api/canary-columns.js";
 import type {
   CanaryStatus,
@@ -7,6 +8,7 @@ import type {
   TaskExplanation,
 } from "../../shared/docker-api/plan-and-explain.js";
 import type { ScheduleStatus } from "../../shared/docker-api/service-spec.js";
+import { describeAutoscaling } from "../../shared/model/load-text.js";
 import { nextRunText, runDuration, utcTime } from "../../shared/model/schedule-text.js";
 import { humanDuration, shortId } from "./human.js";
 import { page } from "./page.js";
@@ -14,6 +16,7 @@ import { COMPACT_TABLE, stepsText, waitingLines } from "./plan-page.js";
 import { renderTable } from "./table.js";
 
 const RUN_HEADINGS = ["RUN", "STARTED", "DURATION", "LAST TASK", "RESULT"];
+const CHANGE_HEADINGS = ["SCALED", "REPLICAS", "REASON"];
 const TASK_HEADINGS = ["TASK", "NODE", "REVISION", "STANDING"];
 
 /** @param failure see `failureLines` */
@@ -29,6 +32,7 @@ export function serviceExplanationPage(
     ...explained.Circumstances.map((one) => `  ${one}`),
     "",
     ...(explained.Schedule ? scheduleLines(explained.Schedule) : []),
+    ...(explained.Autoscaling ? autoscalingLines(explained.Autoscaling) : []),
     tasksText(explained.Tasks),
     ...(explained.Canaries ? [...canaryLines(explained.Canaries), ""] : []),
     ...(failure.length === 0 ? [] : [...failure, ""]),
@@ -59,6 +63,17 @@ function scheduleLines(schedule: ScheduleStatus): string[] {
   ]);
   const table = renderTable([RUN_HEADINGS, ...rows], COMPACT_TABLE);
   return [title, "", `${table}\`skep service logs TASK\` shows the log of a run.`, ""];
+}
+
+function autoscalingLines(status: AutoscalingStatus): string[] {
+  const summary = [...describeAutoscaling(status), ""];
+  if (status.Changes.length === 0) return summary;
+  const rows = status.Changes.map(({ At, From, Reason, To }) => [
+    utcTime(Date.parse(At)),
+    `${From} to ${To}`,
+    Reason,
+  ]);
+  return [...summary, renderTable([CHANGE_HEADINGS, ...rows], COMPACT_TABLE)];
 }
 
 function tasksText(tasks: readonly ExplainedTask[]): string {

@@ -6,6 +6,7 @@ import { nextRunText } from "../../shared/model/schedule-text.js";
 import { ServiceActions } from "../actions/service-actions.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
+import { Autoscaling } from "../parts/autoscaling.js";
 import { Backups } from "../parts/backup-list.js";
 import { Canaries } from "../parts/canaries.js";
 import { FailedCheck, Failure } from "../parts/failure.js";
@@ -56,6 +57,7 @@ export function ServicePage({ cluster, service, tab }: ServicePageProps): VNode 
         <UsagePlots query={{ service: ID }} />
       </div>
       <Facts {...service} />
+      <Autoscaling serviceId={ID} />
       <Routes serviceIds={[ID]} />
       <Volumes service={Name} />
       <Backups serviceId={ID} />

@@ -12,6 +12,7 @@ import type { AttachRequest } from "../../shared/model/attachment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { Node } from "../../shared/model/node.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
+import type { LoadOf } from "../autoscaling/core/show-autoscaling.js";
 import type { Backup } from "../consensus/force-new-cluster.js";
 import type { ManagerReachability } from "../consensus/membership/manager-list.js";
 import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
@@ -184,6 +185,8 @@ export interface ApiManager {
   raftStatus(): RaftReport;
   /** State that the leader keeps in memory only. */
   readonly knowledge: LeaderObservations;
+  /** What the leader has measured of an autoscaled service. */
+  readonly loadOf: LoadOf;
   /** Undefined unless this manager leads. */
   readonly routers?: RouterObservations | undefined;
   /** Raft status of the node's manager; undefined for workers. */

@@ -193,6 +193,18 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
       },
     },
   ],
+  "scale-service": [
+    { kind: "scale-service", serviceId: service.id, replicas: 0, scaling: { changes: [] } },
+    {
+      kind: "scale-service",
+      serviceId: service.id,
+      replicas: 4,
+      scaling: {
+        changes: [{ atMs: 1.5, from: 2, to: 4, reason: "the load was high" }],
+        limit: { cause: "room", detail: "no suitable node" },
+      },
+    },
+  ],
   "observe-schedule": [
     { kind: "observe-schedule", serviceId: service.id },
     { kind: "observe-schedule", serviceId: service.id, schedule: { basis: "", runs: [] } },
@@ -328,6 +340,7 @@ const CHANGES: { readonly [Kind in Change["kind"]]: readonly Extract<Change, { k
 /** The first pattern that a change matches gives its format. */
 const FORMATS = [
   [/-record"|holdId|environment/, 9],
+  [/scale-service/, 10],
   [/-backup"|observe-schedule|"run"/, 8],
   [/-image"/, 6],
   [/crossSignedPem|clientCert/, 4],
@@ -345,7 +358,7 @@ describe("a decoded command equals the proposed one", () => {
 
   test("the order of changes and the request id are preserved", () => {
     const changes = Object.values(CHANGES).flat();
-    const command = { format: 9, atMs: 1, requestId: "request", changes };
+    const command = { format: 10, atMs: 1, requestId: "request", changes };
     expect(decodeCommand(encodeCommand(command))).toEqual(command);
   });
 });

@@ -24,6 +24,7 @@ import { withKeepalived } from "../../worker/floating/keepalived-engine.js";
 import { ClusterImages } from "../../worker/images/cluster-images.js";
 import { ImageRequests } from "../../worker/images/image-requests.js";
 import { Isolator } from "../../worker/isolation/isolator.js";
+import { LoadReporter } from "../../worker/load/load-reporter.js";
 import { ServiceUsage } from "../../worker/metrics/core/service-usage.js";
 import type { WorkerFigures } from "../../worker/metrics/core/worker-metrics.js";
 import type { HostNetwork } from "../../worker/network/host-network.js";
@@ -290,12 +291,19 @@ export class Worker {
     const { built } = this.#disk;
     const images =
       built && new ImageRequests(client, clusterImages, { built, confiner: host.confiner, logger });
+    const load = new LoadReporter({
+      engine: host.engine,
+      tasks: () => this.#agent.tasks,
+      router: this.#router,
+      clock,
+      logger,
+    });
     return new ContainerApi(
       host.containerRequests,
       () =>
         reportUsage(host.engine, this.#disk.monitor, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
       this.#isolator,
-      { images, router: this.#router, room: this.#guard.requests },
+      { images, load, router: this.#router, room: this.#guard.requests },
     );
   }
 

@@ -12,6 +12,7 @@ import { clusterMetrics } from "../../manager/monitoring/metrics/core/cluster-me
 import { problemMetric } from "../../manager/monitoring/metrics/core/problem-metrics.js";
 import { raftMetrics } from "../../manager/monitoring/metrics/core/raft-metrics.js";
 import { routeHealthMetric } from "../../manager/monitoring/metrics/core/route-health-metrics.js";
+import { scalingMetrics } from "../../manager/monitoring/metrics/core/scaling-metrics.js";
 import { gauge, type Metric } from "../../shared/metrics/core/metric.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -99,6 +100,7 @@ export class Monitoring implements MonitoringHandler {
       ]),
       ...raftMetrics(manager?.raftStatus()),
       ...clusterMetrics(figures),
+      ...scalingMetrics(figures),
       ...certificateMetrics(figures?.view, this.#options.clock.wallMs()),
       routeHealthMetric(figures?.view),
       ...backupMetrics(figures?.view, this.#options.clock.wallMs()),

@@ -12,6 +12,7 @@
  * - `connection`: the request turns into a connection.
  */
 import type { ShownAuditEntry } from "./audit.js";
+import type { AutoscalingStatus } from "./autoscaling.js";
 import type {
   ArchiveRequest,
   BackupList,
@@ -123,6 +124,7 @@ export interface ServedRoutes {
   "GET /skep/v1/overview": { lines: OverviewUpdate };
   "GET /skep/v1/overview/hosts": { response: readonly HostSummary[] };
   "GET /skep/v1/overview/stacks": { response: readonly StackSummary[] };
+  "GET /skep/v1/autoscaling": { response: readonly AutoscalingStatus[] };
   "GET /skep/v1/usage": { response: ClusterUsage };
   "GET /skep/v1/usage/history": { response: readonly UsagePoint[] };
 

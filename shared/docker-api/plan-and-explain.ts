@@ -4,6 +4,7 @@
  */
 import { type Static, Type } from "@sinclair/typebox";
 
+import { AutoscalingStatus } from "./autoscaling.js";
 import { choice, Int64, Nanoseconds, reply, Text, TextList, Timestamp } from "./schema.js";
 import { ScheduleStatus } from "./service-spec.js";
 
@@ -199,6 +200,7 @@ export const ServiceExplanation = reply(
     /** While an update holds at its canaries. */
     Canaries: CanaryStatus,
     Schedule: ScheduleStatus,
+    Autoscaling: AutoscalingStatus,
   },
 );
 export type ServiceExplanation = Static<typeof ServiceExplanation>;

@@ -17,7 +17,14 @@ export function routePortsOf(frame: ServiceFrame | undefined): RoutePorts {
 }
 
 /** No probe has an address: that is always the task's own. */
-export type Probe = PortProbe | { readonly kind: "command"; readonly command: readonly string[] };
+export type Probe = PortProbe | CommandProbe;
+
+export interface CommandProbe {
+  readonly kind: "command";
+  readonly command: readonly string[];
+  /** Receives the end of the command's output when it has ended. Passwords in it are not masked. */
+  readonly onOutput?: (output: string) => void;
+}
 
 export type PortProbe =
   | { readonly kind: "tcp"; readonly port: number }

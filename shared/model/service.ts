@@ -3,6 +3,7 @@
  * in a revision, once for all its tasks.
  */
 import type { ServiceFrame, UpdateState } from "../docker-api/service-spec.js";
+import type { ScalingState } from "./autoscaling.js";
 import type { NodeId, ServiceId } from "./ids.js";
 import type { ServiceEndpoint } from "./network.js";
 import type { RollbackCause } from "./rollback-cause.js";
@@ -30,6 +31,8 @@ export interface Service {
   readonly rebalance?: RebalanceProgress;
   /** The next time and the runs of a scheduled job. */
   readonly schedule?: ScheduleState;
+  /** Absent until the autoscaler has changed the replicas or met a limit. */
+  readonly scaling?: ScalingState;
 }
 
 export const REBALANCE_STATES = ["rebalancing", "completed"] as const;

@@ -137,8 +137,14 @@ const FORMATS: readonly Readonly<Record<string, number>>[] = [
   },
   // A manager that reads format 10 carries out operations.
   {
+    Change: 43,
     Revision: 12,
     RouteAnswer: 2,
+    ScaleService: 3,
+    ScalingChange: 4,
+    ScalingLimit: 2,
+    ScalingState: 2,
+    Service: 12,
     Task: 21,
     TaskStatus: 11,
   },

@@ -72,6 +72,8 @@ export class ApiFixture {
   readonly managerId: NodeId = newId<NodeId>(random);
   readonly members: RaftMemberReport[] = [];
   engineSocket: string | undefined;
+  /** What the leader has measured of autoscaled services. */
+  loadOf: ApiManager["loadOf"] = () => undefined;
   role: "manager" | "worker" | "none" = "none";
   /** False during a change of the role, and while a manager waits for its state. */
   isManagerRunning = true;
@@ -307,6 +309,7 @@ export class ApiFixture {
       backup: () => ({ content: Readable.from([]), hasSecrets: false }),
       events: this.events,
       knowledge: NO_OBSERVATIONS,
+      loadOf: (serviceId) => this.loadOf(serviceId),
       raftStatus: () => ({
         memberId: "1.0",
         role: "leader",

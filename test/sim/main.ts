@@ -12,6 +12,7 @@ import { runSimulation } from "./cluster/run-simulation.js";
 import { simulateMonths } from "./month/simulate.js";
 import { type ManagersFlags, simulateManagers } from "./raft/simulate.js";
 import { simulateReleases } from "./releases/simulate.js";
+import { simulateScaling } from "./scaling/simulate.js";
 import { simulateVolumes } from "./volumes/simulate.js";
 import { simulateClusters } from "./whole/simulate.js";
 
@@ -19,6 +20,7 @@ interface Subject {
   readonly cluster?: true;
   readonly month?: true;
   readonly releases?: true;
+  readonly scaling?: true;
   readonly volumes?: true;
 }
 
@@ -41,13 +43,17 @@ const program = new Command("npm run sim --")
   .option("--volumes", "clusters with volumes: backups, restores, recoveries and moves")
   .option("--releases", "clusters with a stack: deployments, watches and rollbacks")
   .option("--month", "a month of healthy operation, which must open no problem")
-  .action(async ({ cluster, month, releases, volumes, ...flags }: ManagersFlags & Subject) => {
-    if (volumes) process.exitCode = await simulateVolumes(flags);
-    else if (releases) process.exitCode = await simulateReleases(flags);
-    else if (month) process.exitCode = await simulateMonths(flags);
-    else if (cluster) process.exitCode = await simulateClusters(flags);
-    else process.exitCode = await simulateManagers(flags);
-  });
+  .option("--scaling", "a week of an autoscaled service under its daily load")
+  .action(
+    async ({ cluster, month, releases, scaling, volumes, ...flags }: ManagersFlags & Subject) => {
+      if (volumes) process.exitCode = await simulateVolumes(flags);
+      else if (releases) process.exitCode = await simulateReleases(flags);
+      else if (scaling) process.exitCode = await simulateScaling(flags);
+      else if (month) process.exitCode = await simulateMonths(flags);
+      else if (cluster) process.exitCode = await simulateClusters(flags);
+      else process.exitCode = await simulateManagers(flags);
+    },
+  );
 
 program
   .command("agents")

@@ -1,13 +1,20 @@
 /**
  * The HTTP server behind the tunnels of the managers: the part of Docker's API that concerns one
- * container, for tasks of this node only, the requests about images, disks, drills and routes.
+ * container, for tasks of this node only, the requests about images, disks, drills, routes and load.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
+import { json } from "node:stream/consumers";
 
 import { type NodeReport, USAGE_PATH } from "../../shared/docker-api/cluster-usage.js";
 import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
 import { NODE_ISOLATION_PATH } from "../../shared/docker-api/drill.js";
+import {
+  type LoadCommandRequest,
+  NODE_LOAD_COMMAND_PATH,
+  NODE_LOAD_PATH,
+  type NodeLoadRequest,
+} from "../../shared/docker-api/node-load.js";
 import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
 import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import { type HijackedConnection, sendError, sendJson } from "../../shared/http-proxy.js";
@@ -15,6 +22,7 @@ import { ROOM_PATH } from "../../shared/model/disk-room.js";
 import type { RoomRequests } from "../disk-guard/room-requests.js";
 import type { ImageRequests } from "../images/image-requests.js";
 import type { Isolator } from "../isolation/isolator.js";
+import type { LoadReporter } from "../load/load-reporter.js";
 import type { Router } from "../router/router.js";
 
 /** Answers the requests about tasks of one kind of engine. */
@@ -25,6 +33,7 @@ export interface ContainerRequests {
 
 interface OptionalParts {
   readonly images?: Pick<ImageRequests, "handle"> | undefined;
+  readonly load?: Pick<LoadReporter, "report" | "runCommand"> | undefined;
   readonly room?: Pick<RoomRequests, "answer"> | undefined;
   readonly router?: Pick<Router, "probe"> | undefined;
 }
@@ -40,7 +49,7 @@ export class ContainerApi {
     requests: ContainerRequests,
     reportUsage: () => Promise<NodeReport>,
     isolator: Pick<Isolator, "handle">,
-    { images, room, router }: OptionalParts = {},
+    { images, load, room, router }: OptionalParts = {},
   ) {
     // Bodies may take hours. The manager has already received the headers completely.
     this.#server = createServer({ maxHeaderSize: HEADER_LIMIT_BYTES, requestTimeout: 0 });
@@ -50,6 +59,16 @@ export class ContainerApi {
     this.#server.on("request", (request, response) => {
       const target = splitVersion(request.url ?? "/");
       if (target.path === USAGE_PATH) answer(response, reportUsage());
+      else if (load !== undefined && target.path === NODE_LOAD_PATH)
+        answer(
+          response,
+          json(request).then((body) => load.report(body as NodeLoadRequest)),
+        );
+      else if (load !== undefined && target.path === NODE_LOAD_COMMAND_PATH)
+        answer(
+          response,
+          json(request).then((body) => load.runCommand(body as LoadCommandRequest)),
+        );
       else if (target.path.startsWith(NODE_ISOLATION_PATH)) isolator.handle(request, response);
       else if (images !== undefined && target.path.startsWith(NODE_IMAGES_PATH))
         images.handle(request, response, target.path);

@@ -136,8 +136,14 @@ export interface TaskUsage {
 }
 
 export interface UsageSource {
-  /** All running tasks of this cluster and node. @throws EngineUnavailableError */
-  readUsage(signal: AbortSignal): Promise<ReadonlyMap<TaskId, TaskUsage>>;
+  /**
+   * @param only the default is all running tasks of this cluster and node
+   * @throws EngineUnavailableError
+   */
+  readUsage(
+    signal: AbortSignal,
+    only?: ReadonlySet<TaskId>,
+  ): Promise<ReadonlyMap<TaskId, TaskUsage>>;
 }
 
 /** Reads what tasks have written, also after their end until they are removed. */

@@ -105,10 +105,19 @@ export class Caddy {
 
   /** The addresses of the tasks to which requests are under way, also from before a reload. */
   async busyAddresses(): Promise<string[]> {
+    return [...(await this.requestsByAddress()).keys()];
+  }
+
+  /** The number of requests under way to each task that has any, on all of its ports. */
+  async requestsByAddress(): Promise<ReadonlyMap<string, number>> {
     const answer = await this.#request({ path: "/reverse_proxy/upstreams" }, COUNT_LIMIT_MS);
-    return (JSON.parse(answer) as { address: string; num_requests: number }[])
-      .filter(({ num_requests }) => num_requests > 0)
-      .map(({ address }) => address.replace(/:\d+$/, ""));
+    const upstreams = JSON.parse(answer) as { address: string; num_requests: number }[];
+    const counts = new Map<string, number>();
+    for (const { address, num_requests: requests } of upstreams) {
+      const host = address.replace(/:\d+$/, "");
+      if (requests > 0) counts.set(host, (counts.get(host) ?? 0) + requests);
+    }
+    return counts;
   }
 
   get #flag(): string {

@@ -89,6 +89,21 @@ export class Router {
     return await probeRoute({ routes, networks: this.#options.networks() }, url);
   }
 
+  /** @returns the requests by the id of their task; undefined without a Caddy @throws UnavailableError */
+  async requestsInFlight(): Promise<Record<TaskId, number> | undefined> {
+    const caddies = [...this.#caddies.values()];
+    if (caddies.length === 0) return undefined;
+    const counts = await Promise.all(caddies.map((caddy) => caddy.requestsByAddress()));
+    const endpoints = this.#options.networks().flatMap((network) => network.endpoints);
+    const requests: Record<TaskId, number> = {};
+    for (const { addresses, taskId } of endpoints.filter(({ routed }) => routed))
+      for (const count of counts.flatMap((byAddress) =>
+        addresses.map((address) => byAddress.get(address)),
+      ))
+        if (count !== undefined) requests[taskId] = (requests[taskId] ?? 0) + count;
+    return requests;
+  }
+
   setTable(table: RouteTable): void {
     this.#table = table;
     this.health.followTable(table);

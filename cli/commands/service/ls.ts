@@ -1,18 +1,26 @@
 /** `skep service ls`: lists services with running and desired tasks and published ports. */
+import type { AutoscalingStatus } from "../../../shared/docker-api/autoscaling.js";
 import type { ScheduleStatus, Service } from "../../../shared/docker-api/service-spec.js";
+import { isAutoscaled } from "../../../shared/model/autoscaling.js";
 import { boundPorts } from "../../../shared/model/bound-ports.js";
+import { loadPercentage } from "../../../shared/model/load-text.js";
 import { publishedPorts } from "../../../shared/model/port-ranges.js";
 import { lastRun, nextRunText, runDuration, utcTime } from "../../../shared/model/schedule-text.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
-import type { OutputStream } from "../../context.js";
+import type { CommandContext } from "../../context.js";
 import { filter, filterQuery } from "../../flags/filter.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
+import { unless } from "../../optional-answer.js";
 import { compareNaturally, shortId, shortImage } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, type ListOptions, printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
 
-const VIEW: ListView<Service> = {
+interface ListedService extends Service {
+  readonly autoscaling: AutoscalingStatus | undefined;
+}
+
+const VIEW: ListView<ListedService> = {
   fields: {
     ID: { header: "ID", of: ({ ID: id }) => shortId(id) },
     Name: { header: "NAME", of: ({ Spec: spec }) => spec.Name ?? "" },
@@ -44,23 +52,32 @@ export const listCommand = defineCommand({
   synopsis: "[OPTIONS]",
   arguments: NO_ARGUMENTS,
   flags: SERVICE_LIST_FLAGS,
-  async run({ client, stdout }, { flags }) {
+  async run(context, { flags }) {
     const ids = flags.quiet === true ? "only" : "with-columns";
     const query = {
       filters: filterQuery(flags.filter ?? {}),
       status: ids === "only" ? undefined : true,
     };
-    const services = await client.request("GET /services", { query });
-    await printServices(stdout, services, { format: flags.format, ids });
+    const services = await context.client.request("GET /services", { query });
+    await printServices(context, services, { format: flags.format, ids });
   },
 });
 
 export async function printServices(
-  stdout: OutputStream,
+  { client, stdout }: Pick<CommandContext, "client" | "stdout">,
   services: readonly Service[],
   options: ListOptions,
 ): Promise<void> {
-  const rows = services.toSorted((a, b) => compareNaturally(a.Spec.Name ?? "", b.Spec.Name ?? ""));
+  const showsLoad = options.ids !== "only" && services.some(({ Spec }) => isAutoscaled(Spec));
+  const statuses = showsLoad
+    ? await unless("missing", client.request("GET /skep/v1/autoscaling"))
+    : undefined;
+  const rows = services
+    .map((service) => ({
+      ...service,
+      autoscaling: statuses?.find(({ ServiceID }) => ServiceID === service.ID),
+    }))
+    .sort((a, b) => compareNaturally(a.Spec.Name ?? "", b.Spec.Name ?? ""));
   await printList(stdout, VIEW, rows, options);
 }
 
@@ -71,7 +88,7 @@ function modeOf({ Spec: { Mode: mode = {} } }: Service): string {
   return mode.Replicated === undefined ? "" : "replicated";
 }
 
-function replicasOf(service: Service): string {
+function replicasOf(service: ListedService): string {
   const {
     Spec: spec,
     ScheduleStatus: schedule,
@@ -92,10 +109,16 @@ function replicasOf(service: Service): string {
   const canaries = update?.Canaries;
   if (canaries !== undefined)
     return `${ratio} (holds at ${canaries} ${canaries === 1 ? "canary" : "canaries"})`;
+  if (service.autoscaling !== undefined)
+    return `${ratio} (${autoscalingSummary(service.autoscaling)})`;
   const maxPerNode = spec.TaskTemplate?.Placement?.MaxReplicas ?? 0;
   return replicated !== undefined && maxPerNode > 0
     ? `${ratio} (max ${maxPerNode} per node)`
     : ratio;
+}
+
+function autoscalingSummary(status: AutoscalingStatus): string {
+  return `scales ${status.Min}-${status.Max}, load ${loadPercentage(status) ?? "unknown"}`;
 }
 
 function scheduleSummary(schedule: ScheduleStatus): string {

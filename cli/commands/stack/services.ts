@@ -20,6 +20,6 @@ export const servicesCommand = defineCommand({
       return;
     }
     const ids = flags.quiet === true ? "only" : "with-columns";
-    await printServices(stdout, services, { format: flags.format, ids });
+    await printServices({ client, stdout }, services, { format: flags.format, ids });
   },
 });

@@ -5,6 +5,10 @@ export const SERVICE_EXAMPLES = [
     "skep service create --name web --replicas 3 --publish 8080:80 nginx",
   ],
   ["Change the number of replicas", "skep service scale web=5"],
+  [
+    "Scale with the load",
+    "skep service update --autoscale-min 2 --autoscale-max 10 --autoscale-cpu 60% web",
+  ],
   ["Roll out another image", "skep service update --image nginx:1.27 web"],
   [
     "Serve an image at an HTTPS address",

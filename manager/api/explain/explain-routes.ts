@@ -5,6 +5,7 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
+import { showAutoscaling } from "../../autoscaling/core/show-autoscaling.js";
 import {
   type ExplainContext,
   explainService,
@@ -19,7 +20,7 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { findService, findTaskOrSlot } from "../core/find-object.js";
 import { forward, isForwarded } from "../forwarding.js";
-import { pathId } from "../request-input.js";
+import { pathId, queryText } from "../request-input.js";
 import { RawResponse, serve } from "../route-handler.js";
 import { showRoutes } from "../routes/show-routes.js";
 import { contestedLookups } from "../services/core/name-lookups.js";
@@ -55,9 +56,14 @@ export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   serve(app, "GET /skep/v1/services/:id/explain", async (request) => {
     return await explainOnLeader(request, context, (view, input, from) => {
       const service = findService(view, pathId(request));
-      return showServiceExplanation(view, explainService(input, service), from, input.time.atMs);
+      const Autoscaling = showAutoscaling(service, context.host.manager().loadOf(service.id));
+      return {
+        ...showServiceExplanation(view, explainService(input, service), from, input.time.atMs),
+        ...(Autoscaling && { Autoscaling }),
+      };
     });
   });
+  serveAutoscaling(app, context);
 
   serve(app, "GET /skep/v1/routes", async (request) => {
     return await explainOnLeader(request, context, (view, { time }) =>
@@ -69,6 +75,25 @@ export function serveExplain(app: FastifyInstance, context: ApiContext): void {
       const task = findTaskOrSlot(view, pathId(request));
       const service = view.service(task.serviceId);
       return showTaskExplanation(view, explainTask(input, service, task), from);
+    });
+  });
+}
+
+/** Shows all autoscaled services, or with `?service=` one of them with the history of its load. */
+function serveAutoscaling(app: FastifyInstance, context: ApiContext): void {
+  serve(app, "GET /skep/v1/autoscaling", async (request) => {
+    const reference = queryText(request, "service");
+    return await explainOnLeader(request, context, (view) => {
+      const { loadOf } = context.host.manager();
+      if (reference === undefined)
+        return view
+          .services()
+          .map((service) => showAutoscaling(service, loadOf(service.id)))
+          .filter((status) => status !== undefined);
+      const service = findService(view, reference);
+      const observed = loadOf(service.id);
+      const status = showAutoscaling(service, observed);
+      return status === undefined ? [] : [{ ...status, Points: [...(observed?.points ?? [])] }];
     });
   });
 }

@@ -59,6 +59,8 @@ export interface ServiceRequest {
   readonly credentialChanges: (view: StoreView) => readonly Change[];
   /** The client has written the spec anew, as `stack deploy` does, and has not edited the stored one. */
   readonly replacesSpec?: boolean;
+  /** The number of replicas that the client has chosen, or has read. */
+  readonly askedReplicas?: number | undefined;
 }
 
 /** @throws MalformedRequestError, InvalidArgumentError */
@@ -72,6 +74,7 @@ export function readServiceCreate(
   const auth = readRegistryAuth(request) ?? "";
   return {
     id,
+    askedReplicas: spec.frame.Mode?.Replicated?.Replicas,
     changeOf: (view, atMs) => createChange(view, id, spec, { atMs, by }),
     credentialChanges: (view) => planServiceCredential(view, id, { auth }),
   };
@@ -103,14 +106,17 @@ export function readServiceUpdate(
   }
   const spec = acceptSpec(sent, context);
   const ignoresMinimum = queryFlag(request, "ignoreMinAvailable");
+  // Every stored spec has this default, and no Compose file can set it.
+  const editsSpec = Boolean(sent.TaskTemplate?.Runtime);
   return {
-    // Every stored spec has this default, and no Compose file can set it.
-    replacesSpec: !sent.TaskTemplate?.Runtime,
+    replacesSpec: !editsSpec,
+    askedReplicas: sent.Mode?.Replicated?.Replicas,
     changeOf: withOverride(request, (view, atMs) =>
       updateChange(view, findService(view, id), spec, {
         expectedVersion,
         atMs,
         by,
+        editsSpec,
         ignoresMinimum,
       }),
     ),

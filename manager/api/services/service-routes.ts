@@ -25,6 +25,7 @@ import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js
 import { SerializedJson, serve } from "../route-handler.js";
 import { chainWarningsOfService } from "../routes/chain-warnings.js";
 import { serveCanaries } from "./canary-routes.js";
+import { scaleWarnings } from "./core/check-autoscaling.js";
 import { showAvailability } from "./core/min-available.js";
 import { affectsLookups, contestedLookups } from "./core/name-lookups.js";
 import { nameWarnings } from "./core/name-warnings.js";
@@ -116,7 +117,7 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
 /** @returns the warnings; null for none, as in Docker */
 function applyRequest(
   tx: Transaction,
-  { changeOf, credentialChanges, replacesSpec }: ServiceRequest,
+  { askedReplicas, changeOf, credentialChanges, replacesSpec }: ServiceRequest,
 ): string[] | null {
   const ofCredential = credentialChanges(tx.view);
   const change = changeOf(tx.view, tx.atMs);
@@ -129,6 +130,7 @@ function applyRequest(
   const after = findService(tx.view, id);
   const warnings = [
     ...serviceWarnings(tx.view, id, before),
+    ...scaleWarnings(after, before, askedReplicas),
     ...(checksNames ? nameWarnings(tx.view, [serviceName(after.frame)], lookups) : []),
     ...chainWarningsOfService(tx.view, after),
   ];

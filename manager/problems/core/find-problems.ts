@@ -11,6 +11,7 @@ import { findFullDisks } from "./rules/full-disks.js";
 import { findMemoryKills } from "./rules/node-memory.js";
 import { findNetworkFaults } from "./rules/node-network.js";
 import { findFailingCertificates } from "./rules/route-certificates.js";
+import { findScalingLimits } from "./rules/scaling-limits.js";
 import { findFailingServices } from "./rules/services.js";
 import { findUndoneReleases } from "./rules/undone-releases.js";
 
@@ -23,6 +24,7 @@ const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding
   findNetworkFaults,
   findFailingServices,
   findFailingRoutes,
+  findScalingLimits,
   findUndoneReleases,
   findBackupProblems,
   findArchiveProblems,

@@ -17,6 +17,7 @@ export type ProblemKind =
   | "service.replicas"
   | "service.primary"
   | "service.update"
+  | "service.scaling"
   | "route.failing"
   | "job.failing"
   | "release.undone"

@@ -1,16 +1,18 @@
 /** The number of replicas that a rollback gives a service. */
 import type { Release } from "../../../shared/docker-api/release.js";
 import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
+import { withKeptScale } from "../../../shared/model/autoscaling.js";
 import { serviceName } from "../../../shared/model/service.js";
 import type { StoreView } from "../../store/core/view.js";
 import { releasesOf } from "./read-releases.js";
 
 /** @param frame as the release has it */
 export function restoredFrame(view: StoreView, target: Release, frame: ServiceFrame): ServiceFrame {
-  const { Replicated } = view.serviceByName(serviceName(frame))?.frame.Mode ?? {};
+  const present = view.serviceByName(serviceName(frame))?.frame;
+  const { Replicated } = present?.Mode ?? {};
   const keepsScale =
     Replicated && frame.Mode?.Replicated && !isScaledByFile(view, target, serviceName(frame));
-  return { ...frame, ...(keepsScale && { Mode: { Replicated } }) };
+  return withKeptScale({ ...frame, ...(keepsScale && { Mode: { Replicated } }) }, present);
 }
 
 /** As in a deployment, a service that a user has scaled keeps its size unless a file sets it. */

@@ -11,6 +11,7 @@ import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
 import type { Attachment } from "../../../shared/model/attachment.js";
 import type { AuditEntry } from "../../../shared/model/audit-entry.js";
+import type { ScalingState } from "../../../shared/model/autoscaling.js";
 import type { BackupRecord } from "../../../shared/model/backup.js";
 import type { ClientCertificate } from "../../../shared/model/client-certificate.js";
 import type { Authority, Cluster, DataPath, JoinTokens } from "../../../shared/model/cluster.js";
@@ -155,6 +156,13 @@ export type Change =
       readonly serviceId: ServiceId;
       /** Absent: the service has no schedule any more. */
       readonly schedule?: ScheduleState;
+    }
+  | {
+      /** The autoscaler's number of replicas. It is no update: the version and a running update stay. */
+      readonly kind: "scale-service";
+      readonly serviceId: ServiceId;
+      readonly replicas: number;
+      readonly scaling: ScalingState;
     }
   | {
       readonly kind: "allocate-service";

@@ -65,6 +65,8 @@ interface Heading {
   };
   /** The row that switches the others on. Its label and its flag are the prefixes alone. */
   readonly main?: string;
+  /** In a group without a main row, the row whose flag removes all of these settings with the value 0. */
+  readonly switch?: string;
   /** What happens to other labels with the prefix. */
   readonly unknown: "refused" | "ignored";
   readonly emptyIsAbsent?: true;

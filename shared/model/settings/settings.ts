@@ -4,6 +4,7 @@
  * Settings travel as labels, because Docker's clients drop unknown fields of a spec.
  */
 import type { Group, Setting } from "./setting.js";
+import { AUTOSCALE } from "./table/autoscale.js";
 import { AVAILABILITY } from "./table/availability.js";
 import { BACKUP } from "./table/backup.js";
 import { CANARY } from "./table/canary.js";
@@ -28,6 +29,7 @@ export const GROUPS: readonly Group[] = [
   CANARY,
   WATCH,
   AVAILABILITY,
+  AUTOSCALE,
   PUBLISH,
   VOLUMES,
   ANONYMOUS_VOLUMES,

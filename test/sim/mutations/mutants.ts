@@ -14,6 +14,7 @@ import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
 import { OPERATION_MUTANTS } from "./operation-mutants.js";
 import { PROBLEM_MUTANTS } from "./problem-mutants.js";
+import { SCALING_MUTANTS } from "./scaling-mutants.js";
 import { SUCCESSOR_MUTANTS } from "./successor-mutants.js";
 import { VERSION_MUTANTS } from "./version-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";
@@ -38,4 +39,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...MINIMUM_MUTANTS,
   ...DEPLOYMENT_MUTANTS,
   ...PROBLEM_MUTANTS,
+  ...SCALING_MUTANTS,
 ];

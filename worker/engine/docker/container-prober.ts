@@ -5,6 +5,7 @@ import { childController } from "../../../shared/async/signals.js";
 import { logFrames } from "../../../shared/docker-api/stream-frame.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import { type EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
+import type { CommandProbe } from "../../../shared/model/readiness.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import {
   commandEnded,
@@ -23,7 +24,7 @@ export function containerProber(client: EngineClient, clock: Clock, task: Probed
   const commands = new ContainerCommands(client, clock, task);
   let { address } = task;
   return async (probe, timeoutMs, signal) => {
-    if (probe.kind === "command") return await commands.run(probe.command, timeoutMs, signal);
+    if (probe.kind === "command") return await commands.run(probe, timeoutMs, signal);
     address ??= addressOf(
       await dockerodeOf(client, signal).getContainer(task.containerId).inspect(),
     );
@@ -53,7 +54,7 @@ class ContainerCommands {
   }
 
   async run(
-    Cmd: readonly string[],
+    probe: CommandProbe,
     timeoutMs: number,
     signal: AbortSignal,
   ): Promise<ProbeFailure | undefined> {
@@ -62,12 +63,12 @@ class ContainerCommands {
         return commandTimedOut(timeoutMs);
       this.#lateId = undefined;
       const path = `/containers/${this.#task.containerId}/exec`;
-      const body = { Cmd, AttachStdout: true, AttachStderr: true };
+      const body = { Cmd: probe.command, AttachStdout: true, AttachStderr: true };
       const { Id } = await this.#client.request<{ Id: string }>(
         { method: "POST", path, body },
         signal,
       );
-      return await this.#runExec(Id, timeoutMs, signal);
+      return await this.#runExec(Id, probe, timeoutMs, signal);
     } catch (error) {
       if (!(error instanceof EngineResponseError)) throw error;
       this.#lateId = undefined;
@@ -81,6 +82,7 @@ class ContainerCommands {
 
   async #runExec(
     id: string,
+    { onOutput }: CommandProbe,
     timeoutMs: number,
     signal: AbortSignal,
   ): Promise<ProbeFailure | undefined> {
@@ -92,6 +94,7 @@ class ContainerCommands {
       let output = "";
       for await (const { text } of logFrames(stream))
         output = (output + text.toString()).slice(-OUTPUT_LENGTH_KEPT);
+      onOutput?.(output);
       for (;;) {
         const { ExitCode, Running } = await this.#inspect(id, signal);
         if (!Running && ExitCode !== null) return commandEnded(ExitCode, output, this.#task.mask);

@@ -315,8 +315,13 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     }
   }
 
-  async readUsage(signal: AbortSignal): Promise<ReadonlyMap<TaskId, TaskUsage>> {
-    return await readContainerUsage(this.#client, await this.#containers.running(signal), signal);
+  async readUsage(
+    signal: AbortSignal,
+    only?: ReadonlySet<TaskId>,
+  ): Promise<ReadonlyMap<TaskId, TaskUsage>> {
+    const running = [...(await this.#containers.running(signal))];
+    const wanted = running.filter(([taskId]) => only?.has(taskId) !== false);
+    return await readContainerUsage(this.#client, new Map(wanted), signal);
   }
 
   async *events(signal: AbortSignal): AsyncIterable<EngineEvent> {

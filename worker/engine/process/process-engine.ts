@@ -146,9 +146,13 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
     return readOutputLog({ path, mayWrite, clock: this.#clock }, options, signal);
   }
 
-  async readUsage(): Promise<ReadonlyMap<TaskId, TaskUsage>> {
+  async readUsage(
+    _signal?: AbortSignal,
+    only?: ReadonlySet<TaskId>,
+  ): Promise<ReadonlyMap<TaskId, TaskUsage>> {
     const groups = new Map<number, TaskId>();
     for (const taskId of await this.list()) {
+      if (only?.has(taskId) === false) continue;
       const identity = await this.#folder(taskId).readIdentity();
       if (identity !== undefined && (await isAlive(identity))) groups.set(identity.pid, taskId);
     }

@@ -44,6 +44,7 @@ export function processProber(folder: TaskFolder, clock: Clock, mask: Mask): Pro
         number | null,
         string,
       ];
+      probe.onOutput?.(output);
       return commandEnded(code ?? killedBy, output, mask);
     } catch (error) {
       if (!limit.signal.aborted) throw error;

@@ -30,6 +30,7 @@ const ROUTE_ROLES: RouteRoles = {
   "GET /swarm": "viewer",
   "GET /skep/v1/state": "viewer",
   "GET /skep/v1/swarm/raft": "viewer",
+  "GET /skep/v1/autoscaling": "viewer",
   "GET /skep/v1/usage": "viewer",
   "GET /skep/v1/usage/history": "viewer",
   "GET /skep/v1/overview": "viewer",

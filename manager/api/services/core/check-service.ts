@@ -18,6 +18,7 @@ import { isJob } from "../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../shared/model/service-name.js";
 import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
 import { MalformedRequestError } from "../../core/malformed-request.js";
+import { checkAutoscaling } from "./check-autoscaling.js";
 import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";
 import { checkPlaceholders } from "./check-placeholders.js";
@@ -46,6 +47,7 @@ export function checkService(spec: ServiceSpec): void {
   const problem = boundPortsProblem(spec);
   if (problem !== undefined) throw invalidServiceLabel(BOUND_PORTS_LABEL, problem);
   checkCanaries(spec);
+  checkAutoscaling(spec);
   checkSchedule(spec);
   checkReadiness(spec);
   checkPrimary(spec);

@@ -4,6 +4,7 @@ import type {
   ServiceFrame,
 } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidFieldError, invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
+import { isAutoscaled, replicaCount } from "../../../../shared/model/autoscaling.js";
 import {
   MIN_AVAILABLE_FORMAT,
   MIN_AVAILABLE_LABEL,
@@ -35,6 +36,8 @@ export function checkMinAvailable(
       "the tasks of a job end, so it cannot have a minimum",
     );
   checkReadableByManagers(view, MIN_AVAILABLE_FORMAT);
+  // An autoscaled service gets at least its minimum of replicas, whatever number the spec has.
+  if (isAutoscaled(frame) && replicaCount(frame) > 0) return;
   const missing = (one: ServiceFrame = {}): number => requestedMinimum(one) - minAvailable(one);
   if (ignoresMinimum || missing(frame) <= missing(before)) return;
   const name = serviceName(frame);

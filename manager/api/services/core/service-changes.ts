@@ -10,6 +10,11 @@ import {
   NotFoundError,
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
+import {
+  AUTOSCALING_FORMAT,
+  isAutoscaled,
+  withKeptScale,
+} from "../../../../shared/model/autoscaling.js";
 import { BOUND_PORTS_LABEL, boundPort, boundPorts } from "../../../../shared/model/bound-ports.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import { withSafeOrder } from "../../../../shared/model/default-order.js";
@@ -43,6 +48,7 @@ import type { Change } from "../../../store/core/change.js";
 import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { changesOnlyReplicas, checkAutoscaling, checkManualScale } from "./check-autoscaling.js";
 import { checkAddressesKnown, checkPortsFree, checkPortsOfSkepd } from "./check-endpoint.js";
 import { checkScheduleChange } from "./check-schedule.js";
 import { fitToTasks } from "./kept-tasks.js";
@@ -65,12 +71,15 @@ export function splitSpec(spec: ServiceSpec): AcceptedSpec {
 export function planServiceCreate(
   view: StoreView,
   id: ServiceId,
-  { frame, template }: AcceptedSpec,
+  spec: AcceptedSpec,
   { atMs, by }: Authorship,
 ): Change {
+  const { template } = spec;
+  const frame = withKeptScale(spec.frame, undefined);
   const name = serviceName(frame);
   if (view.serviceByName(name) !== undefined) throw new NameConflictError("service", name);
   if (isAddressJob(frame)) checkReadableByManagers(view, ADDRESS_JOB_FORMAT);
+  if (isAutoscaled(frame)) checkReadableByManagers(view, AUTOSCALING_FORMAT);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, undefined);
   checkAddressesKnown(view, frame, undefined);
@@ -94,6 +103,8 @@ interface Authorship {
 export interface PlannedUpdate extends Authorship {
   /** The service version that the client read. */
   readonly expectedVersion: number;
+  /** The client has edited the stored spec, as `service scale` does, and has not written it anew. */
+  readonly editsSpec?: boolean;
 }
 
 /**
@@ -104,7 +115,7 @@ export function planServiceUpdate(
   view: StoreView,
   service: Service,
   { frame, template }: AcceptedSpec,
-  { expectedVersion, atMs, by }: PlannedUpdate,
+  { expectedVersion, atMs, by, editsSpec = false }: PlannedUpdate,
 ): PlannedChange {
   if (serviceName(frame) !== serviceName(service.frame)) {
     throw new UnimplementedError("renaming services is not supported");
@@ -112,6 +123,7 @@ export function planServiceUpdate(
   if (modeOf(frame) !== modeOf(service.frame)) {
     throw new UnimplementedError("service mode change is not allowed");
   }
+  if (isAutoscaled(frame)) checkReadableByManagers(view, AUTOSCALING_FORMAT);
   checkScheduleChange(view, service, frame);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, service.frame);
@@ -131,11 +143,14 @@ export function planServiceUpdate(
     },
   );
   const isUnchanged = compareRevisions(current, next) === "none";
+  const mayBeScaling = isAutoscaled(frame) && editsSpec && isUnchanged;
+  const isScaledByHand = mayBeScaling && changesOnlyReplicas(frame, service.frame);
+  if (isScaledByHand) checkManualScale(frame);
   return {
     kind: "update-service",
     serviceId: service.id,
     expectedVersion,
-    frame,
+    frame: isScaledByHand ? frame : withKeptScale(frame, service.frame),
     revision: isUnchanged ? service.revision : next.number,
     ...(isUnchanged ? {} : { newRevision: { ...next, ...authorship(by) } }),
     previous: { frame: service.frame, revision: service.revision },
@@ -159,7 +174,7 @@ export function planServiceRollback(
     kind: "update-service",
     serviceId: service.id,
     expectedVersion,
-    frame: previous.frame,
+    frame: withKeptScale(previous.frame, service.frame),
     ...restoreRevision(view, service, previous.revision, { createdAtMs: atMs, ...authorship(by) }),
     previous: { frame: service.frame, revision: service.revision },
     ...(!isScheduled(previous.frame) && rollbackStarted(service, atMs)),
@@ -191,6 +206,7 @@ export function planRollbackToRevision(
     withHostPorts(service.frame, revision.hostPorts ?? []),
     revision.template,
   );
+  checkAutoscaling({ ...frame, TaskTemplate: revision.template });
   const change = planServiceUpdate(view, service, { frame, template: revision.template }, planned);
   const { newRevision } = change;
   if (newRevision === undefined) {

@@ -1,6 +1,7 @@
 /** Completes the spec of a file with what the service has now, where the file says nothing. */
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { Difference, ServiceStep } from "../../../../shared/docker-api/stack-plan.js";
+import { withKeptScale } from "../../../../shared/model/autoscaling.js";
 import { COMMIT_LABEL } from "../../../../shared/model/commit-label.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
@@ -30,7 +31,7 @@ export function completeWantedSpec(
     ...(commit !== undefined && { [COMMIT_LABEL]: commit }),
     ...template.ContainerSpec?.Labels,
   };
-  return {
+  const complete = {
     ...spec,
     ...(mode?.Replicated &&
       replicas !== undefined && { Mode: { Replicated: { Replicas: replicas } } }),
@@ -40,6 +41,7 @@ export function completeWantedSpec(
       ForceUpdate: (former?.ForceUpdate ?? 0) + (isForced ? 1 : 0),
     },
   };
+  return withKeptScale(complete, present?.frame);
 }
 
 /**

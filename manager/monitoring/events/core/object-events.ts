@@ -63,6 +63,7 @@ export function serviceEvents(
   const differences = (from: Service, to: Service): Attributes => ({
     ...difference("image", imageOf(from, view), imageOf(to, view)),
     ...difference("replicas", replicasOf(from), replicasOf(to)),
+    ...autoscalerReason(from, to),
     ...stateDifference("updatestate", from.update, to.update),
     ...stateDifference("canaries", holdOf(from), holdOf(to)),
   });
@@ -112,6 +113,13 @@ function stateDifference(
   const states = difference(name, before?.state, after?.state);
   const { message = "" } = after ?? {};
   return Object.keys(states).length === 0 || message === "" ? states : { ...states, message };
+}
+
+/** Only the autoscaler changes the replicas without a new version. */
+function autoscalerReason(before: Service, after: Service): Attributes {
+  const isAutoscaled = before.version === after.version && replicasOf(before) !== replicasOf(after);
+  const change = after.scaling?.changes.at(-1);
+  return isAutoscaled && change !== undefined ? { autoscaled: change.reason } : {};
 }
 
 function holdOf({ update }: Service): ObjectState {

@@ -58,7 +58,12 @@ test("services are reported with their tasks", async () => {
     tx.apply({ kind: "create-task", task: sampleTask({ id: "t1", state: "pending" }) });
   });
   const view = store.committed;
-  const metrics = clusterMetrics({ view, sessions: 1, waiting: new Map([["resources", 1]]) });
+  const metrics = clusterMetrics({
+    view,
+    sessions: 1,
+    loadOf: () => undefined,
+    waiting: new Map([["resources", 1]]),
+  });
   const name = service.frame.Name ?? "";
   expect(samplesOf(metrics, "skep_service_tasks_running")).toEqual({ [name]: 0 });
   expect(samplesOf(metrics, "skep_service_tasks_desired")[name]).toBeGreaterThan(0);
@@ -78,7 +83,12 @@ test("a task on a node that is down counts as lost, and not as running", async (
       tx.apply({ kind: "create-task", task });
     }
   });
-  const metrics = clusterMetrics({ view: store.committed, sessions: 1, waiting: new Map() });
+  const metrics = clusterMetrics({
+    view: store.committed,
+    sessions: 1,
+    loadOf: () => undefined,
+    waiting: new Map(),
+  });
   expect(samplesOf(metrics, "skep_tasks")).toMatchObject({ running: 1, lost: 1 });
 });
 
@@ -92,7 +102,12 @@ test("a task that is not ready counts by its reason, and not as running", async 
     tx.apply({ kind: "create-node", node });
     tx.apply({ kind: "create-task", task: { ...task, status } });
   });
-  const metrics = clusterMetrics({ view: store.committed, sessions: 1, waiting: new Map() });
+  const metrics = clusterMetrics({
+    view: store.committed,
+    sessions: 1,
+    loadOf: () => undefined,
+    waiting: new Map(),
+  });
   expect(samplesOf(metrics, "skep_service_tasks_running")).toEqual({ web: 0 });
   expect(metrics.find(({ name }) => name === "skep_service_tasks_not_ready")?.samples).toEqual([
     { value: 1, labels: { service: "web", reason: "other-port" } },

@@ -3,6 +3,7 @@
  * other commands in between: each action is checked against the current view, and skipped if it no
  * longer fits. The next plan covers what was skipped.
  */
+import { withKeptScale } from "../../../../shared/model/autoscaling.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { lastRunNumber } from "../../../../shared/model/schedule.js";
 import type { Service, UpdateProgress } from "../../../../shared/model/service.js";
@@ -135,7 +136,7 @@ function updateServiceChanges(
       kind: "update-service",
       serviceId,
       expectedVersion: basis,
-      frame: previous.frame,
+      frame: withKeptScale(previous.frame, service.frame),
       ...restoreRevision(view, service, previous.revision, { createdAtMs: atMs }),
       update,
     },

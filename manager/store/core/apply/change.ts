@@ -28,6 +28,7 @@ import {
   observeUpdate,
   removeRevision,
   removeService,
+  scaleService,
   updateService,
 } from "./service.js";
 import { allocateTask, assignTask, createTask, observeTask, removeTask, wantTask } from "./task.js";
@@ -64,6 +65,7 @@ const APPLY: Apply = {
   "observe-update": observeUpdate,
   "observe-rebalance": observeRebalance,
   "observe-schedule": observeSchedule,
+  "scale-service": scaleService,
   "remove-service": (draft, change) => {
     removeService(draft, change.serviceId);
   },

@@ -7,6 +7,7 @@ import {
   FailedPreconditionError,
   NameConflictError,
 } from "../../../../shared/errors/cluster-error.js";
+import { replicaCount, withReplicas } from "../../../../shared/model/autoscaling.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { allVips } from "../../../../shared/model/network.js";
 import { type Revision, REVISIONS_KEPT } from "../../../../shared/model/revision.js";
@@ -92,6 +93,21 @@ export function observeSchedule(draft: Draft, change: ChangeOf<"observe-schedule
   const { schedule: _former, ...service } = before;
   const { schedule } = change;
   draft.setService(before.id, before, { ...service, ...(schedule && { schedule }) });
+}
+
+/** The previous spec gets the number too, because the stable tasks of a hold run it, and a rollback keeps the number. */
+export function scaleService(draft: Draft, change: ChangeOf<"scale-service">): void {
+  const { replicas, scaling, serviceId } = change;
+  const before = existingService(draft.state, serviceId);
+  const { frame, previous } = before;
+  if (frame.Mode?.Replicated === undefined)
+    throw new FailedPreconditionError(`service ${serviceId} has no replicas to scale`);
+  const scaled = replicas !== replicaCount(frame) && {
+    updatedAtMs: draft.atMs,
+    frame: withReplicas(frame, replicas),
+    ...(previous && { previous: { ...previous, frame: withReplicas(previous.frame, replicas) } }),
+  };
+  draft.setService(serviceId, before, { ...before, ...scaled, scaling });
 }
 
 export function removeService(draft: Draft, id: ServiceId): void {

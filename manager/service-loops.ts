@@ -1,0 +1,45 @@
+/**
+ * The leader's loops that run and scale services. The dispatcher, the API and the metrics use what these
+ * loops keep in memory, so this class holds those of the current term, or of the last one.
+ */
+import type { Clock } from "../shared/ports/clock.js";
+import type { Logger } from "../shared/ports/logger.js";
+import type { Random } from "../shared/ports/random.js";
+import { Autoscaler } from "./autoscaling/autoscaler.js";
+import { LoadReader } from "./autoscaling/load-reader.js";
+import type { LeaderLoop } from "./loops/leader-loops.js";
+import type { Tunnels } from "./node-access/tunnels/tunnels.js";
+import { RecentlyReleased } from "./orchestration/allocator/core/recently-released.js";
+import { TaskLoops } from "./orchestration/task-loops.js";
+import type { StoreAccess } from "./store/store-access.js";
+
+interface ServiceLoopsOptions {
+  readonly store: StoreAccess;
+  readonly tunnels: Pick<Tunnels, "open">;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+export class ServiceLoops {
+  tasks: TaskLoops | undefined;
+  autoscaler: Autoscaler | undefined;
+  readonly #options: ServiceLoopsOptions;
+  /** A follower keeps it too, because it may lead soon. */
+  readonly #recentlyReleased = new RecentlyReleased();
+
+  constructor(options: ServiceLoopsOptions) {
+    this.#options = options;
+    const { clock, store } = options;
+    store.watch(({ events }) => this.#recentlyReleased.observe(events, clock.nowMs()));
+  }
+
+  createForTerm(): readonly LeaderLoop[] {
+    const { clock, logger, store } = this.#options;
+    const random = this.#options.random.fork("orchestrator");
+    const recentlyReleased = this.#recentlyReleased;
+    this.tasks = new TaskLoops({ store, clock, random, logger, recentlyReleased });
+    this.autoscaler = new Autoscaler({ store, load: new LoadReader(this.#options), clock, logger });
+    return [...this.tasks.all, this.autoscaler];
+  }
+}
