@@ -44,6 +44,11 @@ export class DemoCluster {
     writeRecord(this.#record);
   }
 
+  /** It is removed with the cluster. */
+  get folder(): string {
+    return this.#record.folder;
+  }
+
   get manager(): Daemon {
     return this.#daemon("manager");
   }

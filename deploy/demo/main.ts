@@ -1,7 +1,8 @@
 /**
  * `npm run demo [-- --keep | --stop] [--engine auto|docker|process]`: runs a cluster on this
  * machine, with a service, a killed task, scaling and a failed host, and prints the duration of
- * each step. `npm run demo -- SCENARIO` demonstrates recovery instead (`recovery/`).
+ * each step. `npm run demo -- SCENARIO` demonstrates recovery instead (`recovery/`), and
+ * `npm run demo -- scale` autoscaling.
  */
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 
@@ -13,6 +14,7 @@ import { DEMO_ENGINES, type DemoEngine, findEngine } from "./find-engine.js";
 import { abandonedDemos, cleanUp } from "./record.js";
 import { demonstrate, type RecoveryFlags } from "./recovery/recovery-demo.js";
 import { type ScenarioName, SCENARIOS } from "./recovery/scenarios.js";
+import { SCALE_STEPS } from "./scale-steps.js";
 import { demonstrateShop } from "./shop/shop-demo.js";
 import { StepRunner } from "./step-runner.js";
 import { type DemoContext, MAIN_STEPS, REMOVAL_STEPS } from "./steps.js";
@@ -29,6 +31,7 @@ const EXIT_FAILED = 1;
 const EXIT_INTERRUPTED = 130;
 /** The terminal and npm may both deliver the same Ctrl-C. */
 const SAME_SIGNAL_MS = 500;
+const SCALE = "scale";
 const HOW_TO_STOP = "npm run demo -- --stop";
 
 const command = new Command("npm run demo --")
@@ -36,7 +39,10 @@ const command = new Command("npm run demo --")
     "Runs a demo cluster on this machine. Without a scenario it takes less than a minute.",
   )
   .addArgument(
-    new Argument("[scenario]", "breaks a cluster under load").choices(Object.keys(SCENARIOS)),
+    new Argument(
+      "[scenario]",
+      "scale shows autoscaling, and the others break a cluster under load",
+    ).choices([...Object.keys(SCENARIOS), SCALE]),
   )
   .addOption(
     new Option("--engine <kind>", "engine that runs the tasks")
@@ -45,7 +51,7 @@ const command = new Command("npm run demo --")
   )
   .option("--keep", "leave the cluster and its service running")
   .option("--stop", "stop what --keep left running")
-  .optionsGroup("With a scenario:")
+  .optionsGroup("With a scenario of recovery:")
   .option("--auto", "run it without waiting for keys")
   .option("--runs <n>", "repeat it, and report the median and the worst", parseRuns, 1)
   .option("--no-swarm", "do not run it on Docker Swarm, too")
@@ -53,12 +59,15 @@ const command = new Command("npm run demo --")
   .option("--report <file>", "default: skep-SCENARIO.html")
   .parse();
 const flags = command.opts<Flags>();
-const scenario = command.args[0] as ScenarioName | undefined;
+const showsScaling = command.args[0] === SCALE;
+const scenario = showsScaling ? undefined : (command.args[0] as ScenarioName | undefined);
 const misplaced = (scenario === undefined ? ["auto", "runs", "swarm", "report"] : ["keep", "stop"])
   .filter((name) => command.getOptionValueSource(name) === "cli")
   .map((name) => command.options.find((option) => option.attributeName() === name)?.long);
 if (misplaced.length > 0)
-  command.error(`error: ${misplaced.join(", ")}: only ${scenario ? "without" : "with"} a scenario`);
+  command.error(
+    `error: ${misplaced.join(", ")}: only ${scenario ? "without" : "with"} a scenario of recovery`,
+  );
 if (flags.shop === true && scenario !== "failover")
   command.error("error: --shop: only with the scenario failover");
 
@@ -116,7 +125,7 @@ async function runDemo(): Promise<number> {
     const engine = await findEngine(flags.engine, process.env["DOCKER_HOST"], signal);
     reporter.print(describeEngine(engine));
     context = { engine, cluster: new DemoCluster(engine, systemClock, signal) };
-    await reporter.runSteps(MAIN_STEPS, context);
+    await reporter.runSteps(showsScaling ? SCALE_STEPS : MAIN_STEPS, context);
     if (flags.keep === true) {
       context.cluster.keepRunning();
       reporter.print(keepMessage(context.cluster));

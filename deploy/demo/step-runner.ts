@@ -31,7 +31,7 @@ export class StepRunner {
   }
 
   /** Runs a step. On a terminal, it also shows the step in progress. */
-  async #runStep({ doing, done, act }: DemoStep, stage: DemoContext): Promise<void> {
+  async #runStep({ doing, done, act, result }: DemoStep, stage: DemoContext): Promise<void> {
     const beganMs = this.#clock.nowMs();
     if (this.#stream.isTTY) this.#stream.write(`${"…".padStart(TIME_WIDTH)}  ${doing}`);
     try {
@@ -43,5 +43,7 @@ export class StepRunner {
     const seconds = ((this.#clock.nowMs() - beganMs) / 1000).toFixed(1);
     if (this.#stream.isTTY) this.#stream.write(CLEAR_LINE);
     this.print(`${`${seconds} s`.padStart(TIME_WIDTH)}  ${done}`);
+    for (const line of (await result?.(stage)) ?? [])
+      this.print(`${" ".repeat(TIME_WIDTH)}    ${line}`);
   }
 }

@@ -20,21 +20,25 @@ export interface DemoStep {
   /** Shown after the step. */
   readonly done: string;
   readonly act: (stage: DemoContext) => Promise<void>;
+  /** Lines that are shown below `done`. */
+  readonly result?: (stage: DemoContext) => Promise<readonly string[]>;
 }
 
-const SERVICE = "web";
+export const SERVICE = "web";
 /**
  * As process 1 of a container, a shell ignores SIGTERM without a trap, and each stop would take the
  * whole grace period.
  */
 const COMMAND = ["/bin/sh", "-c", "trap 'exit 0' TERM; sleep 86400 & wait"];
 
+export const START_STEP: DemoStep = {
+  doing: "starting one manager and three workers",
+  done: "one manager and three workers, joined by token, form a cluster",
+  act: ({ cluster, engine }) => cluster.start(engine),
+};
+
 export const MAIN_STEPS: readonly DemoStep[] = [
-  {
-    doing: "starting one manager and three workers",
-    done: "one manager and three workers, joined by token, form a cluster",
-    act: ({ cluster, engine }) => cluster.start(engine),
-  },
+  START_STEP,
   {
     doing: "creating a service of six replicas",
     done: "a service of six replicas runs, two on each worker",

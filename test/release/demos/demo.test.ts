@@ -77,6 +77,17 @@ describeWithEngine("on containers", (socket) => {
   });
 });
 
+describeWithEngine("the scenario scale", (socket) => {
+  test.each(["process", "docker"])("follows a queue up and down with the engine %s", (engine) => {
+    const { status, stdout, stderr } = demo(["scale", "--engine", engine], `unix://${socket}`);
+    expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+    expect(stdout).toMatch(
+      / to 8 replicas: the load was \d+ by the command[^]* to 1 replicas: for 10s/,
+    );
+    expect(leftBehind()).toEqual({ processes: [], files: [] });
+  });
+});
+
 test("without Docker, --engine docker fails with one line", () => {
   const { status, stderr } = demo(["--engine", "docker"], "tcp://127.0.0.1:1");
   expect(status).toBe(1);

@@ -1,0 +1,117 @@
+/** The steps of `npm run demo -- scale`: workers follow the length of a queue, which is a directory of files. */
+import { chmodSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import type { AutoscalingStatus } from "../../shared/docker-api/autoscaling.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { AUTOSCALE } from "../../shared/model/settings/table/autoscale.js";
+import { type DemoContext, type DemoStep, SERVICE, START_STEP } from "./steps.js";
+
+const JOBS = 120;
+const JOBS_PER_TASK = 10;
+const REPLICAS_MAX = 8;
+
+/** A worker takes a job by removing its file, which only one can do. Each job takes a second. */
+const WORKER = `trap 'exit 0' TERM
+while :; do
+  for job in "$QUEUE"/*; do rm "$job" 2>/dev/null && break; done
+  sleep 1
+done`;
+
+export const SCALE_STEPS: readonly DemoStep[] = [
+  START_STEP,
+  {
+    doing: "creating a service that scales with a queue",
+    done: `a service runs one task, and scales up to ${REPLICAS_MAX}, with one task for ${JOBS_PER_TASK} waiting jobs`,
+    act: async (stage) => {
+      mkdirSync(queueOf(stage));
+      // The tasks may run as another user.
+      chmodSync(queueOf(stage), 0o777);
+      await stage.cluster.manager.request("POST /services/create", { body: serviceSpec(stage) });
+      await untilRunning(stage, "one task", (tasks) => tasks === 1);
+    },
+  },
+  {
+    doing: `adding ${JOBS} jobs`,
+    done: `${JOBS} jobs arrived, and the service grew`,
+    act: async (stage) => {
+      for (let job = 0; job < JOBS; job++) writeFileSync(join(queueOf(stage), String(job)), "");
+      await untilRunning(stage, `${REPLICAS_MAX} tasks`, (tasks) => tasks === REPLICAS_MAX);
+    },
+    result: (stage) => describeChanges(stage, ({ From, To }) => To > From),
+  },
+  {
+    doing: "working off the queue",
+    done: "the queue is empty",
+    act: (stage) =>
+      stage.cluster.waitUntil("an empty queue", () => {
+        const jobs = readdirSync(queueOf(stage)).length;
+        return Promise.resolve({ holds: jobs === 0, seen: `${jobs} jobs` });
+      }),
+  },
+  {
+    doing: "waiting for the service to shrink",
+    done: "the service shrank to one task; this demo waits 10 s for that, and the default is 5 minutes",
+    act: async (stage) => {
+      for (let most = REPLICAS_MAX - 1; most >= 1; most--)
+        await untilRunning(stage, `at most ${most} tasks`, (tasks) => tasks <= most);
+    },
+    result: (stage) => describeChanges(stage, ({ From, To }) => To < From),
+  },
+];
+
+function queueOf({ cluster }: DemoContext): string {
+  return join(cluster.folder, "queue");
+}
+
+function serviceSpec(stage: DemoContext): ServiceSpec {
+  const { engine } = stage;
+  const { labels } = AUTOSCALE;
+  const queue = queueOf(stage);
+  return {
+    Name: SERVICE,
+    Labels: {
+      [labels.max]: String(REPLICAS_MAX),
+      [labels.cmd]: 'ls "$QUEUE" | wc -l',
+      [labels.perTask]: String(JOBS_PER_TASK),
+      [labels.interval]: "1s",
+      [labels.downAfter]: "10s",
+    },
+    TaskTemplate: {
+      ContainerSpec: {
+        Image: engine.kind === "docker" ? engine.image.name : "none",
+        Command: ["/bin/sh", "-c", WORKER],
+        Env: [`QUEUE=${queue}`],
+        Mounts: engine.kind === "docker" ? [{ Type: "bind", Source: queue, Target: queue }] : [],
+      },
+      Placement: { Constraints: ["node.role==worker"] },
+    },
+  };
+}
+
+async function untilRunning(
+  stage: DemoContext,
+  awaited: string,
+  holds: (tasks: number) => boolean,
+): Promise<void> {
+  await stage.cluster.waitUntil(awaited, async () => {
+    const tasks = (await stage.cluster.tasks.running()).length;
+    const status = await readStatus(stage);
+    return { holds: holds(tasks), seen: `${tasks} running; ${status?.Standing ?? ""}` };
+  });
+}
+
+async function describeChanges(
+  stage: DemoContext,
+  isShown: (change: AutoscalingStatus["Changes"][number]) => boolean,
+): Promise<string[]> {
+  const changes = (await readStatus(stage))?.Changes ?? [];
+  return changes
+    .filter(isShown)
+    .map(({ From, Reason, To }) => `${From} to ${To} replicas: ${Reason}`);
+}
+
+async function readStatus({ cluster }: DemoContext): Promise<AutoscalingStatus | undefined> {
+  const [status] = await cluster.manager.request("GET /skep/v1/autoscaling");
+  return status;
+}
