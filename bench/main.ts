@@ -25,6 +25,7 @@ import { benchRoutes } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
 import { benchStart } from "./start.js";
 import { benchSteady } from "./steady.js";
+import { benchSurge } from "./surge.js";
 import { benchSurvive } from "./survive.js";
 import { benchTrouble } from "./trouble.js";
 import { benchUpdate } from "./update.js";
@@ -67,6 +68,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   routes: benchRoutes,
   start: benchStart,
   steady: benchSteady,
+  surge: benchSurge,
   survive: benchSurvive,
   trouble: (progress, _storage, { kinds }) => benchTrouble(progress, kinds?.split(",")),
   update: (progress) => benchUpdate(progress, "installed"),

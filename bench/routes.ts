@@ -248,7 +248,7 @@ async function lostAddress(site: Site): Promise<Figure> {
   return { name: "address_lost_s", value: Math.max(...seconds), unit: "s", target: 4, note };
 }
 
-class Site {
+export class Site {
   readonly lab: Laboratory;
   readonly folder: string;
   readonly progress: Progress;

@@ -17,6 +17,7 @@ import {
   LEAK,
   MISSING_REPLICA,
   NO_PRIMARY,
+  NO_ROOM_TO_SCALE,
   PAUSED_UPDATE,
   UNDONE_RELEASE,
 } from "./services.js";
@@ -29,6 +30,7 @@ const MAIN: Rounds = [
     CRASH_LOOP,
     MISSING_REPLICA,
     NO_PRIMARY,
+    NO_ROOM_TO_SCALE,
     PAUSED_UPDATE,
     FAILING_ROUTE,
     FAILING_JOB,

@@ -71,15 +71,16 @@ export async function withVisitor(
   return (await runDuring(command, change)) as Visit[];
 }
 
-async function runDuring(
+/** @returns the program's last line, as JSON */
+export async function runDuring(
   [wrapper, ...args]: readonly [string, ...string[]],
-  change: () => Promise<unknown>,
+  change: (send: (line: string) => void) => Promise<unknown>,
 ): Promise<unknown> {
   const child = spawn(wrapper, args, { stdio: ["pipe", "pipe", "inherit"] });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   try {
     if ((await lines.next()).done === true) throw new Error("the clients did not start");
-    await change();
+    await change((line) => void child.stdin.write(`${line}\n`));
   } finally {
     child.stdin.end();
   }
