@@ -19,9 +19,14 @@ import { releasesOf } from "../../../releases/core/read-releases.js";
 import { runningWatch } from "../../../releases/watch/core/watched-services.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { DAMPING_MS } from "../damping.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
-import { nodeArguments } from "./node-arguments.js";
-import { dependencyCauses, hostCauses, possibleNodes, serviceSubject } from "./service-causes.js";
+import { type Finding, findingKey } from "../finding.js";
+import {
+  dependencyCauses,
+  hostCauses,
+  type ServiceRuleInput,
+  serviceSubject,
+  suspectNodes,
+} from "./service-causes.js";
 import type { SlotFault } from "./slot-faults.js";
 
 const OPENS_AFTER_MS: Readonly<Record<SlotFault["kind"], number>> = {
@@ -44,17 +49,18 @@ const WATCHED_MS = 40 * SECOND_MS;
 
 /** @param faults of the service, the most urgent first */
 export function describeFailingTasks(
-  { nowMs, view }: RuleInput,
+  input: ServiceRuleInput,
   service: Service,
   faults: readonly SlotFault[],
 ): Finding | undefined {
+  const { nowMs, view } = input;
   const [fault] = faults;
   if (fault === undefined) return undefined;
   const name = serviceName(service.frame);
   const { DesiredTasks: desired, RunningTasks: ready } = countTasks(view, service);
   const working = ready - faults.filter(({ isBetweenCrashes }) => isBetweenCrashes === true).length;
   const severity = working > 0 ? "warning" : "critical";
-  const nodes = possibleNodes(view, fault.task);
+  const nodes = suspectNodes(input, fault.task);
   const waitsForNode = fault.kind === "not-placed" || fault.kind === "on-down-node";
   const inactive = waitsForNode ? nodes.filter((node) => nodeAvailability(node) !== "active") : [];
   // Some clusters keep their managers drained, which is no maintenance.
@@ -71,13 +77,13 @@ export function describeFailingTasks(
     ...serviceSubject(service),
     severity,
     cause: `Service ${name} ${summary}: ${describeFault(view, fault)}`,
-    remedy: awaited === undefined ? remedy : `${remedy} ${activation(view, awaited)}`,
+    remedy: awaited === undefined ? remedy : `${remedy} ${activation(input, awaited)}`,
     opensAfterMs: Math.max(
       maintained === undefined ? waitingTimeMs(service, fault, severity) : MAINTENANCE_MS[severity],
       changeGraceMs(view, service),
     ),
     causedBy: [
-      ...hostCauses(view, nodes),
+      ...hostCauses(input, nodes),
       ...(hasRun ? [findingKey("node.memory", name), ...dependencyCauses(view, service)] : []),
     ],
     ...(hasRun && { failedTaskId: fault.task.id }),
@@ -161,7 +167,7 @@ export function hasFormerVersion(
   return releasesOf(view, frame.Labels?.[STACK_LABEL] ?? "").at(-1)?.RollbackOf === undefined;
 }
 
-function activation(view: StoreView, node: Node): string {
-  const command = `\`skep node update --availability active ${nodeArguments(view)(node)}\``;
+function activation({ argumentOf }: ServiceRuleInput, node: Node): string {
+  const command = `\`skep node update --availability active ${argumentOf(node)}\``;
   return `If ${nodeHostname(node)} should take tasks again, run ${command}.`;
 }

@@ -1,6 +1,11 @@
 /** Names the findings that may explain why a service does not work. */
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
-import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import {
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+  shownNetworkFault,
+} from "../../../../shared/model/node.js";
 import { hasPrimaryCheck } from "../../../../shared/model/primary.js";
 import { fits, offeredResources, reservationOf } from "../../../../shared/model/resources.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
@@ -9,8 +14,29 @@ import type { Task } from "../../../../shared/model/task.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { type Finding, findingKey } from "../finding.js";
-import { downNodeKeys } from "./down-nodes.js";
+import { type Finding, findingKey, type RuleInput } from "../finding.js";
+import { nodeArguments } from "./node-arguments.js";
+
+/** The nodes are read once for all services, because a large cluster has thousands of both. */
+export interface ServiceRuleInput extends RuleInput {
+  /** The nodes for which a task may have to wait. */
+  readonly impairedNodes: readonly Node[];
+  readonly argumentOf: (node: Node) => string;
+}
+
+export function serviceRuleInput(input: RuleInput): ServiceRuleInput {
+  const { view } = input;
+  const impairedNodes = view
+    .nodes()
+    .filter(
+      (node) =>
+        isAbsent(node) ||
+        hasFullDisk(node) ||
+        hasNetworkFault(node) ||
+        nodeAvailability(node) !== "active",
+    );
+  return { ...input, impairedNodes, argumentOf: nodeArguments(view) };
+}
 
 export function serviceSubject({ frame }: Service): Pick<Finding, "stacks" | "subject"> {
   const stack = frame.Labels?.[STACK_LABEL];
@@ -25,8 +51,8 @@ export function taskCauses(name: string): string[] {
   return [findingKey("service.crashing", name), findingKey("service.replicas", name)];
 }
 
-/** The task's node, or else the nodes that its constraints allow and that are large enough. */
-export function possibleNodes(view: StoreView, task: Task): Node[] {
+/** The task's node, or else the impaired nodes that its constraints allow and that are large enough. */
+export function suspectNodes({ impairedNodes, view }: ServiceRuleInput, task: Task): Node[] {
   if (task.nodeId !== undefined) {
     const node = view.node(task.nodeId);
     return node === undefined ? [] : [node];
@@ -34,20 +60,30 @@ export function possibleNodes(view: StoreView, task: Task): Node[] {
   const template = view.revision(task.serviceId, task.revision)?.template ?? {};
   const constraints = parseConstraints(template.Placement?.Constraints ?? []);
   const reserved = reservationOf(template);
-  return view
-    .nodes()
-    .filter((node) => matchesNode(constraints, node) && fits(reserved, offeredResources(node)));
+  return impairedNodes.filter(
+    (node) => matchesNode(constraints, node) && fits(reserved, offeredResources(node)),
+  );
 }
 
-export function hostCauses(view: StoreView, nodes: readonly Node[]): string[] {
-  const absent = nodes.filter((node) => node.status.state !== "ready");
-  // A disk that is only filling stops no task.
-  const full = nodes.filter((node) => node.description?.Disk?.Full !== undefined);
+export function hostCauses({ argumentOf }: ServiceRuleInput, nodes: readonly Node[]): string[] {
   return [
-    ...downNodeKeys(view, absent),
-    ...full.map((node) => findingKey("node.disk", nodeHostname(node))),
-    ...nodes.map((node) => findingKey("node.network", nodeHostname(node))),
+    ...nodes.filter(isAbsent).map((node) => findingKey("node.down", argumentOf(node))),
+    ...nodes.filter(hasFullDisk).map((node) => findingKey("node.disk", nodeHostname(node))),
+    ...nodes.filter(hasNetworkFault).map((node) => findingKey("node.network", nodeHostname(node))),
   ];
+}
+
+function isAbsent({ status }: Node): boolean {
+  return status.state !== "ready";
+}
+
+/** A disk that is only filling stops no task. */
+function hasFullDisk({ description }: Node): boolean {
+  return description?.Disk?.Full !== undefined;
+}
+
+function hasNetworkFault({ description }: Node): boolean {
+  return shownNetworkFault(description) !== undefined;
 }
 
 /** A service needs those of its `depends_on`, and the databases of its stack. Only their outage explains its failure. */

@@ -23,10 +23,17 @@ import {
   describeFault,
   hasFormerVersion,
 } from "./failing-tasks.js";
-import { dependencyCauses, serviceSubject, taskCauses } from "./service-causes.js";
+import {
+  dependencyCauses,
+  type ServiceRuleInput,
+  serviceRuleInput,
+  serviceSubject,
+  taskCauses,
+} from "./service-causes.js";
 import { type SlotFault, slotFaults } from "./slot-faults.js";
 
-export function findFailingServices(input: RuleInput): Finding[] {
+export function findFailingServices(ruleInput: RuleInput): Finding[] {
+  const input = serviceRuleInput(ruleInput);
   return input.view
     .services()
     .filter((service) => !reportsToItsOwner(service))
@@ -39,7 +46,7 @@ function reportsToItsOwner({ frame }: Service): boolean {
   return isOneOff(frame) || isBackupHelper(frame) || isDnsChallenge(frame);
 }
 
-function judgeService(input: RuleInput, service: Service): (Finding | undefined)[] {
+function judgeService(input: ServiceRuleInput, service: Service): (Finding | undefined)[] {
   const { view } = input;
   const faults = slotFaults(input, service);
   if (service.schedule !== undefined) {
@@ -123,7 +130,7 @@ function failedRun(
 
 /** No visitor waits for a job, so its failure is a warning. */
 function failingJob(
-  input: RuleInput,
+  input: ServiceRuleInput,
   service: Service,
   faults: readonly SlotFault[],
 ): Finding | undefined {
