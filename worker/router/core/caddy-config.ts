@@ -111,14 +111,19 @@ function server(port: number, table: RouteTable, routes: Json[]): Json {
 /** A reload closes idle connections, and a client of HTTP/1.1 loses a request that it sends just then. */
 const RECONNECT: Json = {
   match: [
-    {
-      protocol: "http/1.1",
-      header: { Upgrade: null },
-      file: { root: ROUTER_FOLDER, try_files: [`/${RELOADING}`] },
-    },
+    allInOrder([
+      { protocol: "http/1.1", header: { Upgrade: null } },
+      // This costs a system call, which HTTP/2 is spared.
+      { file: { root: ROUTER_FOLDER, try_files: [`/${RELOADING}`] } },
+    ]),
   ],
   handle: [{ handler: "headers", response: { set: { Connection: ["close"] } } }],
 };
+
+/** Caddy tries the matchers of one set in a random order, but the sets of `not` from first to last. */
+function allInOrder(sets: readonly Json[]): Json {
+  return { not: sets.map((set) => ({ not: [set] })) };
+}
 
 /** Several certificates may cover a name. */
 function connectionPolicies(routes: readonly ServedRoute[]): Json[] {
