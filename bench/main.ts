@@ -21,7 +21,7 @@ import { benchRecover, benchRecoverShort } from "./recover.js";
 import { benchRedeploy } from "./redeploy.js";
 import { benchRelease } from "./release.js";
 import { jsonReport, type Progress, type Report, type Storage, textReport } from "./report.js";
-import { benchRoutes } from "./routes.js";
+import { benchRoutes, benchRoutesThroughput } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
 import { benchStart } from "./start.js";
 import { benchSteady } from "./steady.js";
@@ -66,6 +66,7 @@ const BENCHES: Readonly<Record<string, Bench>> = {
   redeploy: (progress, _storage, { mib = "1024" }) => benchRedeploy(progress, Number(mib)),
   release: benchRelease,
   routes: benchRoutes,
+  "routes-throughput": benchRoutesThroughput,
   start: benchStart,
   steady: benchSteady,
   surge: benchSurge,

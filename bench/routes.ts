@@ -20,12 +20,11 @@ import { importRouterImage } from "../test/routes/router-image.js";
 import { recordGone } from "./record-gone.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
 import { slowTask } from "./routes/slow-task.js";
+import { throughput } from "./routes/throughput.js";
 import { waitUntil } from "./wait-until.js";
 
 const HOSTS = ["host1", "host2", "host3"];
 const CLIENT = "host4";
-const ROUNDS = 15;
-const ROUND_S = 2;
 const ROUTE_CHANGES = 20;
 const MANY_ROUTES = 1_000;
 const LOSS_MS = 8_000;
@@ -36,91 +35,43 @@ const LIMIT_MS = 120_000;
 const NEVER = new AbortController().signal;
 
 export async function benchRoutes(progress: Progress): Promise<Report> {
-  await installMissing([{ name: "wrk", files: ["/usr/bin/wrk"] }], progress);
-  const folder = mkdtempSync(join(tmpdir(), "skep-routes-"));
-  try {
-    await using lab = await Laboratory.up({ dir: join(folder, "lab"), hosts: 4, log: progress });
-    const site = new Site(lab, folder, progress);
-    await site.open();
-    const figures = [
-      ...(await throughput(site)),
-      ...(await slowTask(site, lab.host("host1").address, CLIENT)),
+  const figures = await withSite(progress, async (site) => {
+    // The health checks of `web` start processes all the time, which would disturb the turns.
+    const speed = await throughput(site, CLIENT);
+    await site.startWeb();
+    return [
+      ...speed,
+      ...(await slowTask(site, site.lab.host("host1").address, CLIENT)),
       ...(await changes(site)),
       await manyRoutes(site),
       await lostHosts(site),
       await lostAddress(site),
       await recordGone(site, HOSTS, CLIENT),
     ];
-    return { bench: "routes", figures };
+  });
+  return { bench: "routes", figures };
+}
+
+/** Only the first figures of `routes`. */
+export async function benchRoutesThroughput(progress: Progress): Promise<Report> {
+  const figures = await withSite(progress, (site) => throughput(site, CLIENT));
+  return { bench: "routes-throughput", figures };
+}
+
+async function withSite(
+  progress: Progress,
+  measure: (site: Site) => Promise<Figure[]>,
+): Promise<Figure[]> {
+  await installMissing([{ name: "wrk", files: ["/usr/bin/wrk"] }], progress);
+  const folder = mkdtempSync(join(tmpdir(), "skep-routes-"));
+  try {
+    await using lab = await Laboratory.up({ dir: join(folder, "lab"), hosts: 4, log: progress });
+    const site = new Site(lab, folder, progress);
+    await site.open();
+    return await measure(site);
   } finally {
     rmSync(folder, { recursive: true });
   }
-}
-
-/** The tasks are Caddy too, because a slower server would hide the cost of the router. */
-async function throughput(site: Site): Promise<Figure[]> {
-  const respond = [DEFAULT_ROUTER_IMAGE, "caddy", "respond", "--listen=:3000", "hello"];
-  const flags = ["--quiet", "--no-resolve-image", "--name=fast", "--network=app", "--replicas=3"];
-  await site.skep("service", "create", ...flags, "--route=fast.test:3000", ...respond);
-  const tasks = (await site.skep("service", "ps", "--quiet", "fast")).trim().split("\n");
-  const format = "--format={{index (index .NetworksAttachments 0).Addresses 0}}";
-  const upstreams = (
-    await site.run("host1", "docker", "-H", `unix://${site.socket}`, "inspect", format, ...tasks)
-  ).replace(/\/\d+\n/g, ":3000 ");
-  const caddyfile = join(site.folder, "Caddyfile");
-  const options = "{\nadmin off\nauto_https disable_redirects\nskip_install_trust\n}";
-  writeFileSync(
-    caddyfile,
-    `${options}\nfast.test:8443 {\ntls internal\nreverse_proxy ${upstreams}\n}\n`,
-  );
-  const container = [
-    "--detach",
-    "--name=by-hand",
-    "--network=host",
-    `--volume=${caddyfile}:/Caddyfile`,
-  ];
-  await site.run("host1", "docker", "run", ...container, DEFAULT_ROUTER_IMAGE, "caddy", "run");
-  await site.run(
-    CLIENT,
-    "sh",
-    "-c",
-    `echo ${site.lab.host("host1").address} fast.test >>/etc/hosts`,
-  );
-  await systemClock.sleep(2_000, NEVER);
-  const rate = async (port: number): Promise<number> => {
-    const printed = await site.run(
-      CLIENT,
-      "wrk",
-      "-t1",
-      "-c32",
-      `-d${ROUND_S}s`,
-      `https://fast.test:${port}/`,
-    );
-    if (/Non-2xx|Socket errors/.test(printed)) throw new Error(`wrk said: ${printed}`);
-    return Number(/Requests\/sec:\s*([\d.]+)/.exec(printed)?.[1]);
-  };
-  const rounds: (readonly [own: number, byHand: number])[] = [];
-  for (let round = 0; round < ROUNDS; round++) {
-    rounds.push([await rate(443), await rate(8443)]);
-    site.progress(`requests/s, router and by hand: ${String(rounds.at(-1))}`);
-  }
-  await site.run("host1", "docker", "rm", "--force", "by-hand");
-  await site.skep("service", "rm", "fast");
-  const byHand = median(rounds.map(([, other]) => other));
-  return [
-    {
-      name: "router_requests",
-      value: median(rounds.map(([own]) => own)),
-      unit: "/s",
-      peers: [{ name: "Caddy configured by hand", value: byHand, target: 0.9 }],
-    },
-    {
-      name: "router_ratio",
-      value: median(rounds.map(([a, b]) => a / b)),
-      unit: "x",
-      note: "the median of the pairs of rounds",
-    },
-  ];
 }
 
 async function changes(site: Site): Promise<Figure[]> {
@@ -261,10 +212,6 @@ export class Site {
     this.rootFile = join(folder, "root.pem");
   }
 
-  get socket(): string {
-    return this.lab.host("host1").skepSocket;
-  }
-
   async open(): Promise<void> {
     await this.skep("swarm", "init");
     const token = (await this.skep("swarm", "join-token", "--quiet", "manager")).trim();
@@ -283,6 +230,9 @@ export class Site {
         );
     }
     await this.skep("network", "create", "--driver=overlay", "app");
+  }
+
+  async startWeb(): Promise<void> {
     const check = [
       "--health-cmd=nc -w 1 127.0.0.1 3000 </dev/null",
       "--health-interval=1s",
