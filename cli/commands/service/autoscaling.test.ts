@@ -70,6 +70,8 @@ test("`service scale` sets the number within the bounds, and says what follows",
   const scaled = await succeed("service scale --detach web=9");
   expect(scaled).toContain("web goes on scaling with its load from 2 to 9 replicas");
 
+  expect(await succeed("service update --plan --replicas 9 web")).toContain("goes on scaling");
+
   expect(await succeed("service scale --detach web=0")).toContain("until you scale it up");
   await succeed(`${UPDATE} --image other web`);
   expect(await replicasOf(swarm)).toBe(0);

@@ -23,6 +23,7 @@ import { forward, isForwarded } from "../forwarding.js";
 import { pathId, queryText } from "../request-input.js";
 import { RawResponse, serve } from "../route-handler.js";
 import { showRoutes } from "../routes/show-routes.js";
+import { scaleWarnings } from "../services/core/check-autoscaling.js";
 import { contestedLookups } from "../services/core/name-lookups.js";
 import { nameWarnings } from "../services/core/name-warnings.js";
 import {
@@ -100,7 +101,7 @@ function serveAutoscaling(app: FastifyInstance, context: ApiContext): void {
 
 async function plan(
   request: FastifyRequest,
-  { changeOf }: Pick<ServiceRequest, "changeOf">,
+  { changeOf, ...asked }: Omit<ServiceRequest, "credentialChanges">,
   context: ApiContext,
 ): Promise<ServicePlan> {
   return await readCommitted(context, (committed, manager) => {
@@ -114,7 +115,10 @@ async function plan(
     checkServiceChange(simulation.view, after, before, clientOf(request));
     const names = [planned.Name];
     const ofNames = nameWarnings(simulation.view, names, contestedLookups(committed, names));
-    return { ...planned, Warnings: [...planned.Warnings, ...ofNames] };
+    return {
+      ...planned,
+      Warnings: [...planned.Warnings, ...scaleWarnings(after, before, asked), ...ofNames],
+    };
   });
 }
 

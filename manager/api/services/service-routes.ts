@@ -115,10 +115,8 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
 }
 
 /** @returns the warnings; null for none, as in Docker */
-function applyRequest(
-  tx: Transaction,
-  { askedReplicas, changeOf, credentialChanges, replacesSpec }: ServiceRequest,
-): string[] | null {
+function applyRequest(tx: Transaction, request: ServiceRequest): string[] | null {
+  const { changeOf, credentialChanges, replacesSpec } = request;
   const ofCredential = credentialChanges(tx.view);
   const change = changeOf(tx.view, tx.atMs);
   const id = changedService(change);
@@ -130,7 +128,7 @@ function applyRequest(
   const after = findService(tx.view, id);
   const warnings = [
     ...serviceWarnings(tx.view, id, before),
-    ...scaleWarnings(after, before, askedReplicas),
+    ...scaleWarnings(after, before, request),
     ...(checksNames ? nameWarnings(tx.view, [serviceName(after.frame)], lookups) : []),
     ...chainWarningsOfService(tx.view, after),
   ];

@@ -23,6 +23,8 @@ import { AUTOSCALE } from "../../../../shared/model/settings/table/autoscale.js"
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 
 const LABELS = AUTOSCALE.labels;
+/** The load must be able to exceed the target by more than the tolerance of 10 %. */
+const CPU_TARGET_MAX = 85;
 
 /** @throws InvalidArgumentError */
 export function checkAutoscaling(spec: ServiceSpec): void {
@@ -76,9 +78,6 @@ function checkTargets(spec: ServiceSpec, { cmd, cpu, perTask, requests }: Autosc
     );
 }
 
-/** The load must be able to exceed the target by more than the tolerance of 10 %. */
-const CPU_TARGET_MAX = 85;
-
 function checkVolumes({ Labels: labels, TaskTemplate: template = {} }: ServiceSpec): void {
   const [volume] = localVolumes(template);
   if (volume === undefined || (!volumesStay(labels) && !volumesAreReplicated(labels))) return;
@@ -117,14 +116,17 @@ export function checkManualScale(frame: ServiceFrame): void {
   );
 }
 
-/**
- * Says what has become of the number that a client has asked for.
- * @param asked undefined if the request has no number
- */
+interface ScaleRequest {
+  /** Undefined if the request has no number. */
+  readonly askedReplicas?: number | undefined;
+  readonly replacesSpec?: boolean;
+}
+
+/** Says what has become of the number that a client has asked for. */
 export function scaleWarnings(
   after: Service,
   before: Service | undefined,
-  asked?: number,
+  { askedReplicas: asked, replacesSpec = false }: ScaleRequest,
 ): string[] {
   const settings = autoscaleSettings(after.frame);
   if (settings === undefined || asked === undefined) return [];
@@ -133,12 +135,16 @@ export function scaleWarnings(
   const range = `from ${settings.min} to ${settings.max} replicas`;
   if (replicas === 0)
     return [`${name} has no replicas, and does not scale with its load until you scale it up.`];
-  const hasAsked = asked !== (before === undefined ? 1 : replicaCount(before.frame));
-  if (!hasAsked) return [];
-  if (asked !== replicas)
-    return [`${name} scales with its load ${range}, so it has ${replicas} and not ${asked}.`];
-  if (before === undefined) return [];
-  return [
-    `${name} goes on scaling with its load ${range}: it grows whenever the load needs it, and shrinks after ${formatDuration(settings.downAfter)} at the earliest. To keep ${replicas}, run \`skep service update --autoscale-max 0 ${name}\`.`,
-  ];
+  const isScaledByHand =
+    !replacesSpec &&
+    before?.revision === after.revision &&
+    changesOnlyReplicas(after.frame, before.frame);
+  if (isScaledByHand)
+    return [
+      `${name} goes on scaling with its load ${range}: it grows whenever the load needs it, and shrinks after ${formatDuration(settings.downAfter)} at the earliest. To keep ${replicas}, run \`skep service update --autoscale-max 0 ${name}\`.`,
+    ];
+  // A client that has chosen no number sends the one that it has read, or the default.
+  const hasChosen = asked !== replicaCount(before?.frame ?? {});
+  if (!hasChosen || asked === replicas) return [];
+  return [`${name} scales with its load ${range}, so it has ${replicas} and not ${asked}.`];
 }
