@@ -20,7 +20,7 @@ export function Autoscaling({ serviceId }: { readonly serviceId: string }): VNod
   return (
     <section>
       <h2>Autoscaling</h2>
-      <div class="card">
+      <div class="card scaling">
         {describeAutoscaling(status).join(" ")}
         <Chart {...status} />
       </div>

@@ -16,6 +16,7 @@ import type { Logger } from "../../shared/ports/logger.js";
 import { ControlLoop } from "../loops/control-loop.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import type { ChangeOf } from "../store/core/change.js";
+import type { State } from "../store/core/state.js";
 import type { StoreAccess } from "../store/store-access.js";
 import { findRoom } from "./core/find-room.js";
 import { meanLoad, measuringPeriodMs, SAMPLES_IN_A_ROW } from "./core/load-window.js";
@@ -98,7 +99,7 @@ export class Autoscaler implements LeaderLoop {
     if (signal.aborted || service?.version !== asked.version) return;
 
     const time = { nowMs: clock.nowMs(), atMs: clock.wallMs() };
-    const copyState = (): ReturnType<StoreAccess["fork"]> => store.fork();
+    const copyState = (): State => store.fork();
     const plan = planScaling({
       service,
       settings,
@@ -112,7 +113,7 @@ export class Autoscaler implements LeaderLoop {
     followed.memory = plan.memory;
     followed.streak = followLimit(followed.streak, plan.limit, time.nowMs);
     followed.observed = observe(followed.observed, plan, measurement, time.atMs);
-    const change = scalingChange(service, plan, followed.streak, time);
+    const change = scalingChange(service, plan, followed.streak, time.atMs);
     if (change !== undefined) await this.#write(service, change, plan.reason);
   }
 

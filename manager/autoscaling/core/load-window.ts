@@ -17,7 +17,7 @@ export interface Load {
 }
 
 export interface LoadWindow {
-  /** The number of replicas with which the window began. Any other number begins a new window. */
+  /** The present number of replicas. An increase, or a user's change, begins a new window. */
   readonly replicas: number;
   /** Since when the load is known without a long gap (monotonic clock). */
   readonly sinceMs: number;

@@ -30,6 +30,8 @@ export interface ScalingMemory {
   readonly window?: LoadWindow | undefined;
   /** Since when some replica is not ready. */
   readonly incompleteSinceMs?: number | undefined;
+  /** When replicas were last removed. */
+  readonly decreasedMs?: number;
   /** The last search for room that found none. */
   readonly noRoom?: { readonly atMs: number; readonly limit: ScalingLimit } | undefined;
 }
@@ -68,6 +70,8 @@ const STALE_AFTER_MS = 10 * SECOND_MS;
 /** After this time, a few replicas that do not become ready no longer keep the others from growing. */
 const START_WAIT_MS = 2 * MINUTE_MS;
 const FEW_REPLICAS_SHARE = 1 / 3;
+/** A peak leaves the window gradually, which would otherwise remove one replica after the other. */
+const DECREASE_PAUSE_MS = MINUTE_MS;
 /** A search for room reads all tasks of the cluster. */
 const ROOM_SEARCH_PAUSE_MS = 5 * SECOND_MS;
 
@@ -83,9 +87,9 @@ export function planScaling(input: ScalingInput): ScalingPlan {
 
   const window = addSample(memory.window, measurement, replicas, settings);
   const excess = excessLoad(window);
-  if (excess === undefined)
-    return { ...planDecrease(input, window), memory: { ...memory, window, noRoom: undefined } };
-  return planIncrease({ ...input, memory: { ...memory, window } }, window, excess);
+  const measured = { ...input, memory: { ...memory, window } };
+  if (excess === undefined) return planDecrease(measured, window);
+  return planIncrease(measured, window, excess);
 }
 
 /** Once the last missing task is ready, the load that the others have had without it is outdated. */
@@ -93,7 +97,7 @@ function followReadiness({ memory, nowMs, ready }: ScalingInput, replicas: numbe
   const { incompleteSinceMs, window } = memory;
   if (ready < replicas) return { ...memory, incompleteSinceMs: incompleteSinceMs ?? nowMs };
   if (incompleteSinceMs === undefined) return memory;
-  return { window: window && { ...window, samples: [] } };
+  return { ...memory, incompleteSinceMs: undefined, window: window && { ...window, samples: [] } };
 }
 
 function unmeasured(replicas: number, detail: string, memory: ScalingMemory): ScalingPlan {
@@ -151,10 +155,10 @@ function waitsForTasks({ memory, nowMs, ready }: ScalingInput, replicas: number)
   return !areFewMissing || nowMs - memory.incompleteSinceMs < START_WAIT_MS;
 }
 
-function planDecrease(input: ScalingInput, window: LoadWindow): ScalingDecision {
-  const { nowMs, ready, service, settings } = input;
+function planDecrease(input: ScalingInput, window: LoadWindow): ScalingPlan {
+  const { memory, nowMs, ready, service, settings } = input;
   const { peaks, replicas, samples, sinceMs } = window;
-  const keep = (reason: string): ScalingDecision => ({ replicas, reason });
+  const keep = (reason: string): ScalingPlan => ({ replicas, reason, memory });
   const enoughFor = (load: Load): number => Math.max(settings.min, Math.ceil(load.tasks));
   const mean = meanLoad(samples);
   if (enoughFor(mean) >= replicas)
@@ -163,13 +167,17 @@ function planDecrease(input: ScalingInput, window: LoadWindow): ScalingDecision 
 
   const [peak = mean] = peaks;
   const wait = formatDuration(settings.downAfter);
-  if (nowMs - sinceMs < settings.downAfter || enoughFor(peak) >= replicas)
+  const pauseMs = Math.min(DECREASE_PAUSE_MS, settings.downAfter);
+  const hasJustDecreased = nowMs - (memory.decreasedMs ?? -Infinity) < pauseMs;
+  if (nowMs - sinceMs < settings.downAfter || enoughFor(peak) >= replicas || hasJustDecreased)
     return keep(`replicas are removed once they have not been needed for ${wait}`);
   // Tasks that are overloaded show less than the real load.
   if (ready < replicas && peak.tasks > ready)
     return keep(`only ${ready} of ${replicas} replicas are ready, so the load is uncertain`);
   const reason = `for ${wait}, the load was at most ${describeLoad(peak, ready)}`;
-  return { replicas: enoughFor(peak), reason };
+  const fewer = enoughFor(peak);
+  const continued = { ...window, replicas: fewer };
+  return { replicas: fewer, reason, memory: { window: continued, decreasedMs: nowMs } };
 }
 
 /** Of several targets, the one that needs the most tasks decides. */

@@ -5,12 +5,11 @@ import type { Service } from "../../../shared/model/service.js";
 import type { ChangeOf } from "../../store/core/change.js";
 import type { ScalingDecision } from "./plan-scaling.js";
 
-/** The time in which the plans of a service have had a limit, or none (monotonic clock). */
+/** The time in which the plans of a service have had the same limit, or none (monotonic clock). */
 export interface LimitStreak {
-  /** Undefined if the limit has ended. */
   readonly limit: ScalingLimit | undefined;
   readonly sinceMs: number;
-  /** The last plan that had a limit. */
+  /** The last plan of the streak. */
   readonly lastMs: number;
 }
 
@@ -24,15 +23,12 @@ export function followLimit(
   limit: ScalingLimit | undefined,
   nowMs: number,
 ): LimitStreak {
-  if (limit !== undefined) {
-    const sinceMs = streak?.limit === undefined ? nowMs : streak.sinceMs;
-    // The first wording stays, because the next one may only name another host or task.
-    const first = streak?.limit?.cause === limit.cause ? streak.limit : limit;
-    return { limit: first, sinceMs, lastMs: nowMs };
-  }
-  const hasEnded = streak?.limit !== undefined && nowMs - streak.lastMs > PAUSE_MS_MAX;
-  if (streak === undefined || hasEnded) return { limit: undefined, sinceMs: nowMs, lastMs: nowMs };
-  return streak;
+  if (streak === undefined) return { limit, sinceMs: nowMs, lastMs: nowMs };
+  // The first wording stays, because the next one may only name another host or task.
+  if (streak.limit?.cause === limit?.cause) return { ...streak, lastMs: nowMs };
+  const dependsOnLoad = streak.limit !== undefined && streak.limit.cause !== "measurement";
+  if (dependsOnLoad && nowMs - streak.lastMs <= PAUSE_MS_MAX) return streak;
+  return { limit, sinceMs: nowMs, lastMs: nowMs };
 }
 
 /** @returns undefined if the stored state stays as it is */
@@ -40,23 +36,15 @@ export function scalingChange(
   service: Service,
   { reason, replicas }: ScalingDecision,
   streak: LimitStreak,
-  { atMs, nowMs }: { readonly atMs: number; readonly nowMs: number },
+  atMs: number,
 ): ChangeOf<"scale-service"> | undefined {
   const stored = service.scaling ?? { changes: [] };
   const from = replicaCount(service.frame);
-  const limit = replicas === 0 ? undefined : lastingLimit(stored.limit, streak, nowMs);
+  const lasting = streak.lastMs - streak.sinceMs >= LIMIT_LASTS_MS ? streak.limit : stored.limit;
+  const limit = replicas === 0 ? undefined : lasting;
   if (replicas === from && limit?.cause === stored.limit?.cause) return undefined;
   const added = replicas === from ? [] : [{ atMs, from, to: replicas, reason }];
   const changes = [...stored.changes, ...added].slice(-CHANGES_KEPT);
   const scaling = { changes, ...(limit && { limit }) };
   return { kind: "scale-service", serviceId: service.id, replicas, scaling };
-}
-
-function lastingLimit(
-  stored: ScalingLimit | undefined,
-  { lastMs, limit, sinceMs }: LimitStreak,
-  nowMs: number,
-): ScalingLimit | undefined {
-  const lastedMs = (limit === undefined ? nowMs : lastMs) - sinceMs;
-  return lastedMs >= LIMIT_LASTS_MS ? limit : stored;
 }

@@ -174,7 +174,7 @@ export const SCALING_MUTANTS: readonly Mutant[] = [
   {
     name: "a service at its maximum is no problem",
     file: "manager/autoscaling/core/scaling-state.ts",
-    find: "lastedMs >= LIMIT_LASTS_MS",
+    find: "streak.lastMs - streak.sinceMs >= LIMIT_LASTS_MS",
     replace: "false",
     caughtBy: RULES,
   },

@@ -102,9 +102,8 @@ describe("down after minutes", () => {
     await site.run(0, 3 * MINUTE_MS - 10 * SECOND_MS);
     expect(site.changes).toEqual([]);
     expect(site.standing).toBe("replicas are removed once they have not been needed for 5m");
-    await site.run(0, 20 * MINUTE_MS);
-    expect(site.changes[0]?.to).toBeGreaterThanOrEqual(6);
-    expect(site.replicas).toBe(2);
+    await site.run(0, 4 * MINUTE_MS);
+    expect(steps(site)).toEqual(["10 to 9", "9 to 6", "6 to 5", "5 to 2"]);
     expect(site.standing).toBe("that is the minimum");
   });
 
@@ -303,6 +302,19 @@ describe("limits", () => {
     site.load.fullHosts.delete("n3");
     await site.run(10, 10 * SECOND_MS);
     expect(site.replicas).toBe(10);
+  });
+
+  test("measurements that are missing now and then are no limit, and hide none", async () => {
+    await using site = await settled({ target: "requests", max: 5 });
+    const causes = new Set<string | undefined>();
+    site.world.store.watch(() => causes.add(site.service.scaling?.limit?.cause));
+    for (const demand of [2, 2, 2, 2, 2, 10, 10, 10, 10, 10, 10]) {
+      await site.run(demand, 9 * SECOND_MS);
+      site.load.silentHosts.add("n2");
+      await site.run(demand, SECOND_MS);
+      site.load.silentHosts.clear();
+    }
+    expect([...causes]).toEqual([undefined, "maximum"]);
   });
 
   test("the maximum holds, and is a problem only if the load stays above it", async () => {
