@@ -49,12 +49,13 @@ export function createAttachments({
 export function networkStateHandler(
   network: HostNetwork,
   attachments: AttachmentReconciler | undefined,
-  router: Pick<Router, "drain" | "health"> | undefined,
+  router: Pick<Router, "drain" | "health" | "versions"> | undefined,
 ): NetworkReconciler {
   return {
     update: async (state, applied) => {
       await network.update(state, () => {
         router?.health.networksApplied();
+        void router?.versions.update();
         if (router) router.drain.follow(applied);
         else applied();
       });

@@ -100,6 +100,8 @@ export interface Endpoint {
 export interface RoutedTask {
   readonly serviceId: ServiceId;
   readonly revision: number;
+  /** An earlier revision whose containers are the same, as after a rollback. Absent up to release 0.4.0. */
+  readonly firstRevision?: number;
   /** `canary`: it gets only the requests that routers choose for canaries. */
   readonly pool: "main" | "canary";
 }
@@ -139,6 +141,11 @@ export interface IngressBackend {
   /** Address on the ingress network. */
   readonly address: string;
   readonly nodeId: NodeId;
+}
+
+/** Tasks of one version are the same to a visitor. */
+export function versionOf({ firstRevision, revision }: RoutedTask): number {
+  return firstRevision ?? revision;
 }
 
 export function isIpv6(address: string): boolean {

@@ -11,6 +11,8 @@ export interface RouteTable {
   readonly sequence: number;
   readonly routes: readonly ServedRoute[];
   readonly certificates: readonly ServedCertificate[];
+  /** Those that routes name. Absent if there are none. */
+  readonly maintenances?: readonly Maintenance[];
   /** Releases up to 0.3.0 do not send it. */
   readonly floating?: readonly FloatingGroup[];
   readonly hasAccessLog?: boolean;
@@ -34,11 +36,24 @@ export interface ServedRoute extends Pick<Route, "host" | "path"> {
   readonly accounts?: readonly Account[];
   /** Lines of a Caddyfile. */
   readonly directives?: string;
+  /** The time until a task begins its response. Absent: no limit. */
+  readonly timeoutMs?: number;
+  readonly maxBodyBytes?: number;
+  readonly maintenanceId?: string;
   /** Set while an update of the service holds. */
   readonly canary?: Pick<CanarySettings, "header" | "share"> & {
     /** The first one of the canaries. A leader before 0.4.0 leaves it out. */
     readonly revision?: number;
   };
+}
+
+export interface Maintenance {
+  readonly id: string;
+  /** HTML. Absent for the default page. */
+  readonly page?: string;
+  readonly retryAfterS: number;
+  /** The ranges of the clients that still reach the application. */
+  readonly allowed: readonly string[];
 }
 
 export interface Account {

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 
 import type { ServedRoute } from "../../shared/model/route-table.js";
+import { ROUNDS_MAX } from "../../worker/router/core/caddy-h2c.js";
 import { describeWithCaddy, served, startCaddy, startReplicas } from "./real-caddy.js";
 
 const SITE = "http://shop.test";
@@ -33,6 +34,24 @@ async function startSite(options = "", more: Partial<ServedRoute> = {}) {
     for (let at = 0; at < 2 * ADDRESSES.length; at++) await caddy.ask(SITE);
   };
   return { ...caddy, failed, tasks, warmUp };
+}
+
+/** Its task resets `/refused` with a protocol error, and ends the connection after `/last`. */
+async function startHttp2Site() {
+  let failures = 0;
+  const server = createServer().on("stream", (stream, { ":path": asked }) => {
+    stream.on("error", () => undefined);
+    if (asked === "/last") stream.session?.close();
+    if (asked === "/refused") {
+      failures++;
+      stream.close(constants.NGHTTP2_PROTOCOL_ERROR);
+    } else stream.resume().respond({}, { endStream: true });
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const caddy = await startCaddy();
+  await caddy.load({ routes: [served(`shop.test:${(server.address() as AddressInfo).port},h2c`)] });
+  return { ...caddy, failures: () => failures };
 }
 
 const KINDS: [string, string, Partial<ServedRoute>][] = [
@@ -97,6 +116,32 @@ describeWithCaddy("a request that was sent", () => {
       expect([(await caddy.ask(SITE + path)).status, failed]).toEqual([502, 2]);
     },
   );
+
+  test.each(["GET", "POST"])(
+    "does not loop as %s after a protocol error of h2c",
+    async (method) => {
+      const { ask, failures } = await startHttp2Site();
+      expect((await ask(SITE)).status).toBe(200);
+      expect((await ask(`${SITE}/refused`, { method })).status).toBe(502);
+      expect(failures()).toBeLessThanOrEqual(ROUNDS_MAX);
+      expect((await ask(SITE)).status).toBe(200);
+    },
+  );
+
+  test("does not loop after a protocol error of h2c if it has waited for its task", async () => {
+    const { ask, pools } = await startHttp2Site();
+    pools.main = [];
+    const answers = [ask(SITE, { method: "POST", body: "a" }), ask(`${SITE}/refused`)];
+    await sleep(1_000);
+    pools.main = ["127.0.0.1"];
+    expect((await Promise.all(answers)).map(({ status }) => status)).toEqual([200, 502]);
+  });
+
+  test("is not lost with h2c when its task ends the kept connections", async () => {
+    const { ask } = await startHttp2Site();
+    for (let count = 0; count < 20; count++)
+      expect((await ask(`${SITE}/last`, { method: "POST" })).status).toBe(200);
+  });
 });
 
 describeWithCaddy("a request that was not sent", () => {

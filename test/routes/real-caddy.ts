@@ -4,6 +4,7 @@ import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, request, type RequestListener } from "node:http";
 import { request as requestHttps, type RequestOptions } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -14,13 +15,19 @@ import { AUTHORITATIVE_ANSWER, decode, encode } from "dns-packet";
 import { beforeAll, expect, onTestFinished } from "vitest";
 
 import type { ServiceId } from "../../shared/model/ids.js";
-import type { RoutedTask } from "../../shared/model/node-networks.js";
+import type { Endpoint, NodeNetworks, RoutedTask } from "../../shared/model/node-networks.js";
 import { parseRoute } from "../../shared/model/route.js";
 import type { RouteTable, ServedRoute } from "../../shared/model/route-table.js";
 import { ADMIN_SOCKET, ROUTER_FOLDER } from "../../shared/model/router.js";
-import { ROUTER_RESOLVER } from "../../worker/network/dns/core/router-names.js";
+import { NameIndex } from "../../worker/network/dns/core/dns-answers.js";
+import {
+  ROUTER_RESOLVER,
+  versionSplits,
+  withRouterNames,
+} from "../../worker/network/dns/core/router-names.js";
 import { caddyConfig } from "../../worker/router/core/caddy-config.js";
 import type { DirectivesOf } from "../../worker/router/core/caddy-handlers.js";
+import { SPLIT_FILE_PREFIX, splitText } from "../../worker/router/core/caddy-versions.js";
 import { eventuallyPasses } from "../e2e/eventually.js";
 import { requestApi } from "../setup/api-client.js";
 import { condaObstacle } from "../setup/conda.mjs";
@@ -76,7 +83,10 @@ export async function startCaddy() {
   const pools: Pools = { main: ["127.0.0.1"], canary: ["127.0.0.1"] };
   /** The names of other versions. As in the router's DNS, an unknown one has the broadcast address. */
   const names = new Map<string, readonly string[]>();
+  let index: NameIndex | undefined;
   const resolver = await startResolver((name) => {
+    const answer = index?.answer("127.0.0.1", { name, type: "A" }, 0);
+    if (answer?.kind === "addresses") return answer.addresses;
     if (name.startsWith("other.")) return names.get(name) ?? ["255.255.255.255"];
     return pools[/^(preferred\.)?canary\./.test(name) ? "canary" : "main"];
   });
@@ -100,6 +110,14 @@ export async function startCaddy() {
     log: () => log,
     logged: (part: string) => waitFor(() => expect(log).toContain(part)),
     ask: (url: string, options?: Asking) => ask(address, url, options),
+    /** Replaces `pools` and `names` by the names and files that an agent derives from these tasks. */
+    async follow(endpoints: readonly Endpoint[]) {
+      const node = { networks: [{ endpoints }] } as unknown as NodeNetworks;
+      for (const [serviceId, split] of versionSplits(node.networks))
+        await writeFile(join(folder, SPLIT_FILE_PREFIX + serviceId), splitText(split));
+      const noNames = { listen: [], networks: [], clients: [] };
+      index = new NameIndex(withRouterNames(noNames, node, new Set()));
+    },
     async load(table: Partial<RouteTable>, { directivesOf, edit = String }: Loading = {}) {
       const empty = { routes: [], certificates: [], challengeSuffix: "", trustedProxies: [] };
       const whole = { sequence: 1, ...empty, ...table };

@@ -4,7 +4,7 @@
  */
 import { Wakeup } from "../../shared/async/wakeup.js";
 import type { TaskId } from "../../shared/model/ids.js";
-import type { Endpoint, OverlayNetwork } from "../../shared/model/node-networks.js";
+import { type Endpoint, type OverlayNetwork, versionOf } from "../../shared/model/node-networks.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Caddy } from "./caddy.js";
@@ -85,9 +85,12 @@ export class RequestDrain {
       if (untilMs <= nowMs) this.#assetsUntilMs.delete(taskId);
     for (const { routed, state, taskId } of this.#routed()) {
       if (state === "serving" || routed?.pool !== "main" || !this.#reached.has(taskId)) continue;
-      const siblings = serving.filter((other) => other.routed?.serviceId === routed.serviceId);
-      const isReplaced = siblings.every((other) => (other.routed?.revision ?? 0) > routed.revision);
-      if (siblings.length > 0 && isReplaced) this.#assetsUntilMs.set(taskId, nowMs + ASSETS_MS);
+      const siblings = serving
+        .flatMap((other) => other.routed ?? [])
+        .filter(({ serviceId }) => serviceId === routed.serviceId);
+      const isLast = siblings.every((sibling) => versionOf(sibling) !== versionOf(routed));
+      const isReplaced = siblings.some(({ revision }) => revision > routed.revision);
+      if (isLast && isReplaced) this.#assetsUntilMs.set(taskId, nowMs + ASSETS_MS);
     }
   }
 

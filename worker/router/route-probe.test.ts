@@ -77,6 +77,7 @@ test.each([
 test.each<[string, Partial<ServedRoute>]>([
   ["a password", { accounts: [] }],
   ["directives", { directives: "respond 401" }],
+  ["a maintenance page", { maintenanceId: "page" }],
   ["no certificate yet", { scheme: "https" }],
 ])("a route with %s is tried at a task", async (_name, more) => {
   const seen: string[] = [];

@@ -1,6 +1,6 @@
 /**
  * Tries a route from this host, without DNS: one GET request to the local router. Where that would not
- * reach the application, as behind a password, the request goes to a task on the router's path.
+ * reach the application, as behind a password or during maintenance, the request goes to a task on the router's path.
  */
 import { get as getHttp, type OutgoingHttpHeaders } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
@@ -85,8 +85,10 @@ export async function probeRoute(
 }
 
 /** Directives may answer by themselves, or turn away this host's address. */
-function isOpen({ accounts, certificateId, directives, scheme }: ServedRoute): boolean {
+function isOpen(route: ServedRoute): boolean {
+  const { accounts, certificateId, directives, maintenanceId, scheme } = route;
   return (
+    maintenanceId === undefined &&
     accounts === undefined &&
     directives === undefined &&
     (scheme === "http" || certificateId !== undefined)

@@ -28,6 +28,7 @@ import { RouterHealth, type RouterHealthOptions } from "./router-health.js";
 import { RouterPorts } from "./router-ports.js";
 import { taskFolder, tasksWithFolder } from "./task-folders.js";
 import { TrafficMeter } from "./traffic-meter.js";
+import { VersionFiles } from "./version-files.js";
 
 export interface RouterOptions extends Pick<
   RouterHealthOptions,
@@ -50,6 +51,7 @@ export class Router {
   readonly traffic: TrafficMeter;
   readonly drain: RequestDrain;
   readonly health: RouterHealth;
+  readonly versions: VersionFiles;
   readonly #options: RouterOptions;
   readonly #ports: RouterPorts;
   readonly #prefix: string;
@@ -76,6 +78,8 @@ export class Router {
     this.#prefix = `skep.router.${options.nodeId}.`;
     const caddies = (): Caddy[] => [...this.#caddies.values(), ...this.#stopping.values()];
     this.drain = new RequestDrain({ ...options, caddies });
+    const folders = (): string[] => [...this.#caddies.keys()].map((id) => this.#folderOf(id));
+    this.versions = new VersionFiles({ ...options, folders });
     this.health = new RouterHealth({
       ...options,
       caddies: this.#caddies,
@@ -157,6 +161,7 @@ export class Router {
     if (this.#caddies.get(taskId)?.pid === pid) return;
     this.#caddies.set(taskId, new Caddy({ folder, pid }, this.#ports));
     await this.health.caddiesChanged();
+    await this.versions.update();
     this.#serveAfter(0);
   }
 

@@ -2,6 +2,7 @@
  * Keeps a visitor with one version while canaries have a share, and with one task on a sticky route.
  * The cookies hold all the state, so every router decides alike.
  */
+import type { ServiceId } from "../../../shared/model/ids.js";
 import { longestPathFirst } from "../../../shared/model/route.js";
 import type { ServedRoute } from "../../../shared/model/route-table.js";
 import type { Json } from "./caddy-responses.js";
@@ -9,6 +10,8 @@ import type { Json } from "./caddy-responses.js";
 const REPLICA_COOKIE = "skep-replica";
 /** Each visitor is in a random bucket, and the canaries have the lowest ones. */
 const BUCKETS = 0x10000;
+/** A part of a regular expression. */
+export const BUCKET = "(?P<bucket>[0-9a-f]{4})";
 
 /** A shared cache would give one visitor's cookie, or a canary's page, to all. */
 const PRIVATE = {
@@ -90,19 +93,15 @@ export function choosePool(route: ServedRoute, canary: Canary): Json {
  * bucket, a changed share moves as few as possible. With the pool, it moves them only at their next page.
  */
 function byCookie({ scheme, serviceId }: ServedRoute, { revision = 0, share = 0 }: Canary): Json {
-  const name = `skep-canary-${serviceId}`;
+  const name = canaryCookie(serviceId);
   const sent = `{http.request.cookie.${name}}`;
   const [bucket, formerPool] = ["{http.regexp.visitor.bucket}", "{http.regexp.visitor.pool}"];
-  const digits = "(?P<bucket>[0-9a-f]{4})";
   const read = (source: string, pattern: string): Json => ({
     vars_regexp: { [source]: { name: "visitor", pattern } },
   });
-  const bound = Math.floor((share / 100) * BUCKETS)
-    .toString(16)
-    .padStart(4, "0");
+  const bound = bucketBound(share / 100);
   const value = `${revision}.${bucket}.${CHOSEN_POOL}`;
-  const sites = scheme === "https" ? "Secure; SameSite=None" : "SameSite=Lax";
-  const add = { ...PRIVATE.add, "Set-Cookie": [`${name}=${value}; Path=/; HttpOnly; ${sites}`] };
+  const add = { ...PRIVATE.add, "Set-Cookie": [`${name}=${value}; ${cookieAttributes(scheme)}`] };
   const withinPage = {
     header: { "Sec-Fetch-Dest": ["*"] },
     not: [{ header: { "Sec-Fetch-Dest": ["document"] } }, { vars: { [formerPool]: [""] } }],
@@ -112,8 +111,8 @@ function byCookie({ scheme, serviceId }: ServedRoute, { revision = 0, share = 0 
     {
       // The first that matches gives the bucket. The id of a request is random.
       match: [
-        read(sent, `^${revision}\\.${digits}\\.(?P<pool>main|canary)$`),
-        read("{http.request.uuid}", `^${digits}`),
+        read(sent, `^${revision}\\.${BUCKET}\\.(?P<pool>main|canary)$`),
+        read("{http.request.uuid}", `^${BUCKET}`),
       ],
       handle: [onResponse({ require: isPage, add: { Vary: ["Cookie"] } })],
     },
@@ -130,10 +129,25 @@ function byCookie({ scheme, serviceId }: ServedRoute, { revision = 0, share = 0 
   return { handler: "subroute", routes };
 }
 
+export function canaryCookie(serviceId: ServiceId): string {
+  return `skep-canary-${serviceId}`;
+}
+
+/** The buckets below the result are this share of all. @param share less than 1 */
+export function bucketBound(share: number): string {
+  return Math.floor(share * BUCKETS)
+    .toString(16)
+    .padStart(4, "0");
+}
+
+export function cookieAttributes(scheme: ServedRoute["scheme"]): string {
+  return `Path=/; HttpOnly; ${scheme === "https" ? "Secure; SameSite=None" : "SameSite=Lax"}`;
+}
+
 function setPool(pool: string): Json {
   return { handler: "vars", pool };
 }
 
-function onResponse(changes: Json): Json {
+export function onResponse(changes: Json): Json {
   return { handler: "headers", response: { deferred: true, ...changes } };
 }

@@ -5,17 +5,19 @@
  */
 import { otherVersionName } from "../../network/dns/core/router-names.js";
 import { ASSET_DESTINATIONS } from "./caddy-affinity.js";
+import { LOG_ERROR_RESPONSE } from "./caddy-logging.js";
 import {
-  portVariables,
   REPEATABLE,
   reverseProxy,
+  sharedName,
+  sharedUpstreams,
   type Upstreams,
-  variablePorts,
+  upstreamVariables,
 } from "./caddy-proxy.js";
 import type { Json } from "./caddy-responses.js";
 
 /** Browsers name the purpose of a request only over HTTPS, and a CDN may not pass it on. */
-const ASSET_PATH = "(?i)\\.(m?js|css|map|wasm|woff2?|[ot]tf|svg|png|jpe?g|gif|webp|avif)$";
+export const ASSET_PATH = "(?i)\\.(m?js|css|map|wasm|woff2?|[ot]tf|svg|png|jpe?g|gif|webp|avif)$";
 /** The first page of a new version must not meet a cached answer that there is no other version. */
 const REFRESH_MS = 1;
 /** Some tasks of the former version may have just stopped. */
@@ -23,11 +25,16 @@ const RETRIES = 8;
 
 const KEEP_RESPONSE: Json = { handle: [{ handler: "copy_response" }] };
 
+/** Settings of a proxy. */
+export function onNotFound(routes: readonly Json[]): Json {
+  return { handle_response: [{ match: { status_code: [404] }, routes }, LOG_ERROR_RESPONSE] };
+}
+
 /** The routes for a response with the status 404. They call the route of `otherVersionRoute`. */
 export function tryOtherVersion(upstreams: Upstreams): Json[] {
-  const tasks = otherVersionName("{http.reverse_proxy.upstream.host}");
+  const name = otherVersionName("{http.reverse_proxy.upstream.host}");
   const handle = [
-    { handler: "vars", other_tasks: tasks, ...portVariables(upstreams) },
+    { handler: "vars", ...upstreamVariables({ ...upstreams, name }) },
     { handler: "invoke", name: routeName(upstreams) },
   ];
   return [{ handle }];
@@ -35,10 +42,14 @@ export function tryOtherVersion(upstreams: Upstreams): Json[] {
 
 /** The visitor gets the first response unless the other version has the asset. Similar routes share this one. */
 export function otherVersionRoute(like: Upstreams): [name: string, route: Json] {
-  const upstreams = { ...like, name: "{http.vars.other_tasks}", ports: variablePorts(like) };
   const attempt = {
-    ...reverseProxy(upstreams, { enabled: false }, REFRESH_MS),
-    load_balancing: { retries: RETRIES, selection_policy: { policy: "round_robin" } },
+    ...reverseProxy(sharedUpstreams(like), { refreshMs: REFRESH_MS }),
+    load_balancing: {
+      retries: RETRIES,
+      selection_policy: { policy: "round_robin" },
+      // A request that was sent is not repeated.
+      retry_match: [{ not: [{}] }],
+    },
     handle_response: [
       { match: { status_code: [4, 5] }, routes: [{ handle: [{ handler: "error" }] }] },
     ],
@@ -56,6 +67,6 @@ export function otherVersionRoute(like: Upstreams): [name: string, route: Json] 
   return [routeName(like), { handle: [{ handler: "subroute", routes }] }];
 }
 
-function routeName({ ports, protocol }: Upstreams): string {
-  return `other version ${protocol} ${ports.length}`;
+function routeName(upstreams: Upstreams): string {
+  return sharedName("other version", { ...upstreams, cookie: undefined });
 }

@@ -10,6 +10,7 @@ import { ERROR_PAGES } from "./caddy-errors.js";
 import { type DirectivesOf, DROP_FINAL_DOT, namedRoutes, servedRoute } from "./caddy-handlers.js";
 import { challenge, placeholderFor, securedOverHttp } from "./caddy-https.js";
 import { logAccess, logFailure, logging, SERVER_LOGS } from "./caddy-logging.js";
+import { maintenanceRoutes } from "./caddy-maintenance.js";
 import { COUNT_STREAMS_APART } from "./caddy-proxy.js";
 import { answer, type Json } from "./caddy-responses.js";
 
@@ -97,7 +98,7 @@ function server(port: number, table: RouteTable, routes: Json[]): Json {
       ...routes,
       { handle: [answer(404, "No route leads here.")] },
     ],
-    named_routes: namedRoutes(withReplicaCookies(all)),
+    named_routes: { ...namedRoutes(withReplicaCookies(all)), ...maintenanceRoutes(table) },
     errors: { routes: [logFailure(table), ...ERROR_PAGES] },
     ...(trustedProxies.length > 0 && {
       trusted_proxies: { source: "static", ranges: trustedProxies },

@@ -4,15 +4,6 @@ import type { Json } from "./caddy-responses.js";
 const STATUS = "{http.error.status_code}";
 const TITLE = `${STATUS} {http.error.status_text}`;
 const ADVICE = "This site is not available at the moment. Please try again later.";
-const PAGE = `<!doctype html>
-<html lang="en">
-<meta name="viewport" content="width=device-width">
-<meta name="color-scheme" content="light dark">
-<title>${TITLE}</title>
-<body style="font-family: sans-serif; margin: 20vh 1em; text-align: center">
-<h1>${TITLE}</h1>
-<p>${ADVICE}</p>
-`;
 
 export const SERVER_ERROR = { vars_regexp: { [STATUS]: { pattern: "^5" } } };
 /** Clients of gRPC derive their code from the status, and would read a body as a message. */
@@ -22,7 +13,7 @@ const GETS_PAGE = { ...SERVER_ERROR, not: [{ protocol: "grpc" }] };
 export const ERROR_PAGES: readonly Json[] = [
   {
     match: [{ ...GETS_PAGE, header: { Accept: ["*text/html*"] } }],
-    handle: [page("html", PAGE)],
+    handle: [page("html", noticePage(TITLE, ADVICE))],
   },
   { match: [GETS_PAGE], handle: [page("plain", `${TITLE}\n${ADVICE}\n`)] },
 ];
@@ -36,6 +27,18 @@ export const RETHROW: Json = {
 export function onError(tried: readonly Json[], match: Json, handle: readonly Json[]): Json {
   const errors = { routes: [{ match: [match], handle }, RETHROW] };
   return { handler: "subroute", routes: [{ handle: tried }], errors };
+}
+
+export function noticePage(title: string, advice: string): string {
+  return `<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<meta name="color-scheme" content="light dark">
+<title>${title}</title>
+<body style="font-family: sans-serif; margin: 20vh 1em; text-align: center">
+<h1>${title}</h1>
+<p>${advice}</p>
+`;
 }
 
 /** It keeps the error's status, and drops the cookies that name the tasks that have failed. */

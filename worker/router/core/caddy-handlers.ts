@@ -10,10 +10,21 @@ import {
   type RouteWithCookie,
   splitsVisitors,
 } from "./caddy-affinity.js";
-import { otherVersionRoute, tryOtherVersion } from "./caddy-assets.js";
-import { LOG_ERROR_RESPONSE, LOG_FAILED_CLIENT, logRoute } from "./caddy-logging.js";
-import { proxy, retry, retryRoute, type Upstreams } from "./caddy-proxy.js";
+import { onNotFound, otherVersionRoute, tryOtherVersion } from "./caddy-assets.js";
+import { COUNT_ATTEMPT_ROUNDS } from "./caddy-h2c.js";
+import { bodyLimitRoute, limitBody } from "./caddy-limits.js";
+import { LOG_FAILED_CLIENT, logRoute } from "./caddy-logging.js";
+import { showMaintenance } from "./caddy-maintenance.js";
+import {
+  EVENT_STREAM,
+  proxy,
+  retry,
+  retryRoute,
+  sharedName,
+  type Upstreams,
+} from "./caddy-proxy.js";
 import { answer, type Json, redirect } from "./caddy-responses.js";
+import { duringUpdate, versionRoutes } from "./caddy-versions.js";
 
 /** The handler that runs a route's own directives; undefined if Caddy has refused them. */
 export type DirectivesOf = (route: ServedRoute) => Json | undefined;
@@ -30,29 +41,44 @@ export const DROP_FINAL_DOT: Json = {
 };
 
 export function servedRoute(route: RouteWithCookie, directivesOf: DirectivesOf): Json {
-  const { host, path } = route;
+  const { host, maintenanceId, path } = route;
   return {
     match: [{ host: [host], ...(path !== "" && { path: [path, `${path}/*`] }) }],
-    handle: [logRoute(route), ...handlers(route, directivesOf)],
+    handle: [
+      ...(maintenanceId === undefined ? [] : [showMaintenance(maintenanceId)]),
+      logRoute(route),
+      ...handlers(route, directivesOf),
+    ],
   };
 }
 
 /** The routes that the handlers of `servedRoute` invoke. */
 export function namedRoutes(routes: readonly RouteWithCookie[]): Json {
-  const named = routes.flatMap((route): [string, Json][] => {
-    const { canary, target } = route;
-    if (target.kind !== "tasks") return [];
-    const own = retryRoute(upstreamsOf(route, target));
-    if (canary === undefined) return [own, otherVersionRoute(upstreamsOf(route, target))];
-    const choice = { handle: [choosePool(route, canary)] };
-    return [own, retryRoute(canariesOf(route, target)), [choiceName(route), choice]];
-  });
+  const named = new Map<string, Json>();
+  const kinds = new Set<string>();
+  const add = (...entries: (readonly [name: string, route: Json])[]): void => {
+    for (const [name, route] of entries) named.set(name, route);
+  };
+  for (const route of routes) {
+    const { canary, maxBodyBytes, target } = route;
+    if (maxBodyBytes !== undefined) add(bodyLimitRoute(maxBodyBytes));
+    if (target.kind !== "tasks") continue;
+    if (canary !== undefined) add([choiceName(route), { handle: [choosePool(route, canary)] }]);
+    const own = upstreamsOf(route, target);
+    for (const upstreams of [own, withoutTimeout(own)]) {
+      if (canary !== undefined) add(retryRoute(canariesOf(route, upstreams)));
+      if (kinds.has(sharedName("", upstreams))) continue;
+      kinds.add(sharedName("", upstreams));
+      add(retryRoute(upstreams), otherVersionRoute(upstreams));
+      if (upstreams.cookie === undefined) add(...versionRoutes(upstreams));
+    }
+  }
   return Object.fromEntries(named);
 }
 
 /** Directives may be rules of access, so a route is closed without them. */
 function handlers(route: RouteWithCookie, directivesOf: DirectivesOf): Json[] {
-  const { accounts, directives, path, target } = route;
+  const { accounts, directives, maxBodyBytes, path, target } = route;
   const own = directives === undefined ? undefined : directivesOf(route);
   if (target.kind === "closed" || (directives !== undefined && own === undefined))
     return [LOG_FAILED_CLIENT, answer(503, "The configuration of this route has an error.")];
@@ -60,6 +86,7 @@ function handlers(route: RouteWithCookie, directivesOf: DirectivesOf): Json[] {
   const http_basic = { accounts, hash: { algorithm: "bcrypt" }, hash_cache: {} };
   return [
     ...(accounts === undefined ? [] : [{ handler: "authentication", providers: { http_basic } }]),
+    ...(maxBodyBytes === undefined ? [] : [limitBody(maxBodyBytes)]),
     ...(own === undefined ? [] : [own]),
     ...(isStripped ? [strip(path)] : []),
     ...(target.kind === "redirect"
@@ -87,25 +114,41 @@ function forwardedHeaders({ path }: ServedRoute, { prefix }: Tasks): Json {
 }
 
 function toTasks(route: RouteWithCookie, target: Tasks): Json[] {
-  const { canary, replicaCookie } = route;
+  const { canary, replicaCookie, timeoutMs } = route;
   const upstreams = upstreamsOf(route, target);
-  const sticky = replicaCookie === undefined ? [] : [PROTECT_REPLICA_COOKIE];
-  if (canary === undefined)
-    return [...sticky, proxy(upstreams, onNotFound(tryOtherVersion(upstreams)))];
-  // An asset that the stable tasks lack may belong to a page of the canaries.
+  const before = [
+    ...(target.protocol === "h2c" ? [COUNT_ATTEMPT_ROUNDS] : []),
+    ...(canary === undefined ? [] : [{ handler: "invoke", name: choiceName(route) }]),
+    ...(replicaCookie === undefined ? [] : [PROTECT_REPLICA_COOKIE]),
+  ];
+  if (timeoutMs === undefined) return [...before, proxyOf(route, upstreams)];
+  // Many servers begin the response of a stream only with its first message.
   const routes = [
-    { match: [ASSET_WITHOUT_COOKIE], handle: retry(canariesOf(route, target)) },
-    { handle: [{ handler: "copy_response" }] },
+    {
+      match: [EVENT_STREAM, { protocol: "grpc" }],
+      handle: [proxyOf(route, withoutTimeout(upstreams))],
+    },
+    { handle: [proxyOf(route, upstreams)] },
   ];
-  return [
-    { handler: "invoke", name: choiceName(route) },
-    ...sticky,
-    proxy(upstreams, splitsVisitors(canary) ? onNotFound(routes) : {}),
-  ];
+  return [...before, { handler: "subroute", routes }];
 }
 
-function onNotFound(routes: readonly Json[]): Json {
-  return { handle_response: [{ match: { status_code: [404] }, routes }, LOG_ERROR_RESPONSE] };
+function proxyOf(route: ServedRoute, upstreams: Upstreams): Json {
+  const { canary } = route;
+  // A sticky visitor stays with a replica, and so with its version.
+  const onFailure = upstreams.cookie === undefined ? [duringUpdate(route, upstreams)] : [];
+  if (canary === undefined)
+    return proxy(upstreams, onNotFound(tryOtherVersion(upstreams)), onFailure);
+  // An asset that the stable tasks lack may belong to a page of the canaries.
+  const routes = [
+    { match: [ASSET_WITHOUT_COOKIE], handle: retry(canariesOf(route, upstreams)) },
+    { handle: [{ handler: "copy_response" }] },
+  ];
+  return proxy(upstreams, splitsVisitors(canary) ? onNotFound(routes) : {}, onFailure);
+}
+
+function withoutTimeout(upstreams: Upstreams): Upstreams {
+  return { ...upstreams, timeoutMs: undefined };
 }
 
 function choiceName({ scheme, serviceId }: ServedRoute): string {
@@ -113,14 +156,13 @@ function choiceName({ scheme, serviceId }: ServedRoute): string {
 }
 
 function upstreamsOf(route: RouteWithCookie, { port, protocol }: Tasks): Upstreams {
-  const { canary, formerPorts = [], replicaCookie: cookie, serviceId } = route;
+  const { canary, formerPorts = [], replicaCookie: cookie, serviceId, timeoutMs } = route;
   const name = poolName(serviceId, canary === undefined ? "main" : CHOSEN_POOL);
-  return { name, ports: [port, ...formerPorts].map(String), protocol, cookie };
+  return { name, ports: [port, ...formerPorts].map(String), protocol, cookie, timeoutMs };
 }
 
-function canariesOf(route: ServedRoute, target: Tasks): Upstreams {
-  const { ports, protocol } = upstreamsOf(route, target);
-  return { name: poolName(route.serviceId, "canary"), ports, protocol };
+function canariesOf({ serviceId }: ServedRoute, upstreams: Upstreams): Upstreams {
+  return { ...upstreams, name: poolName(serviceId, "canary"), cookie: undefined };
 }
 
 /**

@@ -8,6 +8,15 @@
 import { DAY_MS } from "../../../shared/core/time.js";
 import { preferredName, ROUTER_RESOLVER } from "../../network/dns/core/router-names.js";
 import { onError, RETHROW } from "./caddy-errors.js";
+import {
+  countRounds,
+  KEPT_CONNECTIONS_MAX,
+  limitedRounds,
+  RESET_ROUNDS,
+  type RoundCounter,
+  ROUNDS_MAX,
+  TOO_MANY_ROUNDS,
+} from "./caddy-h2c.js";
 import { LOG_ERROR_RESPONSE } from "./caddy-logging.js";
 import type { Json } from "./caddy-responses.js";
 
@@ -16,6 +25,8 @@ export const REFRESH_MS = 250;
 
 /** With two ports, each attempt has an even chance. */
 const RETRIES_AFTER_RELOAD = 30;
+/** This outlasts the detection of a lost host. */
+const WAIT_MS = 5_000;
 
 export interface Upstreams {
   /** In the router's DNS. */
@@ -25,6 +36,8 @@ export interface Upstreams {
   readonly protocol: "http" | "h2c";
   /** The name of the cookie that keeps a visitor with one task. */
   readonly cookie?: string | undefined;
+  /** The time from the end of a request until its response begins. */
+  readonly timeoutMs?: number | undefined;
 }
 
 const failedWith = (pattern: string): Json => ({
@@ -32,6 +45,8 @@ const failedWith = (pattern: string): Json => ({
 });
 const UNSENT = failedWith("^dial |^no upstreams available$");
 const REFUSED = failedWith("^dial .*connection refused$");
+/** The task may still be working on the request, or has had it several times. */
+const GIVEN_UP = failedWith(`timeout awaiting response headers|${TOO_MANY_ROUNDS}`);
 /** A body can be read only once. */
 export const REPEATABLE = {
   method: ["GET", "HEAD"],
@@ -41,96 +56,137 @@ export const REPEATABLE = {
 /** One nanosecond. Without a duration, Caddy closes the request's body when a connection fails. */
 const ONCE = { try_duration: 1 };
 
+export const EVENT_STREAM: Json = { header: { Accept: ["text/event-stream*"] } };
+
 /**
  * Caddy counts the requests under way by the text of a task's address. A task with many open streams is not
  * busy, and a new one without any must not get all requests. So streams have a zero in front of the port.
  */
 export const COUNT_STREAMS_APART: Json = {
-  match: [{ header: { Upgrade: ["*"] } }, { header: { Accept: ["text/event-stream"] } }],
+  match: [{ header: { Upgrade: ["*"] } }, EVENT_STREAM],
   handle: [{ handler: "vars", stream: "0" }],
 };
 
-/** @param more settings of the first attempt */
-export function proxy(upstreams: Upstreams, more: Json = {}): Json {
-  const { cookie, name, ports } = upstreams;
-  const preferred = {
-    ...upstreams,
-    name: preferredName(name),
-    ports: ports.map((port) => `{http.vars.stream}${port}`),
-  };
-  // A port that a task refuses has no requests under way.
-  const policy = ports.length === 1 ? "least_conn" : "random";
-  const first = {
-    // Servers close idle connections after 2 s or more, and a request that meets that moment is lost.
-    // A sticky visitor's cookie stands for the text of an address, and the visitor stays with a slow task.
-    ...reverseProxy(cookie === undefined ? preferred : upstreams, { idle_timeout: "1500ms" }),
-    load_balancing: { ...ONCE, selection_policy: selection(upstreams, policy) },
-    // Failures are only noted for the second attempt: no request may take a task out of service.
-    health_checks: { passive: { fail_duration: "1s", max_fails: 1e9 } },
-    ...more,
-  };
-  const errors = { routes: [{ handle: retry(upstreams) }] };
-  return { handler: "subroute", routes: [{ handle: [first] }], errors };
+/**
+ * @param more settings of the first attempt
+ * @param onFailure routes that take precedence over the later attempts
+ */
+export function proxy(upstreams: Upstreams, more: Json, onFailure: readonly Json[] = []): Json {
+  const { cookie, name } = upstreams;
+  // A sticky visitor's cookie stands for the text of an address, and the visitor stays with a slow task.
+  const first = cookie === undefined ? countedApart(preferredName(name), upstreams) : upstreams;
+  return withRetry({ ...firstAttempt(first), ...more }, upstreams, onFailure);
+}
+
+/** Tries the tasks of one version. Only after their failure does the request go to any version. */
+export function versionProxy(name: string, upstreams: Upstreams, more: Json): Json {
+  const first = countedApart(name, upstreams);
+  if (upstreams.ports.length === 1)
+    return withRetry({ ...firstAttempt(first), ...more }, upstreams);
+  // The version has only one of the ports.
+  const attempts = laterAttempts(first, { retries: RETRIES_AFTER_RELOAD });
+  return withRetry({ ...attempts, ...more }, upstreams);
 }
 
 /** Calls the route of `retryRoute`. */
 export function retry(upstreams: Upstreams): Json[] {
   return [
-    { handler: "vars", tasks: upstreams.name, ...portVariables(upstreams) },
-    { handler: "invoke", name: retryName(upstreams) },
+    { handler: "vars", ...upstreamVariables(upstreams) },
+    { handler: "invoke", name: sharedName("retry", upstreams) },
   ];
 }
 
 /** The later attempts. Similar routes share them, because proxies take most of the time of a reload. */
 export function retryRoute(like: Upstreams): [name: string, route: Json] {
-  const { cookie } = like;
-  const ports = variablePorts(like);
-  const attempts = (limits: Json): Json => ({
-    ...reverseProxy({ ...like, name: "{http.vars.tasks}", ports }, { enabled: false }),
-    // `retry_match` chooses the requests that are repeated although they were sent: none.
-    load_balancing: {
-      ...limits,
-      selection_policy: selection(like, "random"),
-      retry_match: [{ not: [{}] }],
-    },
-  });
+  const upstreams = sharedUpstreams(like);
+  const { cookie, ports, protocol } = upstreams;
   // It avoids the task that has failed, unless the visitor belongs there.
   const second = {
-    ...attempts(ONCE),
+    ...laterAttempts(upstreams, ONCE),
     ...(cookie === undefined && { health_checks: { passive: { max_fails: 1 } } }),
   };
-  // This outlasts the detection of a lost host.
-  const waiting = attempts({ try_duration: "5s", try_interval: pauseOf(like) });
+  const pauseMs = pauseMsOf(like);
+  const rounds = WAIT_MS / pauseMs + RETRIES_AFTER_RELOAD + ROUNDS_MAX;
+  const pauses = { try_duration: `${WAIT_MS}ms`, try_interval: `${pauseMs}ms` };
+  const waiting = laterAttempts(upstreams, pauses, "waiting");
   // A reload fails the requests that pause between two attempts, as many do while a route has several ports.
-  const unpaused = attempts({ retries: RETRIES_AFTER_RELOAD });
+  const unpaused = laterAttempts(upstreams, { retries: RETRIES_AFTER_RELOAD }, "waiting");
   const rest = [
     ...(cookie === undefined ? [] : [withoutCookie(cookie)]),
+    ...(protocol === "h2c" ? [countRounds("waiting", rounds)] : []),
     ports.length === 1 ? waiting : onError([waiting], REFUSED, [unpaused]),
   ];
   const routes = [
-    { match: [UNSENT, REPEATABLE], handle: [onError([second], UNSENT, rest)] },
+    {
+      match: [UNSENT, { ...REPEATABLE, not: [GIVEN_UP] }],
+      handle: [onError([second], UNSENT, rest)],
+    },
     RETHROW,
   ];
-  return [retryName(like), { handle: [{ handler: "subroute", routes }] }];
+  return [sharedName("retry", like), { handle: [{ handler: "subroute", routes }] }];
 }
 
-/** Passes the ports to a shared route, which reads them with `variablePorts`. */
-export function portVariables({ ports }: Upstreams): Json {
-  return Object.fromEntries(ports.map((port, at) => [`port${at}`, port]));
+/** Passes the upstreams to a shared route, which reads them with `sharedUpstreams`. */
+export function upstreamVariables({ name, ports, protocol }: Upstreams): Json {
+  return {
+    tasks: name,
+    ...Object.fromEntries(ports.map((port, index) => [`port${index}`, port])),
+    ...(protocol === "h2c" && RESET_ROUNDS),
+  };
 }
 
-export function variablePorts({ ports }: Upstreams): string[] {
-  return ports.map((_, at) => `{http.vars.port${at}}`);
+export function sharedUpstreams(like: Upstreams): Upstreams {
+  const ports = like.ports.map((_, index) => `{http.vars.port${index}}`);
+  return { ...like, name: "{http.vars.tasks}", ports };
 }
 
-function retryName({ cookie = "any", ports, protocol }: Upstreams): string {
-  return `retry ${protocol} ${ports.length} ${cookie}`;
+/** It has all that variables cannot pass. */
+export function sharedName(purpose: string, upstreams: Upstreams): string {
+  const { cookie = "any", ports, protocol, timeoutMs = 0 } = upstreams;
+  return `${purpose} ${protocol} ${ports.length} ${cookie} ${timeoutMs}`;
+}
+
+function countedApart(name: string, upstreams: Upstreams): Upstreams {
+  return { ...upstreams, name, ports: upstreams.ports.map((port) => `{http.vars.stream}${port}`) };
+}
+
+function firstAttempt(upstreams: Upstreams): Json {
+  // A port that a task refuses has no requests under way.
+  const policy = upstreams.ports.length === 1 ? "least_conn" : "random";
+  const keepAlive = {
+    // Servers close idle connections after 2 s or more, and a request that meets that moment is lost.
+    idle_timeout: "1500ms",
+    ...(upstreams.protocol === "h2c" && { max_idle_conns: KEPT_CONNECTIONS_MAX }),
+  };
+  return {
+    ...reverseProxy(upstreams, { keepAlive }),
+    load_balancing: { ...ONCE, selection_policy: selection(upstreams, policy) },
+    // Failures are only noted for the second attempt: no request may take a task out of service.
+    health_checks: { passive: { fail_duration: "1s", max_fails: 1e9 } },
+  };
+}
+
+function laterAttempts(upstreams: Upstreams, limits: Json, rounds?: RoundCounter): Json {
+  return {
+    ...reverseProxy(upstreams, { rounds }),
+    // `retry_match` chooses the requests that are repeated although they were sent: none.
+    load_balancing: {
+      ...limits,
+      selection_policy: selection(upstreams, "random"),
+      retry_match: [{ not: [{}] }],
+    },
+  };
+}
+
+function withRetry(first: Json, upstreams: Upstreams, onFailure: readonly Json[] = []): Json {
+  const errors = { routes: [...onFailure, { handle: retry(upstreams) }] };
+  return { handler: "subroute", routes: [{ handle: [first] }], errors };
 }
 
 /** Each attempt adds a cookie to the response, and proxies in front limit the size of headers. */
-function pauseOf({ cookie, ports }: Upstreams): string {
-  if (cookie !== undefined) return "250ms";
-  return ports.length === 1 ? "100ms" : "10ms";
+function pauseMsOf({ cookie, ports }: Upstreams): number {
+  if (cookie !== undefined) return 250;
+  return ports.length === 1 ? 100 : 10;
 }
 
 function selection({ cookie }: Upstreams, policy: "least_conn" | "random"): Json {
@@ -144,10 +200,16 @@ function withoutCookie(name: string): Json {
   return { handler: "headers", request: { replace: { Cookie } } };
 }
 
+interface Connections {
+  /** By default, each request has a new connection. */
+  readonly keepAlive?: Json;
+  readonly refreshMs?: number;
+  readonly rounds?: RoundCounter | undefined;
+}
+
 export function reverseProxy(
-  { name, ports, protocol }: Upstreams,
-  keep_alive: Json,
-  refreshMs = REFRESH_MS,
+  { name, ports, protocol, timeoutMs }: Upstreams,
+  { keepAlive = { enabled: false }, refreshMs = REFRESH_MS, rounds = "attempt" }: Connections,
 ): Json {
   const sources = ports.map((port) => ({
     source: "a",
@@ -164,8 +226,9 @@ export function reverseProxy(
     transport: {
       protocol: "http",
       dial_timeout: "1s",
-      keep_alive,
-      ...(protocol === "h2c" && { versions: ["h2c", "2"] }),
+      keep_alive: keepAlive,
+      ...(timeoutMs !== undefined && { response_header_timeout: `${timeoutMs}ms` }),
+      ...(protocol === "h2c" && { versions: ["h2c", "2"], ...limitedRounds(rounds) }),
     },
     // Otherwise a reload closes all WebSockets.
     stream_close_delay: `${365 * DAY_MS}ms`,

@@ -5,7 +5,11 @@
  */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import type { Endpoint, OverlayNetwork } from "../../../shared/model/node-networks.js";
+import {
+  type Endpoint,
+  type OverlayNetwork,
+  versionOf,
+} from "../../../shared/model/node-networks.js";
 
 export interface AnsweredRequest {
   /** The address of the task. */
@@ -47,7 +51,7 @@ type Networks = readonly Pick<OverlayNetwork, "endpoints">[];
 export class SlowTasks {
   #networks: Networks | undefined;
   #byAddress = new Map<string, TimedTask>();
-  /** The serving tasks of each revision of each service. */
+  /** The serving tasks of each version of each service. */
   #groups: TimedTask[][] = [];
   #slow: ReadonlySet<TaskId> = new Set();
 
@@ -85,7 +89,7 @@ export class SlowTasks {
 /** Versions are not compared, because a bad release must show its errors to the canaries' verdict and to the watch. */
 function groupOf({ routed, state }: Endpoint): string | undefined {
   if (routed === undefined || state !== "serving") return undefined;
-  return `${routed.serviceId} ${routed.revision}`;
+  return `${routed.serviceId} ${versionOf(routed)}`;
 }
 
 function slowestOf(group: readonly TimedTask[], avoided: ReadonlySet<TaskId>): TaskId[] {

@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
 
 import type { Network } from "../../../../shared/model/network.js";
+import { versionOf } from "../../../../shared/model/node-networks.js";
 import { sampleService, sampleTask } from "../../../../test/samples/objects.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { routedTasks } from "./routed-tasks.js";
 import { endpointsOfService } from "./service-endpoints.js";
 
 const NETWORKS = ["front", "back"].map((id) => ({ id, spec: { Name: id } }) as Network);
@@ -31,6 +33,7 @@ function pools(
       update: state,
     }),
     revision: () => ({ ...revision, rollbackOf: state.rollbackOf }),
+    revisions: () => [revision],
     node: () => undefined,
     network: (id: string) => NETWORKS.find((one) => one.id === id),
     task: (id: string) => tasks.find((one) => one.id === id),
@@ -53,4 +56,29 @@ test("canaries with a share are set apart, on the first network and from virtual
 test("aborted canaries stay apart, and the tasks of an ordinary rollback do not", () => {
   expect(pools([1, 1, 2], { revision: 3, rollbackOf: 1 })[0]).toMatch(/^main main canary/);
   expect(pools([3, 2], { revision: 3, rollbackOf: 1 })[0]).toMatch(/^main main/);
+});
+
+test("revisions with the same containers are one version", () => {
+  const Networks = [{ Target: "front" }];
+  const { revision, service } = sampleService({ template: { Networks } });
+  const revisions = [
+    { ContainerSpec: { Image: "shop:1" } },
+    { ContainerSpec: { Image: "shop:2" } },
+    { ContainerSpec: { Image: "shop:1" } },
+    { ContainerSpec: { Image: "shop:2" }, Placement: { Constraints: ["node.role==worker"] } },
+  ].map((template, index) => ({
+    ...revision,
+    number: index + 1,
+    template: { ...template, Networks },
+  }));
+  const view = {
+    service: () => ({ ...service, frame: { Labels: { "skep.route": "a.test:80" } } }),
+    revision: (_: string, number: number) => revisions[number - 1],
+    revisions: () => revisions,
+  } as unknown as StoreView;
+  const routedOn = routedTasks(view, service.id, []);
+  const routed = revisions.map(({ number }) =>
+    routedOn(NETWORKS[0]!, sampleTask({ revision: number })),
+  );
+  expect(routed.map((task) => task && versionOf(task))).toEqual([1, 2, 1, 2]);
 });

@@ -3,6 +3,7 @@ import { isCanary, selectsCanaryRequests } from "../../../../shared/model/canary
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { isRouteNetwork, type Network } from "../../../../shared/model/network.js";
 import type { RoutedTask } from "../../../../shared/model/node-networks.js";
+import { hashWithoutPlacement, type Revision } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -20,13 +21,31 @@ export function routedTasks(
   if (service === undefined || !isRouted(service.frame)) return () => undefined;
   const isAborted = abortedCanaries(view, service, serving);
   const isSelected = selectsCanaryRequests(service);
+  const newestFirst = view.revisions(serviceId).toSorted((a, b) => b.number - a.number);
+  const firstRevisions = new Map(
+    newestFirst.map((revision) => [containerHash(revision), revision.number]),
+  );
   return (network, task) => {
     const { revision } = task;
     const stored = view.revision(serviceId, revision);
     if (stored === undefined || !isRouteNetwork(stored, network)) return undefined;
     const isApart = isAborted(task) || (isSelected && isCanary(service, task));
-    return { serviceId, revision, pool: isApart ? "canary" : "main" };
+    const firstRevision = firstRevisions.get(containerHash(stored)) ?? revision;
+    return {
+      serviceId,
+      revision,
+      ...(firstRevision < revision && { firstRevision }),
+      pool: isApart ? "canary" : "main",
+    };
   };
+}
+
+const containerHashes = new WeakMap<Revision, string>();
+
+function containerHash(revision: Revision): string {
+  const hash = containerHashes.get(revision) ?? hashWithoutPlacement(revision);
+  containerHashes.set(revision, hash);
+  return hash;
 }
 
 /**

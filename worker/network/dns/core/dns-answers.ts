@@ -28,7 +28,7 @@ export type DnsAnswer =
  * Caddy does not cache a failed lookup, and all requests wait while it repeats one. So a service without
  * tasks has the broadcast address, which TCP refuses without sending a packet.
  */
-const UNREACHABLE = "255.255.255.255";
+export const UNREACHABLE = "255.255.255.255";
 
 /** Of so many answers for a name, one has its occasional addresses. */
 export const OCCASIONAL_PERIOD = 20;

@@ -7,9 +7,19 @@ import {
   type Endpoint,
   isIpv6,
   type NodeNetworks,
+  type OverlayNetwork,
   type RoutedTask,
+  versionOf,
 } from "../../../../shared/model/node-networks.js";
 import { type DnsState, GATEWAY_PORT } from "./dns-state.js";
+import {
+  isServing,
+  type RoutedEndpoint,
+  servingVersions,
+  type VersionSplit,
+  versionSplit,
+  visitedTasks,
+} from "./version-split.js";
 
 const ADDRESS = "127.0.6.5";
 export const ROUTER_RESOLVER = `${ADDRESS}:${GATEWAY_PORT}`;
@@ -25,7 +35,15 @@ export function poolName(serviceId: ServiceId, pool: RoutedTask["pool"] | `{${st
   return `${pool}.${serviceId}.${ZONE}`;
 }
 
-/** Leads to the tasks of a pool that get a request's first attempt: those that are not slow. */
+/** Leads to the tasks of one version that are not slow. Both arguments may be placeholders of Caddy. */
+export function versionName(serviceId: string, version: number | string): string {
+  return `v${version}.${serviceId}.${ZONE}`;
+}
+
+/**
+ * Leads to the tasks of a pool that get a request's first attempt: those that are not slow. While the
+ * visitors of two versions are kept apart, it leads to none.
+ */
 export function preferredName(pool: string): string {
   return `preferred.${pool}`;
 }
@@ -45,7 +63,7 @@ export function withRouterNames(
   slowTasks: ReadonlySet<TaskId>,
 ): DnsState {
   const endpoints = networks.flatMap((network) => network.endpoints);
-  const names = otherVersionNames(endpoints);
+  const names = new Map<string, string[]>();
   const occasional = new Map<string, string[]>();
   const prefer = (name: string, tasks: readonly Endpoint[]): void => {
     const fast = tasks.filter(({ taskId }) => !slowTasks.has(taskId));
@@ -55,15 +73,19 @@ export function withRouterNames(
     if (fast.length > 0 && slow.length > 0) occasional.set(name, addressesOf(slow));
   };
   for (const [serviceId, tasks] of routedByService(endpoints)) {
-    const serving = tasks.filter((task) => task.state === "serving");
-    const main = serving.filter(({ routed }) => routed.pool === "main");
-    const canaries = serving.filter(({ routed }) => routed.pool === "canary");
-    const pools = { main, canary: canaries.length > 0 ? canaries : main };
-    for (const pool of ["main", "canary"] as const) {
-      if (pools[pool].length === 0) continue;
-      names.set(poolName(serviceId, pool), addressesOf(pools[pool]));
-      prefer(preferredName(poolName(serviceId, pool)), pools[pool]);
-    }
+    const main = tasks.filter(isOfMainPool);
+    const canaries = tasks.filter((task) => !isOfMainPool(task) && isServing(task));
+    for (const version of servingVersions(main))
+      prefer(versionName(serviceId, version.id), version.tasks);
+    const offer = (pool: RoutedTask["pool"], all: Endpoint[], first: readonly Endpoint[]): void => {
+      if (all.length > 0) names.set(poolName(serviceId, pool), addressesOf(all));
+      if (first.length > 0) prefer(preferredName(poolName(serviceId, pool)), first);
+    };
+    const visited = versionSplit(main) === undefined ? visitedTasks(main) : [];
+    offer("main", main.filter(isServing), visited);
+    if (canaries.length > 0) offer("canary", canaries, canaries);
+    else offer("canary", main.filter(isServing), visited);
+    for (const [name, addresses] of otherVersionNames(main)) names.set(name, addresses);
   }
   const zone = { networkId: ZONE, name: ZONE, names: [...names], pointers: [] };
   const client = { addresses: [ROUTER], networkIds: [ZONE], resolvers: [] };
@@ -75,7 +97,19 @@ export function withRouterNames(
   };
 }
 
-type RoutedEndpoint = Endpoint & { readonly routed: RoutedTask };
+/** The services whose name for first attempts leads to no task, because their visitors are kept apart. */
+export function versionSplits(
+  networks: readonly Pick<OverlayNetwork, "endpoints">[],
+): Map<ServiceId, VersionSplit> {
+  const splits = new Map<ServiceId, VersionSplit>();
+  for (const [serviceId, tasks] of routedByService(
+    networks.flatMap(({ endpoints }) => endpoints),
+  )) {
+    const split = versionSplit(tasks.filter(isOfMainPool));
+    if (split !== undefined) splits.set(serviceId, split);
+  }
+  return splits;
+}
 
 function routedByService(endpoints: readonly Endpoint[]): Map<ServiceId, RoutedEndpoint[]> {
   const services = new Map<ServiceId, RoutedEndpoint[]>();
@@ -91,43 +125,29 @@ function isRouted(endpoint: Endpoint): endpoint is RoutedEndpoint {
   return endpoint.routed !== undefined;
 }
 
+/** The other pool has the canaries that have their own visitors. */
+function isOfMainPool({ routed }: RoutedEndpoint): boolean {
+  return routed.pool === "main";
+}
+
 function addressesOf(tasks: readonly Endpoint[]): string[] {
   return tasks.flatMap(({ addresses }) => addresses.filter((address) => !isIpv6(address)));
 }
 
-interface VersionTasks {
-  readonly serving: string[];
-  readonly silent: string[];
-}
-
-function otherVersionNames(endpoints: readonly Endpoint[]): Map<string, string[]> {
-  const names = new Map<string, string[]>();
-  for (const versions of tasksByVersion(endpoints).values()) {
-    for (const [revision, own] of versions) {
-      const others = [...versions].filter(([other]) => other !== revision);
-      const serving = others.flatMap(([, tasks]) => tasks.serving);
-      // A former version runs for a moment after its last page. A later one may never have been ready.
-      const former = others
-        .filter(([other]) => other < revision)
-        .flatMap(([, tasks]) => tasks.silent);
-      const chosen = (serving.length > 0 ? serving : former).slice(0, OTHER_TASKS_MAX);
-      if (chosen.length === 0) continue;
-      for (const address of [...own.serving, ...own.silent])
-        names.set(otherVersionName(address), chosen);
-    }
-  }
-  return names;
-}
-
-/** The addresses of each service by revision, without those of canaries that have their own visitors. */
-function tasksByVersion(endpoints: readonly Endpoint[]): Map<ServiceId, Map<number, VersionTasks>> {
-  const services = new Map<ServiceId, Map<number, VersionTasks>>();
-  for (const { addresses, node, routed, state } of endpoints) {
-    if (routed?.pool !== "main" || node === "down") continue;
-    const versions = services.get(routed.serviceId) ?? new Map<number, VersionTasks>();
-    const tasks = versions.get(routed.revision) ?? { serving: [], silent: [] };
-    tasks[state].push(...addresses.filter((address) => !isIpv6(address)));
-    services.set(routed.serviceId, versions.set(routed.revision, tasks));
-  }
-  return services;
+function otherVersionNames(all: readonly RoutedEndpoint[]): [name: string, addresses: string[]][] {
+  const tasks = all.filter(({ node }) => node !== "down");
+  return [...new Set(tasks.map(({ routed }) => versionOf(routed)))].flatMap((version) => {
+    const own = tasks.filter(({ routed }) => versionOf(routed) === version);
+    const others = tasks.filter(({ routed }) => versionOf(routed) !== version);
+    const latest = own.reduce((highest, { routed }) => Math.max(highest, routed.revision), 0);
+    // A former version runs for a moment after its last page. A later one may never have been ready.
+    const former = others.filter(({ routed }) => routed.revision < latest);
+    const serving = others.filter(isServing);
+    const chosen = addressesOf(serving.length > 0 ? serving : former).slice(0, OTHER_TASKS_MAX);
+    if (chosen.length === 0) return [];
+    return addressesOf(own).map((address): [string, string[]] => [
+      otherVersionName(address),
+      chosen,
+    ]);
+  });
 }
