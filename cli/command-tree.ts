@@ -197,7 +197,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
   {
     kind: "group",
     name: "route",
-    summary: "Show the HTTPS addresses of services",
+    summary: "Manage the HTTPS addresses of services",
     load: async () => (await import("./commands/route.js")).ROUTE_COMMANDS,
   },
   {

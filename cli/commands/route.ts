@@ -1,8 +1,8 @@
 /** `skep route`: the HTTPS addresses of services. */
-import type { RouteStatus } from "../../shared/docker-api/routes.js";
+import { type RouteStatus, shownRouteState } from "../../shared/docker-api/routes.js";
 import { printable } from "../../shared/printable-text.js";
 import { routerProblems } from "../../shared/rollout/core/route-waits.js";
-import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
+import { defineCommand, NO_ARGUMENTS, type Subcommand } from "../command.js";
 import { printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { toggle } from "../flags/numbers.js";
@@ -10,6 +10,7 @@ import { listRoutes, printRouterWarnings } from "../operations/routes.js";
 import { compareNaturally, humanDuration } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";
+import { maintenanceGroup } from "./route/maintenance.js";
 import { retryCommand } from "./route/retry.js";
 
 function viewAt(wallMs: number): ListView<RouteStatus> {
@@ -23,7 +24,7 @@ function viewAt(wallMs: number): ListView<RouteStatus> {
       Certificate: { header: "CERTIFICATE", of: (route) => certificateText(route, wallMs) },
       Issuer: { header: "ISSUER", of: ({ Certificate }) => Certificate.Issuer ?? "" },
       NotAfter: { header: "NOT AFTER", of: ({ Certificate }) => Certificate.NotAfter ?? "" },
-      State: { header: "STATE", of: ({ State }) => State },
+      State: { header: "STATE", of: shownRouteState },
       Problems: { header: "PROBLEMS", of: ({ Problems }) => Problems.join("; ") },
     },
     columns: ["URL", "Service", "Target", "Tasks", "Certificate", "State", "Problems"],
@@ -73,4 +74,9 @@ const rootCommand = defineCommand({
   },
 });
 
-export const ROUTE_COMMANDS: readonly Command[] = [rootCommand, listCommand, retryCommand];
+export const ROUTE_COMMANDS: readonly Subcommand[] = [
+  rootCommand,
+  listCommand,
+  maintenanceGroup,
+  retryCommand,
+];

@@ -40,6 +40,7 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /skep/v1/services/:id/rebalance",
   "POST /skep/v1/services/:id/run",
   "POST /skep/v1/services/:id/rollback",
+  "POST /skep/v1/routes/maintenance",
   "POST /skep/v1/routes/retry",
   "POST /skep/v1/operations/:id/cancel",
   "POST /skep/v1/problems/:id/silence",

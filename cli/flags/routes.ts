@@ -1,10 +1,9 @@
 /** Routes as the values of flags, and the label that stores them. */
-import { canonicalHost } from "../../shared/model/host-name.js";
 import {
+  addressOf,
   InvalidRouteError,
   parseRoute,
   ROUTE_LABEL,
-  routeAddress,
   routeTexts,
 } from "../../shared/model/route.js";
 import { BadValueError, UsageError } from "../errors.js";
@@ -22,13 +21,6 @@ export function routeFlag(summary: string): Flag<string[]> {
       throw new BadValueError(cause.problem, { cause });
     }
   });
-}
-
-/** `HOST[/PATH]` of a route or of its URL. It also reads invalid routes, so that they can be removed. */
-export function addressOf(text: string): string {
-  const address = text.replace(/^https?:\/\/|,.*/gis, "").replaceAll(/:[^/]*/g, "");
-  const [host = "", path = ""] = address.replace(/\/$/, "").split(/(\/.*)/s);
-  return routeAddress({ host: canonicalHost(host), path });
 }
 
 /**

@@ -203,3 +203,14 @@ test("a deployment says that its address job has not run", async () => {
   const { stderr } = await swarm.deploy(web("x-schedule: '@routers'"), "--detach=false");
   expect(stderr).toContain("WARNING: address job shop_web is waiting: no healthy router");
 });
+
+test("x-route-limits gives the limits of the service's routes", async () => {
+  await swarm.deploy(
+    web("x-route: a.test:80\n    x-route-limits: { timeout: 30s, max_body: 10m }"),
+    "--detach",
+  );
+  expect((await swarm.service("shop_web")).Spec.Labels).toMatchObject({
+    "skep.route-limits.timeout": "30s",
+    "skep.route-limits.max-body": String(10 * 2 ** 20),
+  });
+});

@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 
 import { formatErrors, formatLatency, formatRate } from "../../shared/docker-api/format-traffic.js";
-import type { RouteStatus } from "../../shared/docker-api/routes.js";
+import { type RouteStatus, shownRouteState } from "../../shared/docker-api/routes.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { linkTo } from "../state/route.js";
@@ -12,7 +12,7 @@ import { ErrorNotice, Status } from "./status.js";
 import { Table } from "./table.js";
 
 const PERIOD_MS = 5_000;
-const TONES = { ready: "good", pending: "busy", failing: "bad" } as const;
+const TONES = { ready: "good", pending: "busy", maintenance: "busy", failing: "bad" } as const;
 
 export function Routes({ serviceIds }: { readonly serviceIds?: readonly string[] }): VNode | null {
   const { error, value } = usePolled(jsonOf("GET /skep/v1/routes"), PERIOD_MS);
@@ -40,8 +40,10 @@ export function Routes({ serviceIds }: { readonly serviceIds?: readonly string[]
           p95: ({ Traffic }) => formatLatency(Traffic?.P95),
           Certificate: ({ Certificate: { NotAfter, Source } }) =>
             NotAfter ? `${Source}, until ${formatTime(Date.parse(NotAfter))}` : Source,
-          State: ({ State }) => <Status text={State} tone={TONES[State]} />,
-          Problem: ({ Problems }) => Problems.join("; "),
+          State: (route) => (
+            <Status text={shownRouteState(route)} tone={TONES[shownRouteState(route)]} />
+          ),
+          Problem: ({ Problems }) => <Message text={Problems.join("; ")} />,
         }}
       />
       <p class="muted">

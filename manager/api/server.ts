@@ -52,6 +52,7 @@ import { serveImages } from "./images/image-routes.js";
 import type { ListenAddress } from "./listen.js";
 import { serveLogs } from "./logs/log-routes.js";
 import { serveMaintenance } from "./maintenance/maintenance-routes.js";
+import { serveRouteMaintenance } from "./maintenance/route-maintenance.js";
 import { serveNetworks } from "./networks/network-routes.js";
 import { serveNodes } from "./nodes/node-routes.js";
 import { serveOneOffs } from "./one-offs/one-off-routes.js";
@@ -275,6 +276,7 @@ function serveSubjects(app: FastifyInstance, context: ApiContext): void {
   serveDrill(app, context);
   serveRouteProbe(app, context);
   serveCertificateRetry(app, context);
+  serveRouteMaintenance(app, context);
   serveStackPlan(app, context);
   serveReleases(app, context);
   serveRaft(app, context);

@@ -18,6 +18,7 @@ import type { StoreReader, StoreWatcher, Watch } from "../store/store-access.js"
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
 import { changesFormerPorts } from "./core/former-ports.js";
 import { isWantedOrRunning } from "./core/healthy-routers.js";
+import { MAINTENANCE_KIND } from "./core/maintenances.js";
 import { changesWithdrawals } from "./core/withdrawn-routers.js";
 import { changesMembers } from "./floating/core/floating-groups.js";
 import { routeTable } from "./route-table.js";
@@ -175,6 +176,7 @@ function changesTable(event: StoreEvent): boolean {
   if (event.type === "node" && (event.before === undefined || event.after === undefined))
     return true;
   const kind = recordChange(event)?.kind;
+  if (kind === MAINTENANCE_KIND) return true;
   if (kind !== undefined) return kind in CERTIFICATE_KINDS || changesRoutes(event);
   return ["cluster", "config", "secret"].includes(event.type) || changesRoutes(event);
 }

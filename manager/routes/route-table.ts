@@ -1,14 +1,21 @@
 /** Makes the table that routers serve from the state. */
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { canaryRevision, canarySettings } from "../../shared/model/canary.js";
-import { routeAddress } from "../../shared/model/route.js";
-import type { RouteTable, ServedCertificate, ServedRoute } from "../../shared/model/route-table.js";
+import { routeAddress, routeLimits } from "../../shared/model/route.js";
+import type {
+  Maintenance,
+  RouteTable,
+  ServedCertificate,
+  ServedRoute,
+} from "../../shared/model/route-table.js";
 import type { Service } from "../../shared/model/service.js";
 import { routerSettings } from "../../shared/model/settings/table/router.js";
+import { privateText } from "../records/private-text.js";
 import type { StoreView } from "../store/core/view.js";
 import { routeCertificates } from "./certificates/route-certificates.js";
 import { claimedRoutes } from "./core/claimed-routes.js";
 import { formerPorts } from "./core/former-ports.js";
+import { type MaintenanceRecord, maintenancesByRoute } from "./core/maintenances.js";
 import { withdrawnRouters } from "./core/withdrawn-routers.js";
 import { floatingGroups } from "./floating/core/floating-groups.js";
 import { isInvalidPunycode, readRouteFiles } from "./route-files.js";
@@ -22,12 +29,16 @@ export function routeTable(
   const claimed = claimedRoutes(view);
   const services = new Set(claimed.map(({ service }) => service));
   const former = new Map([...services].map((one) => [one.id, formerPorts(view, one)]));
+  const maintenances = maintenancesByRoute(view);
+  const shown = new Set<MaintenanceRecord>();
   const routes = claimed.flatMap(({ owner, route, service }): ServedRoute[] => {
     if (owner !== undefined || isInvalidPunycode(route)) return [];
     const { host, path, target, tls } = route;
     const { chainPem = "", id, keyPem = "" } = available.of(route).served ?? {};
     if (id !== undefined) certificates.set(id, { id, chainPem, keyPem });
     const ports = former.get(service.id)?.get(routeAddress(route));
+    const maintenance = maintenances.get(routeAddress(route));
+    if (maintenance !== undefined) shown.add(maintenance);
     const served = {
       host,
       path,
@@ -35,6 +46,8 @@ export function routeTable(
       scheme: tls.kind === "off" ? "http" : "https",
       ...(id !== undefined && { certificateId: id }),
       ...(ports && { formerPorts: ports }),
+      ...routeLimits(route, service.frame),
+      ...(maintenance && { maintenanceId: maintenance.uid }),
     } as const;
     try {
       return [{ ...served, target, ...readRouteFiles(view, route), ...canaryOf(service) }];
@@ -52,6 +65,7 @@ export function routeTable(
     hasAccessLog: routerSettings(view.cluster()?.spec).accessLog === "on",
     routes,
     certificates: [...certificates.values()],
+    ...(shown.size > 0 && { maintenances: [...shown].map(servedMaintenance) }),
     floating: floatingGroups(view, routerSettings(view.cluster()?.spec)),
     challengeSuffix: available.challengeSuffix,
     // The visitors of a single host have nowhere else to go.
@@ -59,6 +73,12 @@ export function routeTable(
     trustedProxies: routerSettings(view.cluster()?.spec).trustedProxies,
     ...(withdrawn.length > 0 && { withdrawnRouters: withdrawn }),
   };
+}
+
+function servedMaintenance(record: MaintenanceRecord): Maintenance {
+  const { allowed, retryAfterS } = record.facts;
+  const page = privateText(record);
+  return { id: record.uid, retryAfterS, allowed, ...(page !== "" && { page }) };
 }
 
 function canaryOf(service: Service): Pick<ServedRoute, "canary"> {

@@ -83,6 +83,8 @@ import type {
 import type { IDResponse } from "./replies.js";
 import type {
   RouteList,
+  RouteMaintenanceRequest,
+  RouteMaintenanceResponse,
   RouteProbe,
   RouteRetryRequest,
   RouteRetryResponse,
@@ -241,6 +243,10 @@ export interface ServedRoutes {
     response: DeploymentResult;
   };
   "GET /skep/v1/routes": { response: RouteList };
+  "POST /skep/v1/routes/maintenance": {
+    body: RouteMaintenanceRequest;
+    response: RouteMaintenanceResponse;
+  };
   "POST /skep/v1/routes/retry": { body: RouteRetryRequest; response: RouteRetryResponse };
   "GET /skep/v1/nodes/:id/route-probe": { response: RouteProbe };
 

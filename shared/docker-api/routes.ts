@@ -1,7 +1,7 @@
 /** `/skep/v1/routes`: the routes of all services, and the routers. An extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { choice, Int64, reply, struct, Text, TextList, Timestamp } from "./schema.js";
+import { choice, Flag, Int64, reply, struct, Text, TextList, Timestamp } from "./schema.js";
 
 export const RouteCertificate = reply(
   { Source: choice("acme", "local", "own", "off") },
@@ -41,11 +41,29 @@ export const RouteStatus = reply(
     Refusals: TextList,
     /** Whether all routers have it. With `standby`, another service gets its requests. */
     Delivery: choice("complete", "pending", "standby"),
+    /** Set while visitors get a maintenance page. `IgnoredBy` has the hosts whose release lacks it. */
+    Maintenance: reply(
+      {
+        Since: Timestamp,
+        Page: choice("default", "own"),
+        RetryAfterSeconds: Int64,
+        Allow: TextList,
+      },
+      { IgnoredBy: TextList },
+    ),
     /** The requests of about the last minute on all routers, with latencies in nanoseconds. Only a leader has them. */
     Traffic: reply({ Seconds: Int64, Requests: Int64, Errors: Int64 }, { P50: Int64, P95: Int64 }),
   },
 );
 export type RouteStatus = Static<typeof RouteStatus>;
+
+/** The state for people. The API's own has no value for maintenance, because scripts wait for `ready`. */
+export function shownRouteState({
+  Maintenance,
+  State,
+}: RouteStatus): RouteStatus["State"] | "maintenance" {
+  return Maintenance !== undefined && State === "ready" ? "maintenance" : State;
+}
 
 /** The address is a host name and a path in lower case, and the others are names of services. */
 export const RouteMove = reply({ Address: Text, From: Text, To: Text }, {});
@@ -126,6 +144,27 @@ const RetriedCertificate = reply({ Name: Text }, { LimitedUntil: Timestamp });
 
 export const RouteRetryResponse = reply({ Certificates: Type.Array(RetriedCertificate) }, {});
 export type RouteRetryResponse = Static<typeof RouteRetryResponse>;
+
+/** It has exactly one of `Names`, `Stack` and `All`. `on` replaces an earlier page of the routes. */
+export const RouteMaintenanceRequest = reply(
+  { State: choice("on", "off") },
+  {
+    /** Host names, routes and services. */
+    Names: TextList,
+    Stack: Text,
+    All: Flag,
+    /** HTML. */
+    Page: Text,
+    RetryAfterSeconds: Int64,
+    /** The ranges of the clients that still reach the application. */
+    Allow: TextList,
+  },
+);
+export type RouteMaintenanceRequest = Static<typeof RouteMaintenanceRequest>;
+
+/** Each address is a host name and a path in lower case. */
+export const RouteMaintenanceResponse = reply({ Addresses: TextList }, {});
+export type RouteMaintenanceResponse = Static<typeof RouteMaintenanceResponse>;
 
 /** The path at which a manager asks an agent to try the route in the parameter `url`. */
 export const NODE_ROUTE_PROBE_PATH = "/skep/v1/route-probe";

@@ -7,7 +7,9 @@ import type { ServiceFrame } from "../docker-api/service-spec.js";
 import { InvalidArgumentError } from "../errors/cluster-error.js";
 import { canonicalHost } from "./host-name.js";
 import { readSetting } from "./settings/setting.js";
+import { syntaxProblem } from "./settings/syntax.js";
 import { ROUTE } from "./settings/table/route.js";
+import { ROUTE_LIMITS } from "./settings/table/route-limits.js";
 
 /** Routes separated by white space: `shop.example.com:3000 example.com/api:8080,strip`. */
 export const ROUTE_LABEL = ROUTE.labels.routes;
@@ -23,6 +25,8 @@ export interface Route {
   readonly auth?: string;
   /** The name of a config with directives of a Caddyfile. */
   readonly caddy?: string;
+  /** They take precedence over the service's settings. 0 stands for no limit. */
+  readonly limits?: ReturnType<typeof ROUTE_LIMITS.read>;
 }
 
 export type RouteTarget =
@@ -51,7 +55,18 @@ const ADDRESS = /^(?<host>[^/:]*)(?::(?<early>[^/]*))?(?<path>\/[^:]*)?(?::(?<la
 const REDIRECT = new RegExp(`^https?://(?:${LABEL}\\.)*${LABEL}(?::\\d{1,5})?(?:/[\\w.~@+=%-]+)*$`);
 const FILE_NAME = /^[a-zA-Z0-9][\w.-]*$/;
 const PORT_MAX = 65_535;
-const OPTIONS = ["auth", "caddy", "cert", "h2c", "redirect", "sticky", "strip", "tls"];
+const OPTIONS = [
+  "auth",
+  "caddy",
+  "cert",
+  "h2c",
+  "max-body",
+  "redirect",
+  "sticky",
+  "strip",
+  "timeout",
+  "tls",
+];
 /** The options without a value. All are about tasks. */
 const SWITCHES = ["h2c", "sticky", "strip"];
 
@@ -94,6 +109,7 @@ export function parseRoute(text: string): Route {
     tls: parseTls(host, options, refuse),
     ...(auth !== undefined && { auth }),
     ...(caddy !== undefined && { caddy }),
+    ...parseLimits(options, refuse),
   };
   if (route.target.kind === "redirect" && route.target.url === routeUrl(route))
     refuse("it redirects to itself");
@@ -121,9 +137,29 @@ export function isRouted(frame: ServiceFrame | undefined): boolean {
   return routesOf(frame).some(({ target }) => target.kind === "tasks");
 }
 
+/** The limits that apply to a route of this service. */
+export function routeLimits(
+  { limits, target }: Route,
+  { Labels }: Pick<ServiceFrame, "Labels">,
+): { readonly timeoutMs?: number; readonly maxBodyBytes?: number } {
+  if (target.kind !== "tasks") return {};
+  const { maxBody = 0, timeout = 0 } = { ...ROUTE_LIMITS.read(Labels), ...limits };
+  return {
+    ...(timeout > 0 && { timeoutMs: timeout }),
+    ...(maxBody > 0 && { maxBodyBytes: maxBody }),
+  };
+}
+
 /** What a route claims: no two routes of a cluster have the same. Routers ignore the case of paths. */
 export function routeAddress({ host, path }: Pick<Route, "host" | "path">): string {
   return `${host}${path.toLowerCase()}`;
+}
+
+/** `HOST[/PATH]` of a route or of its URL. It also reads invalid routes, so that they can be removed. */
+export function addressOf(text: string): string {
+  const address = text.replace(/^https?:\/\/|,.*/gis, "").replaceAll(/:[^/]*/g, "");
+  const [host = "", path = ""] = address.replace(/\/$/, "").split(/(\/.*)/s);
+  return routeAddress({ host: canonicalHost(host), path });
 }
 
 export function longestPathFirst(a: Pick<Route, "path">, b: Pick<Route, "path">): number {
@@ -177,6 +213,19 @@ function parseTarget(port: string | undefined, options: Options, refuse: Refuse)
     protocol: options.has("h2c") ? "h2c" : "http",
     ...(options.has("sticky") && { sticky: true }),
   };
+}
+
+function parseLimits(options: Options, refuse: Refuse): Pick<Route, "limits"> {
+  const labels: Record<string, string> = {};
+  for (const { label, name, syntax } of ROUTE_LIMITS.settings) {
+    const text = options.get(name);
+    if (text === undefined) continue;
+    if (options.has("redirect")) refuse(`a redirect takes no ${name}`);
+    const problem = syntaxProblem(syntax, text);
+    if (problem !== undefined) refuse(`${name} ${problem}`);
+    labels[label] = text;
+  }
+  return Object.keys(labels).length === 0 ? {} : { limits: ROUTE_LIMITS.read(labels) };
 }
 
 function parseTls(host: string, options: Options, refuse: Refuse): RouteTls {

@@ -17,6 +17,7 @@ import { ProblemFacts } from "./problem.js";
 import { RebootFacts } from "./reboot.js";
 import { RELEASE_KINDS } from "./releases.js";
 import { RouteHealthFacts } from "./route-health.js";
+import { RouteMaintenanceFacts } from "./route-maintenance.js";
 import { RouterImageFacts } from "./router-image.js";
 import { VolumeFacts } from "./volume.js";
 import { VolumeOperation } from "./volume-operation.js";
@@ -36,6 +37,7 @@ const RECORD_KINDS = {
   reboot: RebootFacts,
   repository: RepositoryFacts,
   "route-health": RouteHealthFacts,
+  "route-maintenance": RouteMaintenanceFacts,
   "router-image": RouterImageFacts,
   volume: VolumeFacts,
   "volume-operation": VolumeOperation,

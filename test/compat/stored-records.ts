@@ -31,6 +31,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   "release-baseline": "site",
   repository: "shop",
   "route-health": "site",
+  "route-maintenance": "site",
   "route-owners": "unfinished",
   "router-image": "site",
   volume: "shop",

@@ -60,6 +60,12 @@ export const PROJECT_EXAMPLES = [
     "Order a certificate again after correcting its DNS record",
     "skep route retry shop.example.com",
   ],
+  ["Show visitors of this project a maintenance page", "skep route maintenance on"],
+  [
+    "Show your own page on one name, except to the office",
+    "skep route maintenance on --page down.html --allow 192.0.2.0/24 shop.example.com",
+  ],
+  ["Let visitors reach the application again", "skep route maintenance off shop.example.com"],
   ["See on which hosts the routers are ready", "skep router ls"],
   [
     "Believe the client addresses that a load balancer reports",

@@ -1,7 +1,6 @@
 /** `x-route` of a service: a route, or a list of routes. */
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
-import { InvalidRouteError, parseRoute } from "../../../shared/model/route.js";
-import { addressOf } from "../../flags/routes.js";
+import { addressOf, InvalidRouteError, parseRoute } from "../../../shared/model/route.js";
 import { listOf } from "../core/collections.js";
 import { parsed, refuse, type Shape } from "../core/shape.js";
 import { list, scalar, textOf, type YamlNode } from "../core/yaml-tree.js";

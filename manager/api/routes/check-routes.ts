@@ -1,6 +1,7 @@
 /** Checks a client's changes against the routes of the cluster, in the state after these changes. */
 import { MIB } from "../../../shared/core/bytes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { invalidServiceLabel } from "../../../shared/errors/invalid-field.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { FLOATING_SERVICE, isKeepalived } from "../../../shared/model/floating-address.js";
 import type { SecretId } from "../../../shared/model/ids.js";
@@ -18,6 +19,7 @@ import {
 import { isRouter, ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { ROUTES_MAX } from "../../../shared/model/settings/table/route.js";
+import { ROUTE_LIMITS } from "../../../shared/model/settings/table/route-limits.js";
 import { checkOwnCertificate } from "../../routes/certificates/route-certificates.js";
 import {
   chosenOwners,
@@ -30,6 +32,7 @@ import {
 import {
   formatOfRoutes,
   hasNewerUserNames,
+  LIMITS_AND_MAINTENANCE_FORMAT,
   STICKY_FORMAT,
 } from "../../routes/core/route-formats.js";
 import { isInvalidPunycode, readRouteFiles } from "../../routes/route-files.js";
@@ -98,6 +101,7 @@ export function checkServiceRoutes(
     refuse(
       `a service on the network ${network} cannot have a route: routers reach tasks on overlay networks`,
     );
+  checkLimits(view, after, before);
   const known = new Set(routeTexts(before?.frame.Labels));
   const texts = routeTexts(frame.Labels).filter((text) => !known.has(text));
   const added = texts.map(parseRoute);
@@ -105,6 +109,16 @@ export function checkServiceRoutes(
   if (added.length > 0) checkClaims(view, added, after, before);
   for (const route of added)
     checkFiles(view, withoutUnread(view, route, unread), after, after.updatedAtMs);
+}
+
+function checkLimits(view: StoreView, { frame }: Service, before: Service | undefined): void {
+  for (const label of Object.values(ROUTE_LIMITS.labels)) {
+    const value = frame.Labels?.[label];
+    if (value === undefined || value === before?.frame.Labels?.[label]) continue;
+    if (!isRouted(frame))
+      throw invalidServiceLabel(label, "it needs a route, because only routers apply it");
+    checkReadableByManagers(view, LIMITS_AND_MAINTENANCE_FORMAT);
+  }
 }
 
 /** Services that share a host name change its certificate one after the other, so they may differ then. */

@@ -9,7 +9,13 @@ import {
   nodeHostname,
   readableFormat,
 } from "../../../shared/model/node.js";
-import { type Route, routeAddress, routeUrl, tlsOption } from "../../../shared/model/route.js";
+import {
+  type Route,
+  routeAddress,
+  routeLimits,
+  routeUrl,
+  tlsOption,
+} from "../../../shared/model/route.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
@@ -27,7 +33,8 @@ import {
   takenPort,
 } from "../../routes/core/claimed-routes.js";
 import { routersHealth } from "../../routes/core/healthy-routers.js";
-import { STICKY_FORMAT } from "../../routes/core/route-formats.js";
+import { type MaintenanceRecord, maintenancesByRoute } from "../../routes/core/maintenances.js";
+import { LIMITS_AND_MAINTENANCE_FORMAT, STICKY_FORMAT } from "../../routes/core/route-formats.js";
 import { defaultRouterImage, routerImageWarnings } from "../../routes/core/router-image.js";
 import { showFloating } from "../../routes/floating/core/show-floating.js";
 import { readRouteFiles } from "../../routes/route-files.js";
@@ -64,6 +71,7 @@ export function showRoutes(
     all.filter(({ owner }) => !owner).map(({ route }) => [route.host, route]),
   );
   const failing = failingRoutes(view);
+  const maintenances = maintenancesByRoute(view);
   const Routes = all.map((claimed): RouteStatus => {
     const { route, service } = claimed;
     const tasks = services.get(service) ?? servingTasks(view, service, serving);
@@ -71,18 +79,25 @@ export function showRoutes(
     const hasTasks = route.target.kind === "tasks";
     const delivery = claimed.owner ? [] : deliveryFindings(route, serving, observed);
     const isPending = delivery.some(([state]) => state === "pending");
+    const maintenance = maintenances.get(claimed.address);
     const shown = showRoute(claimed, certificates, hasTasks ? tasks.names : [], [
       ...ownFindings(view, claimed),
       ...tlsFindings(route, lastOfHost.get(route.host) ?? route),
       ...ofRouters,
       ...delivery,
-      ...stickyFindings(route, routers),
-      ...(hasTasks ? tasks.findings : []),
+      ...releaseFindings(claimed, maintenance, routers),
+      ...(maintenance ? maintenanceFindings(claimed, tasks.findings) : []),
+      ...(hasTasks && !maintenance ? tasks.findings : []),
       ...(claimed.owner ? [] : errorFindings(failing.get(routeAddress(route)))),
     ]);
     if (claimed.owner) return { ...shown, Delivery: "standby" };
     const Traffic = observed?.traffic.of(routeAddress(route));
-    return { ...shown, Delivery: isPending ? "pending" : "complete", ...(Traffic && { Traffic }) };
+    return {
+      ...shown,
+      Delivery: isPending ? "pending" : "complete",
+      ...(maintenance && { Maintenance: showMaintenance(maintenance, routers) }),
+      ...(Traffic && { Traffic }),
+    };
   });
   const FloatingAddresses = showFloating(view);
   const { localRoot: LocalRoot } = certificates;
@@ -240,12 +255,51 @@ function tlsFindings(route: Route, other: Route): Finding[] {
   return tlsOption(route) === tlsOption(other) ? [] : [["failing", problem]];
 }
 
-function stickyFindings({ target }: Route, routers: readonly Router[]): Finding[] {
-  if (target.kind !== "tasks" || !target.sticky) return [];
-  const older = routers.filter(({ node }) => readableFormat(node) < STICKY_FORMAT);
-  if (older.length === 0) return [];
-  const hosts = listOf(older.map(({ node }) => nodeHostname(node)));
-  return [["failing", `the router on ${hosts} ignores sticky: update Skep there`]];
+/** The router of an earlier release ignores what it does not know. */
+function releaseFindings(
+  { route, service }: ClaimedRoute,
+  maintenance: MaintenanceRecord | undefined,
+  routers: readonly Router[],
+): Finding[] {
+  const formats = new Map<string, number>();
+  if (route.target.kind === "tasks" && route.target.sticky) formats.set("sticky", STICKY_FORMAT);
+  if (Object.keys(routeLimits(route, service.frame)).length > 0)
+    formats.set("the limits", LIMITS_AND_MAINTENANCE_FORMAT);
+  if (maintenance) formats.set("the maintenance", LIMITS_AND_MAINTENANCE_FORMAT);
+  return [...formats].flatMap(([feature, format]): Finding[] => {
+    const hosts = olderHosts(routers, format);
+    if (hosts.length === 0) return [];
+    return [["failing", `the router on ${listOf(hosts)} ignores ${feature}: update Skep there`]];
+  });
+}
+
+function olderHosts(routers: readonly Router[], format: number): string[] {
+  return routers
+    .filter(({ node }) => readableFormat(node) < format)
+    .map(({ node }) => nodeHostname(node));
+}
+
+/** The page needs no task, so their problems are only warnings. */
+function maintenanceFindings({ route }: ClaimedRoute, ofTasks: readonly Finding[]): Finding[] {
+  const command = `skep route maintenance off ${route.host}${route.path || "/"}`;
+  return [
+    ["ready", `visitors get the maintenance page until you run \`${command}\``],
+    ...ofTasks.map(([, problem]): Finding => ["ready", problem]),
+  ];
+}
+
+function showMaintenance(
+  { createdAtMs, data, facts }: MaintenanceRecord,
+  routers: readonly Router[],
+): NonNullable<RouteStatus["Maintenance"]> {
+  const IgnoredBy = olderHosts(routers, LIMITS_AND_MAINTENANCE_FORMAT);
+  return {
+    Since: formatTime(createdAtMs),
+    Page: data === "" ? "default" : "own",
+    RetryAfterSeconds: facts.retryAfterS,
+    Allow: facts.allowed,
+    ...(IgnoredBy.length > 0 && { IgnoredBy }),
+  };
 }
 
 function deliveryFindings(

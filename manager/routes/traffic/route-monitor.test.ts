@@ -14,6 +14,7 @@ import { showRoutes } from "../../api/routes/show-routes.js";
 import { EventLog } from "../../monitoring/events/event-log.js";
 import { routeHealthMetric } from "../../monitoring/metrics/core/route-health-metrics.js";
 import { NotificationLog } from "../../notifications/notification-log.js";
+import { createRecord, removeRecord } from "../../records/write-records.js";
 import type { Change } from "../../store/core/change.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import { RoutePublisher } from "../route-publisher.js";
@@ -117,6 +118,17 @@ test("an outage and its end are each reported once, whichever manager leads", as
   await apply(start("web"));
   elect();
   expect(await pass(100)).toEqual(["Route a.test and 1 more of web recovered"]);
+});
+
+test("a route in maintenance does not fail, and is watched again afterwards", async () => {
+  const { apply, pass, shown, store } = await world();
+  const facts = { addresses: ["a.test", "b.test"], retryAfterS: 60, allowed: [] };
+  await store.update((tx) => createRecord(tx, { kind: "route-maintenance", key: "1", facts }));
+  await apply(stop("web"));
+  expect(await pass(100, answered(9, 9))).toEqual([]);
+  expect(shown()?.Problems).toContainEqual(expect.stringContaining("ignores the maintenance"));
+  await store.update((tx) => removeRecord(tx, "route-maintenance", "1"));
+  expect(await pass(40)).toEqual([NO_TASK]);
 });
 
 test("a first deployment, a scale to zero and the next start are no failures", async () => {

@@ -15,6 +15,7 @@ import { PUBLIC_ADDRESS } from "./table/public-address.js";
 import { PUBLISH } from "./table/publish.js";
 import { READY } from "./table/ready.js";
 import { ROUTE } from "./table/route.js";
+import { ROUTE_LIMITS } from "./table/route-limits.js";
 import { ROUTER } from "./table/router.js";
 import { CRONJOB, SCHEDULE } from "./table/schedule.js";
 import { ANONYMOUS_VOLUMES, SHARED, VOLUMES } from "./table/volumes.js";
@@ -22,6 +23,7 @@ import { WATCH } from "./table/watch.js";
 
 export const GROUPS: readonly Group[] = [
   ROUTE,
+  ROUTE_LIMITS,
   READY,
   PRIMARY,
   SCHEDULE,

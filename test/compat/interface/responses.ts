@@ -178,6 +178,10 @@ async function siteResponses(skepd: SkepdProcess, plain: ServiceSpec): Promise<o
     ...(await get(skepd, "", "/skep/v1/routes", "/skep/v1/images", "/skep/v1/backups")),
     ...(await get(skepd, "", "/skep/v1/webhooks", "/skep/v1/volume-status")),
     ...(await get(skepd, "data", "/skep/v1/volumes/:id")),
+    "POST /skep/v1/routes/maintenance": await skepd.request("/skep/v1/routes/maintenance", {
+      State: "off",
+      All: true,
+    }),
     "POST /skep/v1/routes/retry": await skepd.request("/skep/v1/routes/retry", {}),
     ...(await rows(skepd, "route ls", "image ls", "backup ls", "webhook ls")),
   };

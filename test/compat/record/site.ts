@@ -98,6 +98,7 @@ async function addRoutes(manager: Manager, cluster: TestCluster): Promise<void> 
     expect(Routes).toMatchObject(Array(3).fill({ State: "ready", Problems: [] }));
   });
   await untilRecord(manager, "route-health");
+  await skep(manager, "route maintenance on own.example.com");
 }
 
 /** A route without tasks answers with a server error. */

@@ -145,7 +145,9 @@ function changesOfRecord({ after, before, key, kind, uid }: RecordChange): reado
     }));
   }
   const facts = { before: before?.facts, after: after?.facts };
-  return [{ objectType: kind, objectId: uid, objectName: key, ...facts }];
+  const objectName =
+    record?.kind === "route-maintenance" ? (record.facts.addresses[0] ?? key) : key;
+  return [{ objectType: kind, objectId: uid, objectName, ...facts }];
 }
 
 /** The objects that an operation changes have their own entries. Only its cancellation needs one. */

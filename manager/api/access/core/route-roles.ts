@@ -51,6 +51,7 @@ const ROUTE_ROLES: RouteRoles = {
   "GET /skep/v1/services/:id/explain": "viewer",
   "GET /skep/v1/services/:id/history": "viewer",
   "GET /skep/v1/routes": "viewer",
+  "POST /skep/v1/routes/maintenance": "operator",
   "POST /skep/v1/routes/retry": "operator",
   "GET /skep/v1/nodes/:id/route-probe": "operator",
   "GET /tasks": "viewer",

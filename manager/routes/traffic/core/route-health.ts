@@ -190,7 +190,7 @@ function obstacleOf(
     : { cause: "configuration", problem: `Caddy refuses ${refusal}` };
 }
 
-/** Jobs, and services that are scaled to zero, have no tasks on purpose. */
+/** Jobs, and services that are scaled to zero, have no tasks on purpose. A route in maintenance may have none. */
 function watchedServices({ routes, view }: HealthInput): Map<Service, ServedRoute[]> {
   const services = new Map<Service, ServedRoute[]>();
   for (const route of routes) {
@@ -202,7 +202,7 @@ function watchedServices({ routes, view }: HealthInput): Map<Service, ServedRout
     )
       continue;
     if (!services.has(service)) services.set(service, []);
-    services.get(service)?.push(route);
+    if (route.maintenanceId === undefined) services.get(service)?.push(route);
   }
   return services;
 }

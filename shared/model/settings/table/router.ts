@@ -22,12 +22,15 @@ const HTTPS_URL: Syntax<string> = {
 };
 
 /** In the strict forms that Caddy reads. */
-const ADDRESS_RANGE = named("a range of addresses, such as 10.0.0.0/16 or 192.0.2.1/32", (text) => {
-  const match =
-    /^(?:(?:[\da-f]{0,4}:)+[\da-f]{0,4}|(?:[\da-f]{0,4}:)*([\d.]+))\/(?:0|[1-9]\d*)$/i.exec(text);
-  if (match === null || !ipaddr.isValidCIDR(text)) return false;
-  return match[1] === undefined || ipaddr.IPv4.isValidFourPartDecimal(match[1]);
-});
+export const ADDRESS_RANGE = named(
+  "a range of addresses, such as 10.0.0.0/16 or 192.0.2.1/32",
+  (text) => {
+    const match =
+      /^(?:(?:[\da-f]{0,4}:)+[\da-f]{0,4}|(?:[\da-f]{0,4}:)*([\d.]+))\/(?:0|[1-9]\d*)$/i.exec(text);
+    if (match === null || !ipaddr.isValidCIDR(text)) return false;
+    return match[1] === undefined || ipaddr.IPv4.isValidFourPartDecimal(match[1]);
+  },
+);
 
 const HOST_ADDRESS = named(
   "a unicast address without a prefix length, such as 10.0.0.50",

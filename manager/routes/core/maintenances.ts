@@ -1,0 +1,16 @@
+/** Which routes show a maintenance page. */
+import type { StoredRecord } from "../../../shared/records/record.js";
+import { listRecords } from "../../records/core/read-records.js";
+import type { StoreView } from "../../store/core/view.js";
+
+export const MAINTENANCE_KIND = "route-maintenance";
+export type MaintenanceRecord = StoredRecord<typeof MAINTENANCE_KIND>;
+
+/** By the address of the route. It also has the addresses whose routes have been removed since. */
+export function maintenancesByRoute(view: StoreView): ReadonlyMap<string, MaintenanceRecord> {
+  return new Map(
+    listRecords(view, MAINTENANCE_KIND).flatMap((record) =>
+      record.facts.addresses.map((address) => [address, record] as const),
+    ),
+  );
+}
