@@ -54,7 +54,9 @@ export class NotificationLog {
   #observe(event: ClusterEvent): void {
     this.#add(notificationOf(event, this.#store.committed));
     this.#primaries.observe(event);
-    if (event.type === "service") this.#checkLater(event.id as ServiceId, event.atMs);
+    const isAutoscaled = event.attributes["autoscaled"] !== undefined;
+    if (event.type === "service" && !isAutoscaled)
+      this.#checkLater(event.id as ServiceId, event.atMs);
   }
 
   #checkLater(id: ServiceId, changedAtMs: number): void {

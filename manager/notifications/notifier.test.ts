@@ -19,6 +19,8 @@ import {
   createTask,
   idOf,
   sampleCluster,
+  sampleRevision,
+  sampleService,
   sampleStatus,
 } from "../../test/store/samples.js";
 import { change } from "../../test/store/writes.js";
@@ -305,4 +307,22 @@ test("a deployment whose task finds no node is reported once, and then no longer
   ]);
   await clock.advance(8 * MINUTE_MS);
   expect([clock.sleeps, clock.pending]).toEqual([[], 0]);
+});
+
+test("an increase by the autoscaler is no deployment, so its tasks are not checked", async () => {
+  startManager();
+  const web = sampleService("web");
+  const service = { ...web, frame: { ...web.frame, Mode: { Replicated: { Replicas: 1 } } } };
+  await change(store, { kind: "create-service", service, revision: sampleRevision("web") });
+  await clock.advance(10 * MINUTE_MS);
+  const scaling = {
+    changes: [{ atMs: clock.wallMs(), from: 1, to: 2, reason: "the load was high" }],
+  };
+  await change(store, {
+    kind: "scale-service",
+    serviceId: web.id,
+    replicas: 2,
+    scaling,
+  });
+  expect(clock.pending).toBe(0);
 });

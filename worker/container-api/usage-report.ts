@@ -1,11 +1,10 @@
 /** What this host and its tasks use, for `skep status`, `skep top` and `skep service stats`. */
-import { freemem, totalmem } from "node:os";
+import { cpus, freemem, totalmem } from "node:os";
 
 import type { HostUsage, NodeReport } from "../../shared/docker-api/cluster-usage.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { DiskMonitor } from "../disk/disk-monitor.js";
 import type { UsageSource } from "../engine/engine.js";
-import { readHostCpu } from "../metrics/host-cpu.js";
 
 /** @throws EngineUnavailableError */
 export async function reportUsage(
@@ -24,8 +23,12 @@ export async function reportUsage(
 }
 
 function hostUsage(clock: Clock): HostUsage {
+  const all = cpus();
+  const busyMs = all.map(({ times }) => times.user + times.nice + times.sys + times.irq);
   return {
-    ...readHostCpu(clock),
+    AtMs: clock.nowMs(),
+    CpuMs: busyMs.reduce((sum, ms) => sum + ms, 0),
+    Cpus: all.length,
     MemoryBytes: totalmem() - freemem(),
     MemoryTotalBytes: totalmem(),
   };

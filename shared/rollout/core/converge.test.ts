@@ -185,6 +185,11 @@ describe("a service converges when all tasks run for the monitor period", () => 
     expect(all.findIndex(({ verdict }) => verdict.kind === "converged")).toBe(8);
   });
 
+  test("a task that the autoscaler adds is no failure", () => {
+    const grown = { mode: { Replicated: { Replicas: 3 } }, tasks: [...RUNNING, "3 starting"] };
+    expect(rowsOf(lastOf([{ tasks: RUNNING }, grown])).join()).not.toContain("failure");
+  });
+
   test("a service with 0 replicas is complete", () => {
     const { verdict } = lastOf([{ mode: { Replicated: { Replicas: 0 } }, monitorMs: 1 }]);
     expect(verdict.kind).toBe("waiting");

@@ -28,6 +28,8 @@ export interface Convergence {
   readonly completeSinceMs: number | undefined;
   /** Whether a task has failed after all were running. */
   readonly failedOnce: boolean;
+  /** The replicas at the last observation. The tasks of an increase are missing without a failure. */
+  readonly replicas?: number | undefined;
   /** The tasks that have not been ready since the first observation. The change may yet repair them. */
   readonly earlierUnready?: ReadonlySet<string>;
   /** The start of their time for that; undefined if it begins with the next observation. */
@@ -69,7 +71,15 @@ export function checkConvergence(
   const earlierUnready = new Set(
     unready.map(({ ID }) => ID).filter((id) => last.earlierUnready?.has(id) ?? true),
   );
-  const before = { ...last, earlierUnready, repairSinceMs: last.repairSinceMs ?? nowMs };
+  const replicas = service.Spec.Mode?.Replicated?.Replicas;
+  const hasGrown = (replicas ?? 0) > (last.replicas ?? Infinity);
+  const before = {
+    ...last,
+    ...(hasGrown && { completeSinceMs: undefined }),
+    replicas,
+    earlierUnready,
+    repairSinceMs: last.repairSinceMs ?? nowMs,
+  };
   const scheduled = describeSchedule(service);
   if (scheduled !== undefined)
     return {

@@ -1,4 +1,5 @@
 /** Finds what makes even a good release crash or answer with errors. Times are on the wall clock. */
+import { SECOND_MS } from "../../../../shared/core/time.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
 import { hasPrimaryCheck, primaryOf } from "../../../../shared/model/primary.js";
@@ -16,6 +17,9 @@ export interface Disturbance {
   /** A clause for users. */
   readonly reason: string;
 }
+
+/** The orchestrator creates the tasks of an increase within this time. */
+const CREATED_WITHIN_MS = 5 * SECOND_MS;
 
 export function absentNodes(view: StoreView): Node[] {
   return view
@@ -59,10 +63,25 @@ export function hostDisturbance({ change }: WatchedHosts): Disturbance | undefin
 
 /** A task that works reports nothing, so any change of a dependency's tasks counts. */
 export function dependencyDisturbance(view: StoreView, service: Service): Disturbance {
+  const tasks = activeTasks(view, service).filter((task) => !isAddedForLoad(service, task));
   return {
-    endedAtMs: isUnavailable(view, service) ? Infinity : lastChangeMs(activeTasks(view, service)),
+    endedAtMs: isUnavailable(view, service) ? Infinity : lastChangeMs(tasks),
     reason: `${serviceName(service.frame)}, which the release did not change, was failing`,
   };
+}
+
+/** A bad release may be the very reason why the autoscaler adds tasks to another service. */
+function isAddedForLoad(
+  { scaling }: Service,
+  { createdAtMs, restartsAtMs, status }: Task,
+): boolean {
+  const hasFailed =
+    restartsAtMs !== undefined || (status.state === "running" && status.notReady !== undefined);
+  if (hasFailed) return false;
+  return (scaling?.changes ?? []).some(
+    ({ atMs, from, to }) =>
+      to > from && createdAtMs >= atMs && createdAtMs < atMs + CREATED_WITHIN_MS,
+  );
 }
 
 /** A user has scaled or restarted the service, or an operation on its volumes has stopped it. */
