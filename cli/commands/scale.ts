@@ -46,7 +46,7 @@ export const scaleCommand = defineCommand({
     const scale = async ({ fullName, name, replicas }: Scaling): Promise<DeployedService> => {
       const before = await scaleService(context, fullName, replicas, flags);
       const inFile = stated.get(fullName) ?? replicas;
-      const keepsNumber = isAutoscaled(before.Spec) && replicas > 0;
+      const keepsNumber = isAutoscaled(before.Spec) && replicas > 0 && inFile > 0;
       if (inFile !== replicas && !keepsNumber)
         printLine(
           context.stderr,

@@ -2,6 +2,7 @@
  * The leader's loop that scales services with their load: it measures, plans and writes the number of
  * replicas. The orchestrator then starts and stops the tasks, as after a user's `service scale`.
  */
+import { Limiter } from "../../shared/async/limiter.js";
 import type { LoadCommandResult } from "../../shared/docker-api/node-load.js";
 import {
   type AutoscaleSettings,
@@ -34,7 +35,17 @@ export interface AutoscalerOptions {
   readonly logger: Logger;
 }
 
+interface MeasuredService {
+  /** The service and its serving tasks when the nodes were asked. */
+  readonly asked: Service;
+  readonly tasks: readonly ServingTask[];
+  readonly settings: AutoscaleSettings;
+  readonly measurement: Measurement;
+}
+
 interface FollowedService {
+  /** The version of the service to which the memory applies. */
+  version?: number;
   memory: ScalingMemory;
   answers: NodeAnswers;
   /** After each failure, the next task runs the command. */
@@ -51,6 +62,8 @@ export class Autoscaler implements LeaderLoop {
   readonly #options: AutoscalerOptions;
   readonly #loop: ControlLoop<ServiceId>;
   readonly #followed = new Map<ServiceId, FollowedService>();
+  /** Each decision sees the write of the one before, so that two services do not count on the same room. */
+  readonly #decisions = new Limiter(1);
 
   constructor(options: AutoscalerOptions) {
     this.#options = options;
@@ -84,7 +97,7 @@ export class Autoscaler implements LeaderLoop {
   }
 
   async #reconcile(serviceId: ServiceId, signal: AbortSignal): Promise<void> {
-    const { clock, store } = this.#options;
+    const { store } = this.#options;
     const asked = store.committed.service(serviceId);
     const settings = asked && autoscaleSettings(asked.frame);
     if (asked === undefined || settings === undefined) {
@@ -92,11 +105,19 @@ export class Autoscaler implements LeaderLoop {
       return;
     }
     this.#loop.enqueueAfter(serviceId, measuringPeriodMs(settings));
-    const followed = this.#follow(serviceId);
     const tasks = servingTasks(store.committed, asked);
     const measurement = await this.#measure(asked, settings, tasks, signal);
-    const service = store.committed.service(serviceId);
-    if (signal.aborted || service?.version !== asked.version) return;
+    await this.#decisions.run(() => this.#decide({ asked, settings, tasks, measurement }), signal);
+  }
+
+  async #decide({ asked, measurement, settings, tasks }: MeasuredService): Promise<void> {
+    const { clock, store } = this.#options;
+    const service = store.committed.service(asked.id);
+    if (service?.version !== asked.version) return;
+    const followed = this.#follow(service.id);
+    // A user's change may bring other targets or another program, or may prepare for a rush.
+    if (followed.version !== service.version) followed.memory = {};
+    followed.version = service.version;
 
     const time = { nowMs: clock.nowMs(), atMs: clock.wallMs() };
     const copyState = (): State => store.fork();

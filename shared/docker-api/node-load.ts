@@ -20,7 +20,10 @@ export interface LoadCommandRequest {
 }
 
 export interface NodeLoadReport {
-  readonly Host: Pick<HostUsage, "AtMs" | "CpuMs" | "Cpus">;
+  readonly Host: Pick<HostUsage, "AtMs" | "Cpus"> & {
+    /** The time that all CPUs together have had to spare. It only grows. */
+    readonly IdleMs: number;
+  };
   /** The CPU time of the requested tasks. Absent if the engine does not answer. */
   readonly CpuMs?: Readonly<Record<string, number>>;
   /** The requests in flight from this host's router, by task. Absent if no router answers. */

@@ -14,9 +14,9 @@ import type { Logger } from "../../shared/ports/logger.js";
 import type { Assignment } from "../agent/core/apply-assignments.js";
 import { maskOutput } from "../agent/output-mask.js";
 import type { Engine, Prober, UsageSource } from "../engine/engine.js";
-import { readHostCpu } from "../metrics/host-cpu.js";
 import type { Router } from "../router/router.js";
 import { printedNumber } from "./core/printed-number.js";
+import { readIdleTime } from "./idle-time.js";
 
 export interface LoadReporterOptions {
   readonly engine: Pick<Engine, "observe" | "prober"> & UsageSource;
@@ -44,7 +44,8 @@ export class LoadReporter {
       this.#unlessFailing(this.#readCpuTimes(new Set(CpuOf as readonly TaskId[]))),
       router && this.#unlessFailing(router.requestsInFlight()),
     ]);
-    return { Host: readHostCpu(clock), ...(CpuMs && { CpuMs }), ...(Requests && { Requests }) };
+    const Host = { ...(await readIdleTime()), AtMs: clock.nowMs() };
+    return { Host, ...(CpuMs && { CpuMs }), ...(Requests && { Requests }) };
   }
 
   /** @throws EngineUnavailableError */

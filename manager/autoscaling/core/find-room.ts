@@ -1,6 +1,6 @@
 /** Finds out how many more tasks of a service could run, by letting the real planners try on a copy of the state. */
 import { replicaCount, type ScalingLimit } from "../../../shared/model/autoscaling.js";
-import type { NodeId } from "../../../shared/model/ids.js";
+import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { Service } from "../../../shared/model/service.js";
 import { isPlaced } from "../../../shared/model/task.js";
@@ -53,26 +53,37 @@ function tryPlacement(query: RoomQuery, excluded: readonly NodeId[]): Trial {
   const { copyState, service, time, wanted } = query;
   const serviceId = service.id;
   const simulation = new SimulatedState(copyState(), time);
+  // The orchestrator may not have created the tasks of another service's increase yet.
+  for (const other of simulation.view.services().filter(({ scaling }) => scaling !== undefined))
+    if (simulation.view.countTasksOfService(other.id).desired < replicaCount(other.frame))
+      startMissingTasks(simulation, other.id);
   const before = new Set(simulation.view.tasksOfService(serviceId).map(({ id }) => id));
   simulation.update(({ apply, view }) => {
     apply({ kind: "scale-service", serviceId, replicas: wanted, scaling: { changes: [] } });
-    const { actions } = reconcileService(view, serviceId, time, NO_TIMERS);
-    const context = { serviceId, atMs: time.atMs, newTaskId: () => simulation.newTaskId() };
-    for (const action of actions.filter(({ kind }) => kind === "create-task"))
-      actionChanges(view, action, context).forEach(apply);
     for (const nodeId of excluded) {
       const node = view.node(nodeId);
       if (node !== undefined)
         apply({ kind: "update-node", nodeId, spec: { ...node.spec, Availability: "pause" } });
     }
   });
-  simulation.allocate();
-  simulation.schedule();
+  startMissingTasks(simulation, serviceId);
   const created = simulation.view.tasksOfService(serviceId).filter(({ id }) => !before.has(id));
   const waiting = created.filter((task) => !isPlaced(task));
   const { error, message } = waiting[0]?.status ?? {};
   const placed = Math.max(0, wanted - replicaCount(service.frame) - waiting.length);
   return { placed, refusal: error ?? message };
+}
+
+function startMissingTasks(simulation: SimulatedState, serviceId: ServiceId): void {
+  const { time } = simulation;
+  const context = { serviceId, atMs: time.atMs, newTaskId: () => simulation.newTaskId() };
+  simulation.update(({ apply, view }) => {
+    const { actions } = reconcileService(view, serviceId, time, NO_TIMERS);
+    for (const action of actions.filter(({ kind }) => kind === "create-task"))
+      actionChanges(view, action, context).forEach(apply);
+  });
+  simulation.allocate();
+  simulation.schedule();
 }
 
 function describeFullHosts({ copyState, fullHosts }: RoomQuery): string {

@@ -25,7 +25,7 @@ export interface LoadWindow {
   readonly lastMs: number;
   /** The measurements of the last seconds, oldest first. */
   readonly samples: readonly Sample[];
-  /** The mean loads of the time `downAfter` that no later one has reached. The first is the highest. */
+  /** The loads of the time `downAfter` that no later one has reached. The first is the highest. */
   readonly peaks: readonly (Load & { readonly atMs: number })[];
 }
 
@@ -59,10 +59,13 @@ export function addSample(
     ({ askedMs }, at) => atMs - askedMs < MEAN_MS || at >= all.length - SAMPLES_IN_A_ROW,
   );
   const mean = meanLoad(samples);
+  // A burst that is enough for an increase must also prevent the decrease, or it would cause both in turn.
+  const sustained = sustainedLoad({ samples }) ?? mean;
+  const load = sustained.tasks > mean.tasks ? sustained : mean;
   const higher = former.peaks.filter(
-    (peak) => peak.tasks > mean.tasks && atMs - peak.atMs <= settings.downAfter,
+    (peak) => peak.tasks > load.tasks && atMs - peak.atMs <= settings.downAfter,
   );
-  const peaks = [...higher, { ...mean, atMs }];
+  const peaks = [...higher, { ...load, atMs }];
   return { replicas, sinceMs: former.sinceMs, lastMs: atMs, samples, peaks };
 }
 
@@ -77,7 +80,7 @@ export function meanLoad(samples: readonly Sample[]): Load {
 }
 
 /** The lowest load of the last measurements in a row; undefined while there are too few. */
-export function sustainedLoad({ samples }: LoadWindow): Load | undefined {
+export function sustainedLoad({ samples }: Pick<LoadWindow, "samples">): Load | undefined {
   if (samples.length < SAMPLES_IN_A_ROW) return undefined;
   const loads = samples.slice(-SAMPLES_IN_A_ROW).map((sample) => meanLoad([sample]));
   return loads.reduce((lowest, load) => (load.tasks < lowest.tasks ? load : lowest));

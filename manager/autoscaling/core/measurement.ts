@@ -138,7 +138,7 @@ function busyShares(input: MeasurementInput): Map<NodeId, number> {
     const reports = reportPair(input, nodeId);
     if (reports === undefined) continue;
     const { before, elapsedMs, now } = reports;
-    shares.set(nodeId, (now.Host.CpuMs - before.Host.CpuMs) / elapsedMs / now.Host.Cpus);
+    shares.set(nodeId, 1 - (now.Host.IdleMs - before.Host.IdleMs) / elapsedMs / now.Host.Cpus);
   }
   return shares;
 }

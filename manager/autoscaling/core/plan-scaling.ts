@@ -11,7 +11,7 @@ import {
 } from "../../../shared/model/autoscaling.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { describeReading, neededTasks } from "../../../shared/model/load-text.js";
-import type { Service } from "../../../shared/model/service.js";
+import { isUpdatePaused, type Service } from "../../../shared/model/service.js";
 import { isUpdateInProgress } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { Room } from "./find-room.js";
 import {
@@ -88,6 +88,14 @@ export function planScaling(input: ScalingInput): ScalingPlan {
   const window = addSample(memory.window, measurement, replicas, settings);
   const excess = excessLoad(window);
   const measured = { ...input, memory: { ...memory, window } };
+  const { update } = service;
+  // New tasks would get the revision that has failed, unless it has only canaries.
+  if (isUpdatePaused(update) && (excess === undefined || update?.canaryFrom === undefined))
+    return {
+      replicas,
+      reason: "the number stays while the update is paused",
+      memory: measured.memory,
+    };
   if (excess === undefined) return planDecrease(measured, window);
   return planIncrease(measured, window, excess);
 }

@@ -1,7 +1,7 @@
 /** The number of replicas that a rollback gives a service. */
 import type { Release } from "../../../shared/docker-api/release.js";
 import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
-import { withKeptScale } from "../../../shared/model/autoscaling.js";
+import { isAutoscaled, withKeptScale } from "../../../shared/model/autoscaling.js";
 import { serviceName } from "../../../shared/model/service.js";
 import type { StoreView } from "../../store/core/view.js";
 import { releasesOf } from "./read-releases.js";
@@ -10,6 +10,8 @@ import { releasesOf } from "./read-releases.js";
 export function restoredFrame(view: StoreView, target: Release, frame: ServiceFrame): ServiceFrame {
   const present = view.serviceByName(serviceName(frame))?.frame;
   const { Replicated } = present?.Mode ?? {};
+  // A release without autoscaling may be unfit for the autoscaler's number, as one with a volume is.
+  if (present !== undefined && isAutoscaled(present) && !isAutoscaled(frame)) return frame;
   const keepsScale =
     Replicated && frame.Mode?.Replicated && !isScaledByFile(view, target, serviceName(frame));
   return withKeptScale({ ...frame, ...(keepsScale && { Mode: { Replicated } }) }, present);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 
+import { dependencyDisturbance } from "../../../manager/releases/watch/core/disturbances.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import { SERVICE } from "./simulated-load.js";
 import { HOSTS, Site, type SiteOptions } from "./site.js";
@@ -107,6 +108,15 @@ describe("down after minutes", () => {
     expect(site.standing).toBe("that is the minimum");
   });
 
+  test("bursts that have caused an increase prevent the decrease", async () => {
+    await using site = await settled({ target: "requests" });
+    for (let minute = 0; minute < 15; minute++) {
+      await site.run(10, 4 * SECOND_MS);
+      await site.run(0, 56 * SECOND_MS);
+    }
+    expect(steps(site)).toEqual(["2 to 10"]);
+  });
+
   test("a new leader waits for a whole window of its own", async () => {
     await using site = await settled({ target: "cpu", replicas: 10 });
     await site.run(1, 4 * MINUTE_MS);
@@ -117,9 +127,9 @@ describe("down after minutes", () => {
     expect(steps(site)).toEqual(["10 to 2"]);
   });
 
-  test("a number that a user has set stays for a whole window", async () => {
-    await using site = await Site.start({ target: "requests" });
-    await site.run(1, 6 * MINUTE_MS);
+  test.each([2, 9])("a user's 9 replicas stay for a whole window, after %i", async (replicas) => {
+    await using site = await Site.start({ target: "requests", replicas });
+    await site.run(1, 4 * MINUTE_MS);
     await site.world.updateService(SERVICE, (spec) => ({
       ...spec,
       Mode: { Replicated: { Replicas: 9 } },
@@ -258,6 +268,37 @@ describe("updates keep the number", () => {
     },
   );
 
+  test("a paused update neither spreads nor removes the tasks that work", async () => {
+    await using site = await settled({ target: "requests", replicas: 4 });
+    await site.world.updateService(SERVICE, (spec) => ({
+      ...spec,
+      UpdateConfig: { ...spec.UpdateConfig, FailureAction: "pause" },
+    }));
+    await site.deploy("missing");
+    await site.run(4, 10 * SECOND_MS);
+    await site.run(12, 3 * MINUTE_MS);
+    await site.run(0, 10 * MINUTE_MS);
+    expect(site.changes).toEqual([]);
+    expect(site.standing).toBe("the number stays while the update is paused");
+  });
+
+  test("a rollback to a spec without autoscaling returns to its number", async () => {
+    const labels = { "skep.autoscale.max": "0" };
+    await using site = await settled({ target: "requests", replicas: 1, labels });
+    await site.deploy("next", { "skep.autoscale.max": "9" });
+    await site.run(8, MINUTE_MS);
+    expect(site.replicas).toBe(8);
+    await site.world.rollBack(SERVICE);
+    expect(site.replicas).toBe(1);
+  });
+
+  test("an increase is no failure for the watch of another service's release", async () => {
+    await using site = await settled({ target: "requests" });
+    const before = dependencyDisturbance(site.world.view, site.service);
+    await site.run(8, MINUTE_MS);
+    expect([site.ready, dependencyDisturbance(site.world.view, site.service)]).toEqual([8, before]);
+  });
+
   test("the stable tasks grow during a hold at canaries, which goes on, and none is removed", async () => {
     await using site = await settled({ target: "requests" });
     await site.deploy("next", { "skep.canary": "1" });
@@ -289,6 +330,19 @@ describe("limits", () => {
     await site.returnHost("n3");
     await site.run(11, 70 * SECOND_MS);
     expect([site.ready, site.findings]).toEqual([11, []]);
+  });
+
+  test("two services that grow at once do not count on the same room", async () => {
+    const template = { Resources: { Reservations: { NanoCPUs: 1e9 } } };
+    await using site = await Site.start({ target: "cmd", template });
+    const { frame, id } = site.service;
+    const TaskTemplate = site.world.view.revision(id, 1)!.template;
+    await site.world.createService({ ...frame, Name: "twin", TaskTemplate });
+    await site.run(2, MINUTE_MS);
+    await site.elect();
+    await site.run(9, MINUTE_MS);
+    expect(site.world.view.tasksInState("pending")).toEqual([]);
+    expect(site.world.view.countTasksInState("running")).toBe(12 + HOSTS.length);
   });
 
   test("more replicas are no answer while all CPUs are full", async () => {

@@ -32,7 +32,7 @@ export class SimulatedLoad implements LoadSource {
   readonly #store: StoreAccess;
   readonly #clock: Clock;
   readonly #taskCpuMs = new Map<TaskId, number>();
-  readonly #hostCpuMs = new Map<NodeId, number>();
+  readonly #idleMs = new Map<NodeId, number>();
   #tasks: readonly Task[] = [];
   #untilMs = 0;
   #waiting = 0;
@@ -53,7 +53,7 @@ export class SimulatedLoad implements LoadSource {
       (id) => [id, this.#taskCpuMs.get(id) ?? 0] as const,
     );
     const report = {
-      Host: { AtMs: this.#untilMs, CpuMs: this.#hostCpuMs.get(nodeId) ?? 0, Cpus: HOST_CPUS },
+      Host: { AtMs: this.#untilMs, IdleMs: this.#idleMs.get(nodeId) ?? 0, Cpus: HOST_CPUS },
       CpuMs: Object.fromEntries(cpuTimes),
       Requests: Object.fromEntries(this.#tasks.map(({ id }) => [id, perRouter])),
     };
@@ -92,8 +92,8 @@ export class SimulatedLoad implements LoadSource {
       );
     }
     for (const { id } of view.nodes()) {
-      const busyCpus = this.fullHosts.has(id) ? HOST_CPUS : 1;
-      this.#hostCpuMs.set(id, (this.#hostCpuMs.get(id) ?? 0) + busyCpus * elapsedMs);
+      const idleCpus = this.fullHosts.has(id) ? 0 : HOST_CPUS - 1;
+      this.#idleMs.set(id, (this.#idleMs.get(id) ?? 0) + idleCpus * elapsedMs);
     }
   }
 }

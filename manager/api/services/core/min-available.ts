@@ -4,7 +4,11 @@ import type {
   ServiceFrame,
 } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidFieldError, invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
-import { isAutoscaled, replicaCount } from "../../../../shared/model/autoscaling.js";
+import {
+  autoscaleSettings,
+  isAutoscaled,
+  replicaCount,
+} from "../../../../shared/model/autoscaling.js";
 import {
   MIN_AVAILABLE_FORMAT,
   MIN_AVAILABLE_LABEL,
@@ -50,7 +54,8 @@ export function checkMinAvailable(
 
 export function minimumWarnings({ frame }: Service): string[] {
   const minimum = minAvailable(frame);
-  if (minimum === 0 || minimum !== frame.Mode?.Replicated?.Replicas) return [];
+  const fewestReplicas = autoscaleSettings(frame)?.min ?? frame.Mode?.Replicated?.Replicas;
+  if (minimum === 0 || minimum !== fewestReplicas) return [];
   return [
     "its minimum of ready tasks leaves none to spare: an update, a drain, a move or a backup that must stop a task first will wait.",
   ];

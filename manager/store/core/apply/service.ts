@@ -8,6 +8,7 @@ import {
   NameConflictError,
 } from "../../../../shared/errors/cluster-error.js";
 import { replicaCount, withReplicas } from "../../../../shared/model/autoscaling.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { allVips } from "../../../../shared/model/network.js";
 import { type Revision, REVISIONS_KEPT } from "../../../../shared/model/revision.js";
@@ -95,17 +96,18 @@ export function observeSchedule(draft: Draft, change: ChangeOf<"observe-schedule
   draft.setService(before.id, before, { ...service, ...(schedule && { schedule }) });
 }
 
-/** The previous spec gets the number too, because the stable tasks of a hold run it, and a rollback keeps the number. */
+/** During a hold at canaries the previous spec gets the number too, because the stable tasks run it. */
 export function scaleService(draft: Draft, change: ChangeOf<"scale-service">): void {
   const { replicas, scaling, serviceId } = change;
   const before = existingService(draft.state, serviceId);
-  const { frame, previous } = before;
+  const { frame } = before;
+  const stable = canaryRevision(before) === undefined ? undefined : before.previous;
   if (frame.Mode?.Replicated === undefined)
     throw new FailedPreconditionError(`service ${serviceId} has no replicas to scale`);
   const scaled = replicas !== replicaCount(frame) && {
     updatedAtMs: draft.atMs,
     frame: withReplicas(frame, replicas),
-    ...(previous && { previous: { ...previous, frame: withReplicas(previous.frame, replicas) } }),
+    ...(stable && { previous: { ...stable, frame: withReplicas(stable.frame, replicas) } }),
   };
   draft.setService(serviceId, before, { ...before, ...scaled, scaling });
 }
