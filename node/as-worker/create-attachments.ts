@@ -53,12 +53,14 @@ export function networkStateHandler(
 ): NetworkReconciler {
   return {
     update: async (state, applied) => {
-      await network.update(state, () => {
+      const stored = network.update(state, () => {
         router?.health.networksApplied();
-        void router?.versions.update();
         if (router) router.drain.follow(applied);
         else applied();
       });
+      // The router needs the files as soon as its DNS shows two versions.
+      void router?.versions.update();
+      await stored;
       attachments?.networksChanged(state);
     },
   };

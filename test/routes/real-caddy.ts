@@ -81,13 +81,13 @@ export async function startCaddy() {
   const folder = await temporaryFolder();
   const address = `127.${randomInt(1, 255)}.${randomInt(256)}.${randomInt(1, 255)}`;
   const pools: Pools = { main: ["127.0.0.1"], canary: ["127.0.0.1"] };
-  /** The names of other versions. As in the router's DNS, an unknown one has the broadcast address. */
+  /** They take precedence over `pools`. As in the router's DNS, an unknown name of another version has the broadcast address. */
   const names = new Map<string, readonly string[]>();
   let index: NameIndex | undefined;
   const resolver = await startResolver((name) => {
     const answer = index?.answer("127.0.0.1", { name, type: "A" }, 0);
     if (answer?.kind === "addresses") return answer.addresses;
-    if (name.startsWith("other.")) return names.get(name) ?? ["255.255.255.255"];
+    if (name.startsWith("other.") || names.has(name)) return names.get(name) ?? ["255.255.255.255"];
     return pools[/^(preferred\.)?canary\./.test(name) ? "canary" : "main"];
   });
   const admin = join(folder, ADMIN_SOCKET);

@@ -1,5 +1,6 @@
 /** A real Caddy between two versions of an application. */
 import type { IncomingMessage } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { expect, test } from "vitest";
 
@@ -8,7 +9,12 @@ import { readinessCheck, readyForwardingOf, routePortsOf } from "../../shared/mo
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { routeRequests } from "../../worker/agent/core/route-requests.js";
 import { probePort } from "../../worker/engine/port-probe.js";
-import { otherVersionName } from "../../worker/network/dns/core/router-names.js";
+import {
+  otherVersionName,
+  poolName,
+  preferredName,
+} from "../../worker/network/dns/core/router-names.js";
+import { REFRESH_MS } from "../../worker/router/core/caddy-proxy.js";
 import { waitFor } from "../setup/wait-for.js";
 import { describeWithCaddy, served, startCaddy, startReplicas, startTask } from "./real-caddy.js";
 
@@ -79,5 +85,10 @@ describeWithCaddy("two versions", () => {
     expect(await ask("/old.js", { method: "POST", body: "once" })).toBe("404 new");
     expect(await ask("/missing.js")).toBe("404 new");
     expect(await ask("/broken.js")).toBe("404 new");
+
+    // As in the moment in which a version's last task leaves, the first attempt finds no task.
+    caddy.names.set(preferredName(poolName("web" as ServiceId, "main")), [STOPPED]);
+    await sleep(REFRESH_MS);
+    expect(await ask("/old.js")).toBe("200 old");
   });
 });

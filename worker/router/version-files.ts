@@ -21,8 +21,8 @@ interface VersionFilesOptions {
 type Files = ReadonlyMap<string, string>;
 
 const DRAFT = "versions-draft";
-/** A file outlasts its update until Caddy has asked DNS again. */
-const KEPT_MS = 1_000;
+/** A file outlasts its update until DNS has the new state, and Caddy has asked again. */
+const KEPT_MS = 5_000;
 const NEVER = new AbortController().signal;
 
 export class VersionFiles {

@@ -22,6 +22,8 @@ export const ASSET_PATH = "(?i)\\.(m?js|css|map|wasm|woff2?|[ot]tf|svg|png|jpe?g
 const REFRESH_MS = 1;
 /** Some tasks of the former version may have just stopped. */
 const RETRIES = 8;
+/** A task that is not ready may not answer, and the asset may be missing there too. */
+const WAIT_MS = 2_000;
 
 const KEEP_RESPONSE: Json = { handle: [{ handler: "copy_response" }] };
 
@@ -42,10 +44,13 @@ export function tryOtherVersion(upstreams: Upstreams): Json[] {
 
 /** The visitor gets the first response unless the other version has the asset. Similar routes share this one. */
 export function otherVersionRoute(like: Upstreams): [name: string, route: Json] {
+  const upstreams = { ...sharedUpstreams(like), timeoutMs: WAIT_MS };
   const attempt = {
-    ...reverseProxy(sharedUpstreams(like), { refreshMs: REFRESH_MS }),
+    ...reverseProxy(upstreams, { refreshMs: REFRESH_MS }),
     load_balancing: {
       retries: RETRIES,
+      try_duration: `${WAIT_MS}ms`,
+      try_interval: "1ms",
       selection_policy: { policy: "round_robin" },
       // A request that was sent is not repeated.
       retry_match: [{ not: [{}] }],
@@ -68,5 +73,5 @@ export function otherVersionRoute(like: Upstreams): [name: string, route: Json] 
 }
 
 function routeName(upstreams: Upstreams): string {
-  return sharedName("other version", { ...upstreams, cookie: undefined });
+  return sharedName("other version", { ...upstreams, cookie: undefined, timeoutMs: undefined });
 }

@@ -21,6 +21,7 @@ import {
   retry,
   retryRoute,
   sharedName,
+  sharedUpstreams,
   type Upstreams,
 } from "./caddy-proxy.js";
 import { answer, type Json, redirect } from "./caddy-responses.js";
@@ -66,14 +67,19 @@ export function namedRoutes(routes: readonly RouteWithCookie[]): Json {
     if (canary !== undefined) add([choiceName(route), { handle: [choosePool(route, canary)] }]);
     const own = upstreamsOf(route, target);
     for (const upstreams of [own, withoutTimeout(own)]) {
-      if (canary !== undefined) add(retryRoute(canariesOf(route, upstreams)));
+      if (canary !== undefined) add(retryWithAssets(canariesOf(route, upstreams)));
       if (kinds.has(sharedName("", upstreams))) continue;
       kinds.add(sharedName("", upstreams));
-      add(retryRoute(upstreams), otherVersionRoute(upstreams));
+      add(retryWithAssets(upstreams), otherVersionRoute(upstreams));
       if (upstreams.cookie === undefined) add(...versionRoutes(upstreams));
     }
   }
   return Object.fromEntries(named);
+}
+
+/** Requests take the later attempts in the very moments in which a version comes or goes. */
+function retryWithAssets(like: Upstreams): [name: string, route: Json] {
+  return retryRoute(like, onNotFound(tryOtherVersion(sharedUpstreams(like))));
 }
 
 /** Directives may be rules of access, so a route is closed without them. */

@@ -96,21 +96,28 @@ export function retry(upstreams: Upstreams): Json[] {
   ];
 }
 
-/** The later attempts. Similar routes share them, because proxies take most of the time of a reload. */
-export function retryRoute(like: Upstreams): [name: string, route: Json] {
+/**
+ * The later attempts. Similar routes share them, because proxies take most of the time of a reload.
+ * @param more settings of each attempt
+ */
+export function retryRoute(like: Upstreams, more: Json): [name: string, route: Json] {
   const upstreams = sharedUpstreams(like);
   const { cookie, ports, protocol } = upstreams;
+  const attempts = (limits: Json, counter?: RoundCounter): Json => ({
+    ...laterAttempts(upstreams, limits, counter),
+    ...more,
+  });
   // It avoids the task that has failed, unless the visitor belongs there.
   const second = {
-    ...laterAttempts(upstreams, ONCE),
+    ...attempts(ONCE),
     ...(cookie === undefined && { health_checks: { passive: { max_fails: 1 } } }),
   };
   const pauseMs = pauseMsOf(like);
   const rounds = WAIT_MS / pauseMs + RETRIES_AFTER_RELOAD + ROUNDS_MAX;
   const pauses = { try_duration: `${WAIT_MS}ms`, try_interval: `${pauseMs}ms` };
-  const waiting = laterAttempts(upstreams, pauses, "waiting");
+  const waiting = attempts(pauses, "waiting");
   // A reload fails the requests that pause between two attempts, as many do while a route has several ports.
-  const unpaused = laterAttempts(upstreams, { retries: RETRIES_AFTER_RELOAD }, "waiting");
+  const unpaused = attempts({ retries: RETRIES_AFTER_RELOAD }, "waiting");
   const rest = [
     ...(cookie === undefined ? [] : [withoutCookie(cookie)]),
     ...(protocol === "h2c" ? [countRounds("waiting", rounds)] : []),

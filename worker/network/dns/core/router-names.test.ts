@@ -52,14 +52,15 @@ test("a slow task is preferred only now and then, unless no other serves", () =>
   expect(answersWithSlow("preferred.main.web.routes", [slow])).toHaveLength(2 * OCCASIONAL_PERIOD);
 });
 
-test("the other version of a task is one that serves, or a former one that still runs", () => {
+test("the other version of a task is one that serves, or else one that starts or stops", () => {
   const otherOf = (other: object) =>
     resolve("other.10.0.0.1.routes", [task("10.0.0.1", "main", "serving", 2), other]);
   expect(otherOf(task("10.0.0.2", "main", "serving", 3))).toEqual(["10.0.0.2"]);
   expect(otherOf(task("10.0.0.2", "main", "silent", 1))).toEqual(["10.0.0.2"]);
+  // Another router may know already that it serves.
+  expect(otherOf(task("10.0.0.2", "main", "silent", 3))).toEqual(["10.0.0.2"]);
   const none = ["255.255.255.255"];
   expect(otherOf(task("10.0.0.2", "main", "serving", 2))).toEqual(none);
-  expect(otherOf(task("10.0.0.2", "main", "silent", 3))).toEqual(none);
   expect(otherOf(task("10.0.0.2", "canary", "serving", 3))).toEqual(none);
   expect(otherOf({ ...task("10.0.0.2", "main", "silent", 1), node: "down" })).toEqual(none);
 });

@@ -139,11 +139,10 @@ function otherVersionNames(all: readonly RoutedEndpoint[]): [name: string, addre
   return [...new Set(tasks.map(({ routed }) => versionOf(routed)))].flatMap((version) => {
     const own = tasks.filter(({ routed }) => versionOf(routed) === version);
     const others = tasks.filter(({ routed }) => versionOf(routed) !== version);
-    const latest = own.reduce((highest, { routed }) => Math.max(highest, routed.revision), 0);
-    // A former version runs for a moment after its last page. A later one may never have been ready.
-    const former = others.filter(({ routed }) => routed.revision < latest);
     const serving = others.filter(isServing);
-    const chosen = addressesOf(serving.length > 0 ? serving : former).slice(0, OTHER_TASKS_MAX);
+    // A former version runs for a moment after its last page. A later one may have served its first page
+    // through a router whose network state is newer.
+    const chosen = addressesOf(serving.length > 0 ? serving : others).slice(0, OTHER_TASKS_MAX);
     if (chosen.length === 0) return [];
     return addressesOf(own).map((address): [string, string[]] => [
       otherVersionName(address),
