@@ -40,7 +40,7 @@ describeIf("routes", condaObstacle(CADDY), () => {
       await skep(...createApp("rt-web", flags));
       await client.trust();
       for (const host of HOSTS) {
-        const seen = await client.described("https://shop.test/?[1-6]", { to: ADDRESS_OF[host] });
+        const seen = await client.described("https://shop.test/?[1-40]", { to: ADDRESS_OF[host] });
         expect(new Set(seen.map(({ task }) => task)).size, host).toBe(2);
         expect(seen[0]?.headers).toMatchObject({
           host: "shop.test",
@@ -58,6 +58,27 @@ describeIf("routes", condaObstacle(CADDY), () => {
       expect(await client.get("http://other.test/")).toMatchObject({ status: 404 });
       expect(await skep("route", "ls")).toMatch(/https:\/\/shop.test +rt-web .*ready/);
     });
+
+    test(
+      "a maintenance page outlasts an update and its rollback on every host",
+      async () => {
+        const statuses = () =>
+          Promise.all(
+            HOSTS.map(
+              async (host) =>
+                (await client.get("https://shop.test/", { to: ADDRESS_OF[host] })).status,
+            ),
+          );
+        await skep("route", "maintenance", "on", "rt-web");
+        await skep("service", "update", "--quiet", "--env-add=VERSION=next", "rt-web");
+        await skep("service", "rollback", "--quiet", "rt-web");
+        expect(await statuses()).toEqual(HOSTS.map(() => 503));
+        expect(await skep("route", "ls")).toMatch(/https:\/\/shop.test +rt-web .*maintenance/);
+        await skep("route", "maintenance", "off", "shop.test");
+        expect(await statuses()).toEqual(HOSTS.map(() => 200));
+      },
+      patienceMs(180_000),
+    );
 
     test("paths, wildcards, redirects, passwords and directives", async () => {
       const hashing = ["hash-password", "--bcrypt-cost=4", "--plaintext=sesame"];
