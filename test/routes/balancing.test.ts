@@ -3,6 +3,12 @@ import type { ServerResponse } from "node:http";
 
 import { expect, test } from "vitest";
 
+import {
+  type ListedUpstream,
+  requestsByAddress,
+  UPSTREAMS_PATH,
+} from "../../worker/router/core/upstream-counts.js";
+import { requestApi } from "../setup/api-client.js";
 import { waitFor } from "../setup/wait-for.js";
 import { describeWithCaddy, served, startCaddy, startReplicas } from "./real-caddy.js";
 
@@ -29,6 +35,27 @@ describeWithCaddy("balancing", () => {
       expect(HEALTHY).toContain((await caddy.ask(SITE)).text);
     held[0]?.end();
     await hanging;
+  });
+
+  test("each request and each stream under way counts once, also after a reload", async () => {
+    const caddy = await startCaddy();
+    const held: ServerResponse[] = [];
+    const { port } = await startReplicas([HANGING], (_request, response) => held.push(response));
+    caddy.pools.main = [HANGING];
+    await caddy.load({ routes: [served(`shop.test:${port}`)] });
+    const answers = [
+      caddy.ask(SITE),
+      caddy.ask(SITE, { headers: { accept: "text/event-stream" } }),
+    ];
+    await waitFor(() => expect(held).toHaveLength(2));
+    await caddy.load({ routes: [served(`shop.test:${port}`), served(`other.test:${port}`)] });
+    answers.push(caddy.ask(SITE));
+    await waitFor(() => expect(held).toHaveLength(3));
+
+    const listed = await requestApi(caddy.admin, { path: UPSTREAMS_PATH });
+    expect(requestsByAddress(listed as ListedUpstream[])).toEqual(new Map([[HANGING, 3]]));
+    for (const response of held) response.end();
+    await Promise.all(answers);
   });
 
   test("open streams do not keep other requests from their task", async () => {

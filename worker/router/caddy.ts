@@ -16,6 +16,7 @@ import { ADMIN_SOCKET } from "../../shared/model/router.js";
 import { caddyConfig, PROBE_PASSED, probeConfig, RELOADING } from "./core/caddy-config.js";
 import type { Json } from "./core/caddy-responses.js";
 import { asCaddyfile, handlerOf, withOwnLines } from "./core/directives.js";
+import { type ListedUpstream, requestsByAddress, UPSTREAMS_PATH } from "./core/upstream-counts.js";
 import { HealthFiles } from "./health-files.js";
 import type { RouterPorts } from "./router-ports.js";
 
@@ -110,14 +111,8 @@ export class Caddy {
 
   /** The number of requests under way to each task that has any, on all of its ports. */
   async requestsByAddress(): Promise<ReadonlyMap<string, number>> {
-    const answer = await this.#request({ path: "/reverse_proxy/upstreams" }, COUNT_LIMIT_MS);
-    const upstreams = JSON.parse(answer) as { address: string; num_requests: number }[];
-    const counts = new Map<string, number>();
-    for (const { address, num_requests: requests } of upstreams) {
-      const host = address.replace(/:\d+$/, "");
-      if (requests > 0) counts.set(host, (counts.get(host) ?? 0) + requests);
-    }
-    return counts;
+    const answer = await this.#request({ path: UPSTREAMS_PATH }, COUNT_LIMIT_MS);
+    return requestsByAddress(JSON.parse(answer) as ListedUpstream[]);
   }
 
   get #flag(): string {
