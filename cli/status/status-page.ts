@@ -108,7 +108,7 @@ function stackSection(stacks: readonly StackSummary[], layout: Layout): string[]
     fitName(stack.Name || "(no stack)", layout),
     `${stack.Running}/${stack.Desired}`,
     releaseText(stack),
-    urlsText(stack.URLs, layout),
+    urlsText(stack.URLs, layout) + (stack.HasMaintenance ? ", in maintenance" : ""),
   ]);
   return [...tableLines([["STACK", "TASKS", "RELEASE", "URL"], ...rows]), ...note];
 }

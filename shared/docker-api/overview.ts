@@ -116,4 +116,6 @@ export interface StackSummary {
   readonly Release?: Pick<Release, "Number" | "Outcome" | "RollbackOf" | "StartedAt">;
   /** Redirects come last. */
   readonly URLs: readonly string[];
+  /** Some route of the stack shows a maintenance page. */
+  readonly HasMaintenance?: boolean;
 }

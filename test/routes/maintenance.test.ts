@@ -46,7 +46,9 @@ test.each([
 ])("%s selects %j", async (names, addresses) => {
   expect(await skep(`route maintenance on ${names}`)).toMatchObject({
     status: 0,
-    stdout: addresses.map((address) => `${address} is in maintenance\n`).join(""),
+    stdout: addresses
+      .map((address) => `${address} is in maintenance: all clients get the default page\n`)
+      .join(""),
   });
   expect(closed()).toEqual(addresses);
   expect((await skep(`route maintenance off ${names}`)).status).toBe(0);
@@ -55,7 +57,13 @@ test.each([
 
 test("a later page replaces the earlier one only on its own routes", async () => {
   await skep("route maintenance on web");
-  await skep("route maintenance on --page down.html --retry-after 1h --allow 192.0.2.1 a.test/api");
+  const { stdout } = await skep(
+    "route maintenance on --page down.html --retry-after 1h --allow 192.0.2.1 a.test/api",
+  );
+  expect(stdout).toContain("all clients except 192.0.2.1/32 get your page");
+  expect((await api.get("/skep/v1/overview/stacks")).json).toMatchObject([
+    { HasMaintenance: true },
+  ]);
   expect(table().maintenances).toEqual([
     { id: expect.any(String), retryAfterS: 300, allowed: [] },
     {

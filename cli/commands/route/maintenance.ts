@@ -1,4 +1,6 @@
 /** `skep route maintenance`: shows visitors a page instead of the application, and waits until all routers do. */
+import { isIP } from "node:net";
+
 import { NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { RouteMaintenanceRequest, RouteStatus } from "../../../shared/docker-api/routes.js";
 import { addressOf } from "../../../shared/model/route.js";
@@ -84,7 +86,7 @@ async function selection(
 }
 
 function asRange(given: string): string {
-  if (given.includes("/")) return given;
+  if (isIP(given) === 0) return given;
   return `${given}/${given.includes(":") ? 128 : 32}`;
 }
 
@@ -102,13 +104,20 @@ async function change(
   const routes = detach ? [] : await waitForRouters(context, new Set(answer.Addresses));
   const failures = routes.filter((route) => !isFollowed(route));
   const failed = new Set(failures.map(({ URL }) => addressOf(URL)));
-  const outcome = body.State === "on" ? "is in maintenance" : "is not in maintenance";
+  const outcome = describeOutcome(body);
   for (const address of answer.Addresses)
     if (!failed.has(address)) printLine(stdout, `${address} ${outcome}`);
   if (failures.length > 0)
     throw new PartialFailureError(
       failures.map(({ Problems, URL }) => printable(`${URL}: ${Problems.join("; ")}`)),
     );
+}
+
+/** A second `on` replaces the page and the allowed clients, so the line names both. */
+function describeOutcome({ Allow = [], Page, State }: RouteMaintenanceRequest): string {
+  if (State === "off") return "is not in maintenance";
+  const clients = Allow.length === 0 ? "all clients" : `all clients except ${Allow.join(", ")}`;
+  return `is in maintenance: ${clients} get ${Page === undefined ? "the default" : "your"} page`;
 }
 
 async function waitForRouters(

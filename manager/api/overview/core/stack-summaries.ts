@@ -1,10 +1,11 @@
 /** Each stack with its tasks, its release and its URLs. */
 import type { StackSummary } from "../../../../shared/docker-api/overview.js";
-import { type Route, routesOf, routeUrl } from "../../../../shared/model/route.js";
+import { type Route, routeAddress, routesOf, routeUrl } from "../../../../shared/model/route.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
+import { maintenancesByRoute } from "../../../routes/core/maintenances.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { isDrilled, isLasting, stacksOf } from "../../drill/core/service-facts.js";
 
@@ -28,6 +29,7 @@ function summarizeStack(view: StoreView, name: string, services: readonly Servic
     .filter((service) => isLasting(view, service))
     .map((service) => countTasks(view, service));
   const routes = services.flatMap(({ frame }) => routesOf(frame)).sort(redirectsLast);
+  const maintenances = maintenancesByRoute(view);
   const release =
     findRecord(view, "deployment", name)?.facts.release ?? releasesOf(view, name).at(-1);
   return {
@@ -43,6 +45,7 @@ function summarizeStack(view: StoreView, name: string, services: readonly Servic
       },
     }),
     URLs: [...new Set(routes.map(routeUrl))],
+    ...(routes.some((route) => maintenances.has(routeAddress(route))) && { HasMaintenance: true }),
   };
 }
 
