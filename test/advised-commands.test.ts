@@ -65,6 +65,8 @@ const SAMPLES: Readonly<Record<string, string>> = {
   "kind.kind": "secret",
   "old.revision": "1",
   raisedLimit: "128M",
+  raisedMax: "8",
+  replicas: "3",
   role: "viewer",
   "target.revision": "1",
 };

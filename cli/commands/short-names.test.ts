@@ -55,7 +55,7 @@ function kindsOf(source: CompletionSource | undefined): string[] {
 }
 
 test("every argument and flag that names an object of a project declares its kind", async () => {
-  const kinds = /\b(?:config|network|secret|service|task|volume)(?=$|[^\w-]|-add|-rm)/g;
+  const kinds = /\b(?<!per-)(?:config|network|secret|service|task|volume)(?=$|[^\w-]|-add|-rm)/g;
   const undeclared: string[] = [];
   const check = (place: string, text: string, source: CompletionSource | undefined): void => {
     if (text.match(kinds)?.some((kind) => !kindsOf(source).includes(kind))) undeclared.push(place);

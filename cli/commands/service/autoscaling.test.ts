@@ -74,9 +74,11 @@ test("`service scale` sets the number within the bounds, and says what follows",
 
   expect(await succeed("service scale --detach web=0")).toContain("until you scale it up");
   await succeed(`${UPDATE} --image other web`);
-  expect(await replicasOf(swarm)).toBe(0);
+  expect(await succeed("service ls")).toContain("/0 (stopped; scales 2-9)");
   await succeed("service scale --detach web=9");
   await runAdvice(scaled, "service update", skep);
+  expect(await succeed("service ls")).toContain("scales 9-9");
+  await succeed(`${UPDATE} --autoscale-max 0 web`);
   expect(Object.keys((await swarm.service("web")).Spec.Labels ?? {}).join()).not.toContain(
     "autoscale",
   );

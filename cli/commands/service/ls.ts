@@ -118,7 +118,9 @@ function replicasOf(service: ListedService): string {
 }
 
 function autoscalingSummary(status: AutoscalingStatus): string {
-  return `scales ${status.Min}-${status.Max}, load ${loadPercentage(status) ?? "unknown"}`;
+  const range = `scales ${status.Min}-${status.Max}`;
+  if (status.Replicas === 0) return `stopped; ${range}`;
+  return `${range}, load ${loadPercentage(status) ?? "unknown"}`;
 }
 
 function scheduleSummary(schedule: ScheduleStatus): string {

@@ -10,7 +10,8 @@ export function intendedKey(key: string): string | undefined {
   const word = key
     .toLowerCase()
     .replace(/^(?:x[_-])?(?:skep[._-])?/, "")
-    .replace(/ies$/, "y");
+    .replace(/ies$/, "y")
+    .replace(/ing$/, "e");
   const own = OWN_KEYS.find((one) => resembles(word, one.key.slice("x-".length)));
   return own && `${COMPOSE_SECTIONS[own.section]}.${own.key}`;
 }

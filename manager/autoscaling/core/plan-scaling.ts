@@ -134,11 +134,11 @@ function planIncrease(input: ScalingInput, window: LoadWindow, load: Load): Scal
   });
   if (waitsForTasks(input, replicas))
     return keep(`only ${ready} of ${replicas} replicas are ready, so no more are added yet`);
-  if (isBacklogShrinking(window)) return keep("the load is above its target, but falls quickly");
   if (replicas >= settings.max) {
     const detail = `it has its maximum of ${settings.max}`;
     return keep(`the load needs more replicas, but ${detail}`, { cause: "maximum", detail });
   }
+  if (isBacklogShrinking(window)) return keep("the load is above its target, but falls quickly");
 
   const wanted = Math.min(Math.ceil(load.tasks), GROWTH_MAX * replicas, settings.max);
   const isPaused = memory.noRoom && nowMs - memory.noRoom.atMs < ROOM_SEARCH_PAUSE_MS;
@@ -169,6 +169,8 @@ function planDecrease(input: ScalingInput, window: LoadWindow): ScalingPlan {
   const keep = (reason: string): ScalingPlan => ({ replicas, reason, memory });
   const enoughFor = (load: Load): number => Math.max(settings.min, Math.ceil(load.tasks));
   const mean = meanLoad(samples);
+  if (mean.tasks > TOLERATED_LOAD * replicas)
+    return keep("the load is above its target, but has not been so in three measurements in a row");
   if (enoughFor(mean) >= replicas)
     return keep(replicas > settings.min ? "the load needs them" : "that is the minimum");
   if (isUpdateInProgress(service.update)) return keep("none is removed during an update");

@@ -116,6 +116,11 @@ export function checkManualScale(frame: ServiceFrame): void {
   );
 }
 
+export function stoppedScalingWarnings({ frame }: Service): string[] {
+  if (autoscaleSettings(frame) === undefined || replicaCount(frame) > 0) return [];
+  return ["it has no replicas, and does not scale with its load until you scale it up."];
+}
+
 interface ScaleRequest {
   /** Undefined if the request has no number. */
   readonly askedReplicas?: number | undefined;
@@ -133,15 +138,14 @@ export function scaleWarnings(
   const name = serviceName(after.frame);
   const replicas = replicaCount(after.frame);
   const range = `from ${settings.min} to ${settings.max} replicas`;
-  if (replicas === 0)
-    return [`${name} has no replicas, and does not scale with its load until you scale it up.`];
+  if (replicas === 0) return [];
   const isScaledByHand =
     !replacesSpec &&
     before?.revision === after.revision &&
     changesOnlyReplicas(after.frame, before.frame);
   if (isScaledByHand)
     return [
-      `${name} goes on scaling with its load ${range}: it grows whenever the load needs it, and shrinks after ${formatDuration(settings.downAfter)} at the earliest. To keep ${replicas}, run \`skep service update --autoscale-max 0 ${name}\`.`,
+      `${name} goes on scaling with its load ${range}: it grows whenever the load needs it, and shrinks after ${formatDuration(settings.downAfter)} at the earliest. To keep at least ${replicas}, run \`skep service update --autoscale-min ${replicas} ${name}\`.`,
     ];
   // A client that has chosen no number sends the one that it has read, or the default.
   const hasChosen = asked !== replicaCount(before?.frame ?? {});

@@ -13,6 +13,7 @@ import { backupWarnings } from "../../../backups/core/check-policies.js";
 import { routerImage } from "../../../routes/core/router-image.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { addressJobWarnings } from "./check-address-job.js";
+import { stoppedScalingWarnings } from "./check-autoscaling.js";
 import { portsOfSkepd } from "./check-endpoint.js";
 import { primaryWarnings } from "./check-primary.js";
 import { readinessWarnings } from "./check-readiness.js";
@@ -31,6 +32,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
     ...templateWarnings(template),
     ...portWarnings(view, service),
     ...minimumWarnings(service),
+    ...stoppedScalingWarnings(service),
     ...canaryWarnings(view, service),
     ...canaryHeaderWarnings(view, service),
     ...readinessWarnings(view, service, template),

@@ -45,10 +45,11 @@ function describeLimit(
   const addHost = "Add a host with `skep cluster add HOST`";
   switch (cause) {
     case "maximum": {
+      const raisedMax = 2 * max;
       const inFile = frame.Labels?.[STACK_LABEL] === undefined ? "" : ", and in its Compose file";
       return {
         cause: `Service ${name} stays at its maximum of ${max}, and its load needs more replicas`,
-        remedy: `Raise the maximum with \`skep service update --autoscale-max ${2 * max} ${name}\`${inFile}. \`skep service explain ${name}\` shows the load.`,
+        remedy: `Raise the maximum with \`skep service update --autoscale-max ${raisedMax} ${name}\`${inFile}. \`skep service explain ${name}\` shows the load.`,
       };
     }
     case "room":
