@@ -58,7 +58,7 @@ export async function benchRoutesThroughput(progress: Progress): Promise<Report>
   return { bench: "routes-throughput", figures };
 }
 
-async function withSite(
+export async function withSite(
   progress: Progress,
   measure: (site: Site) => Promise<Figure[]>,
 ): Promise<Figure[]> {

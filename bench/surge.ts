@@ -2,19 +2,16 @@
  * A routed service whose tasks each serve four requests at a time gets ten times its load at once. It scales by
  * its requests in flight, up and down again. The limit is the same service, scaled by hand at that moment.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { writeFileSync } from "node:fs";
 
 import { SURGE_ARRIVALS } from "../deploy/lab/built-programs.js";
-import { Laboratory } from "../deploy/lab/laboratory.js";
 import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
 import type { AutoscalingStatus } from "../shared/docker-api/autoscaling.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { runDuring, type Visit } from "../test/routes/clients.js";
 import { createApp } from "../test/routes/routed-app.js";
 import { type Figure, median, type Progress, type Report } from "./report.js";
-import { Site } from "./routes.js";
+import { type Site, withSite } from "./routes.js";
 import { waitUntil } from "./wait-until.js";
 
 const ROUTERS = ["host1", "host2", "host3"];
@@ -55,28 +52,23 @@ interface Round {
 }
 
 export async function benchSurge(progress: Progress): Promise<Report> {
-  const folder = mkdtempSync(join(tmpdir(), "skep-surge-"));
-  try {
-    await using lab = await Laboratory.up({ dir: join(folder, "lab"), hosts: 4, log: progress });
-    const site = new Site(lab, folder, progress);
-    await site.open();
-    await site.skep("service", "rm", "web");
+  const figures = await withSite(progress, async (site) => {
     const automatic: Round[] = [];
     const byHand: Round[] = [];
     for (let round = 0; round < ROUNDS; round++) {
       automatic.push(await surge(site, "autoscaled"));
       byHand.push(await surge(site, "by hand"));
     }
-    return { bench: "surge", figures: figuresOf(automatic, byHand) };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+    return figuresOf(automatic, byHand);
+  });
+  return { bench: "surge", figures };
 }
 
 async function surge(site: Site, scaling: "autoscaled" | "by hand"): Promise<Round> {
   const flags = ["--network=app", `--route=${NAME}:3000`, "--stop-signal=SIGKILL"];
   const size = scaling === "autoscaled" ? AUTOSCALED : [`--replicas=${MIN}`];
   await site.skep(...createApp(SERVICE, [...flags, ...size], APPLICATION));
+  writeFileSync(site.rootFile, await site.skep("route", "ca"));
   for (const host of ROUTERS) await waitUntil(() => site.answers(NAME, host), MINUTE_MS, 200);
   const addresses = ROUTERS.map((host) => site.lab.host(host).address);
   const program = [process.execPath, SURGE_ARRIVALS, NAME, site.rootFile, ...addresses] as const;
