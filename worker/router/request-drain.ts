@@ -86,7 +86,8 @@ export class RequestDrain {
     for (const { routed, state, taskId } of this.#routed()) {
       if (state === "serving" || routed?.pool !== "main" || !this.#reached.has(taskId)) continue;
       const siblings = serving
-        .flatMap((other) => other.routed ?? [])
+        .map((other) => other.routed)
+        .filter((other) => other !== undefined)
         .filter(({ serviceId }) => serviceId === routed.serviceId);
       const isLast = siblings.every((sibling) => versionOf(sibling) !== versionOf(routed));
       const isReplaced = siblings.some(({ revision }) => revision > routed.revision);

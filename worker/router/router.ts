@@ -100,11 +100,13 @@ export class Router {
     const counts = await Promise.all(caddies.map((caddy) => caddy.requestsByAddress()));
     const endpoints = this.#options.networks().flatMap((network) => network.endpoints);
     const requests: Record<TaskId, number> = {};
-    for (const { addresses, taskId } of endpoints.filter(({ routed }) => routed))
-      for (const count of counts.flatMap((byAddress) =>
-        addresses.map((address) => byAddress.get(address)),
-      ))
-        if (count !== undefined) requests[taskId] = (requests[taskId] ?? 0) + count;
+    const routedTasks = endpoints.filter(({ routed }) => routed !== undefined);
+    for (const byAddress of counts)
+      for (const { addresses, taskId } of routedTasks)
+        for (const address of addresses) {
+          const count = byAddress.get(address);
+          if (count !== undefined) requests[taskId] = (requests[taskId] ?? 0) + count;
+        }
     return requests;
   }
 
