@@ -42,6 +42,9 @@ export async function recordSite(folder: string, cluster: TestCluster): Promise<
   await skep(manager, "swarm update --silence-limit 30s");
   await addRoutes(manager, cluster);
   await addBaseline(manager, cluster);
+  // A route in maintenance never fails, so `untilRoutesFail` needs it to be one without tasks.
+  await skep(manager, "route maintenance on closed.test");
+  await addAutoscaling(manager, cluster);
   await addAddressJob(manager);
   await beginHttpOrder(manager, cluster);
   // No node fits, so a host that opens the sample starts no router, and checks no name.
@@ -98,7 +101,17 @@ async function addRoutes(manager: Manager, cluster: TestCluster): Promise<void> 
     expect(Routes).toMatchObject(Array(3).fill({ State: "ready", Problems: [] }));
   });
   await untilRecord(manager, "route-health");
-  await skep(manager, "route maintenance on own.example.com");
+}
+
+/** The service is stopped in the end, so that its number does not change while the sample is compared. */
+async function addAutoscaling(manager: Manager, cluster: TestCluster): Promise<void> {
+  const settings = ["max=2", "cmd=echo 2", "per-task=1", "interval=1s"];
+  const labels = settings.map((setting) => `--label=skep.autoscale.${setting}`);
+  await cluster.serve("scaled", labels);
+  await eventuallyPasses(async () =>
+    expect(await manager.request("/skep/v1/autoscaling")).toMatchObject([{ Replicas: 2 }]),
+  );
+  await skep(manager, "service scale scaled=0");
 }
 
 /** A route without tasks answers with a server error. */
