@@ -17,8 +17,12 @@ export async function printAddresses(
     client.request("GET /services", ofStack(stack)),
     client.request("GET /nodes"),
   ]);
-  const hostsOf = (some: readonly Node[]): string[] =>
-    some.flatMap(({ Status }) => (Status.State === "ready" ? (Status.Addr ?? []) : [])).sort();
+  const hostsOf = (serving: readonly Node[]): string[] =>
+    serving
+      .filter(({ Status }) => Status.State === "ready")
+      .map(({ Status }) => Status.Addr)
+      .filter((address) => address !== undefined)
+      .sort();
   for (const { Endpoint, ID, Spec } of services.toSorted((a, b) =>
     (a.Spec.Name ?? "").localeCompare(b.Spec.Name ?? ""),
   )) {
@@ -34,7 +38,7 @@ export async function printAddresses(
       );
       const bound = boundPorts(Spec)(port);
       const hosts = bound === undefined || bound.includes("0.0.0.0") ? hostsOf(serving) : bound;
-      // The engine of each task has chosen its own port.
+      // Without a published port, Docker has chosen a different port for each task.
       if (PublishedPort === 0 || hosts.length === 0) continue;
       const shown = hosts
         .slice(0, ADDRESSES_SHOWN)
@@ -47,7 +51,7 @@ export async function printAddresses(
   }
 }
 
-/** For a deployment that does not wait for its routes. */
+/** Prints the URLs of the routes, for a deployment that does not wait until they answer. */
 export function printRoutes({ stdout }: CommandContext, specs: readonly ServiceSpec[]): void {
   for (const spec of specs) {
     for (const route of routesOf(spec))

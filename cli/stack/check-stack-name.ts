@@ -12,8 +12,8 @@ import { ofStack } from "./stack-objects.js";
 
 /**
  * In `docker compose up nginx` the argument is a service, but in `skep deploy nginx` it is the stack.
- * @param project with the name that the argument has given it
- * @throws UsageError if a name that is a service's would deploy the project a second time
+ * @param project the project, named after the argument
+ * @throws UsageError if the argument names a service and would deploy the project a second time
  */
 export async function checkStackName(
   context: CommandContext,
@@ -53,7 +53,7 @@ export async function checkStackName(
 
 /**
  * A project has the name of its first file's folder, so `COMPOSE_FILE` can rename one that is deployed.
- * @throws UsageError if only that would create a second stack
+ * @throws UsageError if `COMPOSE_FILE` alone would cause a second stack to be created
  */
 export async function checkRenamedStack(
   context: CommandContext,

@@ -37,7 +37,7 @@ export const DEPLOY_FLAGS = {
 } satisfies FlagSet;
 
 function parseResolution(input: string): ImageResolution {
-  const found = IMAGE_RESOLUTIONS.find((one) => one === input);
+  const found = IMAGE_RESOLUTIONS.find((resolution) => resolution === input);
   if (found === undefined) throw new BadValueError(`must be ${IMAGE_RESOLUTIONS.join(", ")}`);
   return found;
 }

@@ -108,7 +108,9 @@ async function provideImages(
   return await shipBuilds(context, builds, options);
 }
 
-/** Networks can be created on a host that is no manager, but then only for that host. */
+/**
+ * Fails early on a host that is not a manager, where new networks would exist only on that host.
+ */
 async function checkManager({ client }: CommandContext): Promise<void> {
   const info = await client.request("GET /info");
   if (info.Swarm?.ControlAvailable === true) return;

@@ -14,7 +14,10 @@ export interface DeployedStack {
   readonly oneOffs: readonly Service[];
 }
 
-/** The stack of the current folder, or that of the flags. @throws UsageError it is not deployed */
+/**
+ * Finds the stack that the flags name, or else the stack of the current folder.
+ * @throws UsageError if the stack is not deployed
+ */
 export async function deployedStack(
   context: CommandContext,
   flags: ProjectFlags,
@@ -29,7 +32,7 @@ export async function deployedStack(
   );
 }
 
-/** The full name is accepted too. */
+/** Finds a service by its short name, or else by its full name. */
 export function findNamed(
   stack: string,
   services: readonly Service[],
@@ -40,7 +43,7 @@ export function findNamed(
   return named(scopedName(stack, name)) ?? named(name);
 }
 
-/** @returns all of them if there are no names @throws UsageError */
+/** @returns all services if `names` is empty @throws UsageError for an unknown name */
 export function selectNamed(
   stack: string,
   services: readonly Service[],

@@ -1,4 +1,7 @@
-/** The environment of each service: its own variables, those of its `env_file`, and the caller's. */
+/**
+ * Builds the environment of each service from its `environment`, its `env_file` and the caller's
+ * variables.
+ */
 import { BadValueError } from "../errors.js";
 import { parseEnvFile } from "./core/env-file.js";
 import type { Variables } from "./core/interpolate.js";
@@ -28,9 +31,11 @@ export interface EnvironmentSources {
   /** The variables of the included projects, by the names of their services. */
   readonly includedVariables: ReadonlyMap<string, Variables>;
   readonly problems: Problems;
-  /** The files of other services may not exist. */
+  /**
+   * The active profiles. The env files of inactive services are not read, as they may not exist.
+   */
   readonly profiles: readonly string[];
-  /** `docker stack` can deploy the same files. */
+  /** If true, `docker stack` can deploy the same files, so differences from it get a warning. */
   readonly isFormatV3: boolean;
 }
 
@@ -52,11 +57,11 @@ function withEnvironment(node: YamlNode, service: string, sources: EnvironmentSo
   const included = sources.includedVariables.get(service);
   const variables = environmentOf(node, included ?? sources.variables, sources);
   if (variables.size === 0) return node;
-  const ofCompose = included
+  const inCompose = included
     ? unlessRequired(() => environmentOf(node, sources.variables, silent(sources)))
     : variables;
   const entries = [...variables].map(([name, value]) => {
-    const isSame = textOf(ofCompose.get(name)) === textOf(value);
+    const isSame = textOf(inCompose.get(name)) === textOf(value);
     return [name, isSame ? value : { ...value, difference: INCLUDED_DIFFERENCE }] as const;
   });
   const environment = map(entries.toSorted(byKey), entryOf(node, "environment") ?? node);
@@ -67,12 +72,14 @@ function silent(sources: EnvironmentSources): EnvironmentSources {
   return { ...sources, problems: new Problems() };
 }
 
-/** @param read uses only some of the variables */
+/**
+ * Returns the result of `read`, or nothing if it fails. `read` uses only some of the variables, so
+ * an env file may require one that it lacks.
+ */
 function unlessRequired(read: () => MapNode["entries"]): MapNode["entries"] {
   try {
     return read();
   } catch (error) {
-    // An env_file requires one of the others.
     if (error instanceof ComposeFileError) return new Map();
     throw error;
   }
@@ -91,12 +98,14 @@ function environmentOf(
     own.set(name, scalar(value ?? null, written));
     if (value !== undefined && !known.has(name)) known.set(name, value);
   }
-  const ofFiles = variablesOfFiles(node, known, sources).filter(([name]) => !own.has(name));
-  const plain = unlessRequired(() => new Map(variablesOfFiles(node, callers, silent(sources))));
-  for (const [name, value] of ofFiles)
-    if (plain.has(name) && textOf(plain.get(name)) !== textOf(value))
+  const fromFiles = variablesOfFiles(node, known, sources).filter(([name]) => !own.has(name));
+  const withoutOwn = unlessRequired(
+    () => new Map(variablesOfFiles(node, callers, silent(sources))),
+  );
+  for (const [name, value] of fromFiles)
+    if (withoutOwn.has(name) && textOf(withoutOwn.get(name)) !== textOf(value))
       sources.problems.warn(value.at, `the value of ${name} ${USES_ENVIRONMENT}`);
-  return new Map([...ofFiles, ...own]);
+  return new Map([...fromFiles, ...own]);
 }
 
 function variablesOfFiles(
@@ -123,7 +132,9 @@ function variablesOfFiles(
   return [...earlier].map(([name, value]) => [name, scalar(value, { at })]);
 }
 
-/** `docker stack` takes each line as it is. */
+/**
+ * Names the variables that `docker stack` reads differently, because it takes each line literally.
+ */
 function readDifferently(found: Variables, text: string): string[] {
   const lines = new Set(text.split("\n").map((line) => line.trimStart()));
   return [...found]

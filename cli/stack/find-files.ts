@@ -16,7 +16,7 @@ const OVERRIDE_FILES = [
   "docker-compose.override.yaml",
 ];
 
-/** What the user has chosen; the rest is searched. */
+/** What the user has chosen with flags. Whatever is undefined is searched for. */
 export interface FileChoice {
   /** `-` is the standard input. */
   readonly files?: readonly string[] | undefined;
@@ -26,15 +26,15 @@ export interface FileChoice {
 }
 
 export interface FoundFiles {
-  /** Empty outside a project. */
+  /** The paths of the Compose files. The list is empty outside a project. */
   readonly paths: readonly string[];
   /** Relative paths in the files start here. */
   readonly folder: string;
   /** The env files that were named in place of `.env`. */
   readonly envFiles: readonly string[];
-  /** Those of the environment, and of the env files for what it does not set. */
+  /** The variables of the environment, completed by those of the env files. */
   readonly variables: Variables;
-  /** What the user may not expect of this choice. */
+  /** Lines that tell the user of anything unexpected about the chosen files. */
   readonly notes: readonly string[];
 }
 
@@ -49,23 +49,29 @@ export function findFiles(choice: FileChoice, files: ProjectFiles): FoundFiles {
   const folderOf = ([first = ""]: readonly string[] = []): string =>
     resolve(choice.folder ?? dirname(first));
 
-  const start = folderOf(choice.files);
+  const startFolder = folderOf(choice.files);
   const own = variablesOf(env);
-  const early = isDisabled ? own : files.variables(start, envFiles, own);
+  const startVariables = isDisabled ? own : files.variables(startFolder, envFiles, own);
   const { paths, notes } = choice.files
     ? { paths: choice.files, notes: [] }
-    : (namedFiles(early, files) ?? defaultFile(start, files));
+    : (namedFiles(startVariables, files) ?? defaultFile(startFolder, files));
   const folder = folderOf(paths);
   const readsDotenv = envFiles.length === 0 && !isDisabled;
-  const variables = readsDotenv && folder !== start ? files.variables(folder, [], early) : early;
-  const isSearched = choice.files === undefined && !early.has("COMPOSE_FILE");
+  const variables =
+    readsDotenv && folder !== startFolder
+      ? files.variables(folder, [], startVariables)
+      : startVariables;
+  const isSearched = choice.files === undefined && !startVariables.has("COMPOSE_FILE");
   if (isSearched && readsDotenv && paths[0] !== undefined)
-    checkFoldersAbove(start, resolve(paths[0]), (above) => files.variables(above, [], early));
+    checkFoldersAbove(startFolder, resolve(paths[0]), (above) =>
+      files.variables(above, [], startVariables),
+    );
   return { paths, folder, envFiles, variables, notes };
 }
 
 /**
- * Compose passes over the `COMPOSE_FILE` of these folders, which would deploy other files from a subfolder.
+ * Refuses a `COMPOSE_FILE` in the `.env` of a parent folder. Compose ignores it, so a command in a
+ * subfolder would deploy other files than in the project's folder.
  * @param found the default file, in `folder` or above it
  */
 function checkFoldersAbove(
@@ -98,7 +104,10 @@ function namedFiles(variables: Variables, files: ProjectFiles): Paths | undefine
   throw new UsageError(`COMPOSE_FILE names "${missing}", which is not a file${hint}`);
 }
 
-/** Compose would add the override file, which usually has settings for development. */
+/**
+ * Looks for a default file in `folder` and above it. Unlike Compose, Skep does not add the override
+ * file, which usually has settings for development.
+ */
 function defaultFile(folder: string, files: ProjectFiles): Paths {
   const firstOf = (names: readonly string[]): string | undefined =>
     names.map((name) => relative("", join(folder, name))).find((path) => files.exists(path));

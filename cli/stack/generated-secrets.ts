@@ -1,6 +1,7 @@
 /**
- * Secrets with `x-generate`. A volume may depend on such a value, as a database does on its password, and
- * the user has no copy of it. So it is created once, and lacks the label by which `stack rm` would find it.
+ * Creates the secrets that have `x-generate`. A volume may depend on such a value, as a database
+ * does on its password, and the user has no copy of it. So the secret is created only once, and
+ * lacks the label by which `stack rm` would find it.
  */
 import { randomBytes } from "node:crypto";
 
@@ -9,7 +10,10 @@ import type { StackSpec } from "./specs/stack-spec.js";
 
 const RANDOM_BYTES = 16;
 
-/** Adds those that the cluster lacks to the secrets. Hexadecimal digits need no quotes in any format. */
+/**
+ * Adds each generated secret that the cluster lacks to the secrets of the stack. The values are
+ * hexadecimal, so they need no quotes in any format.
+ */
 export async function withGeneratedSecrets(client: Client, stack: StackSpec): Promise<StackSpec> {
   if (stack.generatedSecrets.length === 0) return stack;
   const existing = await client.request("GET /secrets");

@@ -8,12 +8,14 @@ import { planStack } from "./plan-stack.js";
 import type { ProjectFlags } from "./project-flags.js";
 
 const KEYS_SHOWN = 5;
-const OF_TASKS = /^TaskTemplate\./;
+const TASK_FIELDS = /^TaskTemplate\./;
 
-/** `fields` selects the differences that matter to a command. Without it, all do. */
+/**
+ * `fields` selects the differences that matter to a command. If it is undefined, all of them do.
+ */
 const NOTICES = {
   exec: {
-    fields: OF_TASKS,
+    fields: TASK_FIELDS,
     advice: "The container has the deployed settings. To apply the files, run `skep deploy`.",
   },
   restart: {
@@ -25,11 +27,11 @@ const NOTICES = {
     advice: "A rollback ignores the files, and the next deployment applies them.",
   },
   run: {
-    fields: OF_TASKS,
+    fields: TASK_FIELDS,
     advice: "The command gets the deployed settings. To use the files, add --build.",
   },
   scale: {
-    fields: OF_TASKS,
+    fields: TASK_FIELDS,
     advice: "New replicas get the deployed settings. To apply the files, run `skep deploy`.",
   },
 };
@@ -38,11 +40,14 @@ interface IgnoringCommand {
   readonly command: keyof typeof NOTICES;
   readonly flags: ProjectFlags;
   readonly stack: string;
-  /** The full names of the services on which it acts; by default all. */
+  /** The full names of the services on which the command acts. The default is all services. */
   readonly services?: readonly string[];
 }
 
-/** Builds nothing and asks no registry. It prints nothing for files that cannot be deployed. */
+/**
+ * Compares the files with the deployed services, without building or asking a registry. Nothing is
+ * printed if the files cannot be deployed.
+ */
 export async function noteIgnoredEdits(
   context: CommandContext,
   { command, flags, services, stack }: IgnoringCommand,

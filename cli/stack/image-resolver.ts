@@ -16,7 +16,7 @@ interface ResolverOptions {
   readonly existing: readonly Service[];
   readonly resolveImage: ImageResolution;
   readonly registryAuth: "sent" | "omitted";
-  /** The images that the cluster's copy replaces if no registry gives them. */
+  /** The images for which the cluster's copy is used if no registry has them. */
   readonly localImages: readonly string[];
   /** Images that a plan names, but that are not built yet. */
   readonly unbuilt: readonly string[];
@@ -56,11 +56,10 @@ export class ImageResolver {
     const { Labels: labels, TaskTemplate: former } = before?.Spec ?? {};
     const task = { ContainerSpec: { Image: requestedImage(named) } };
     const { pull } = containerOptions(spec.TaskTemplate?.ContainerSpec);
-    const other =
-      pull === "never" &&
-      !named.includes("@") &&
-      (await this.#findElsewhere(task.ContainerSpec.Image, named));
-    if (other) return { ContainerSpec: { Image: other } };
+    if (pull === "never" && !named.includes("@")) {
+      const other = await this.#findElsewhere(task.ContainerSpec.Image, named);
+      if (other) return { ContainerSpec: { Image: other } };
+    }
     const lookUp = (): Promise<TaskSpec> =>
       pinImage(this.#context, task, this.registryAuth(spec), former, (image) =>
         this.#findElsewhere(image, named),
@@ -75,7 +74,10 @@ export class ImageResolver {
     return kept !== task || image === undefined ? kept : { ContainerSpec: { Image: image } };
   }
 
-  /** A service keeps the digest that it has, and gets none unless it needs the cluster's copy. */
+  /**
+   * Applies `pull_policy: missing`. A service keeps the digest that it has, and gets a new digest
+   * only if it needs the cluster's copy of the image.
+   */
   async #keepImage(
     task: TaskSpec,
     former: TaskSpec | undefined,
@@ -94,16 +96,18 @@ export class ImageResolver {
   }
 
   /**
-   * Only an administrator's copy is taken without being named. Otherwise an operator
-   * could choose what a privileged service runs while its registry is away.
+   * Looks in the cluster for an image that no registry has. The cluster's copy is used without
+   * being named only if an administrator pushed it. Otherwise an operator could choose what a
+   * privileged service runs while its registry is unreachable.
    */
   async #findElsewhere(image: string, named: string): Promise<string | undefined> {
     const { client, stderr } = this.#context;
     const copy = await storedCopyOf(client, image);
     if (copy === undefined) {
       const warning = await unshippedWarning(client, image);
-      if (warning !== undefined) printLine(stderr, warning);
-      return warning && image;
+      if (warning === undefined) return undefined;
+      printLine(stderr, warning);
+      return image;
     }
     const isTaken = copy.isOfAdmin && this.#options.localImages.includes(named);
     const result = isTaken
@@ -123,7 +127,10 @@ function isStored({ ContainerSpec }: TaskSpec): boolean {
   return parseStoreReference(ContainerSpec?.Image ?? "") !== undefined;
 }
 
-/** A digest is pulled only where it is missing anyway, so adding that policy must not replace tasks. */
+/**
+ * Leaves out a newly added `pull_policy: missing` if the service keeps its digest. An image with a
+ * digest is only pulled where it is missing anyway, and the label would replace the tasks.
+ */
 function labelsFor(image: TaskSpec, task: TaskSpec, before?: Service): TaskSpec["ContainerSpec"] {
   const former = before?.Spec.TaskTemplate?.ContainerSpec;
   const { Image = "" } = image.ContainerSpec ?? {};

@@ -13,7 +13,7 @@ import { modeOf } from "./mode-change.js";
 
 const IMAGE = "TaskTemplate.ContainerSpec.Image";
 
-/** These replace no task. */
+/** Changes of these fields replace no task, so they are never the cause of an interruption. */
 const NO_CAUSE = /^(UpdateConfig|RollbackConfig|Labels\.(?!skep\.route$))/;
 
 export function interruptionLines(step: ServiceStep): string[] {
@@ -23,22 +23,20 @@ export function interruptionLines(step: ServiceStep): string[] {
   const changed = withoutConsequences(Differences).filter(
     ({ Path }) => !NO_CAUSE.test(Path) && !(tag && Path === IMAGE),
   );
-  const causes = [
-    ...(tag ? [`the registry has a new image for ${tag}`] : []),
-    ...(changed.length > 0
-      ? [`a change of its ${[...new Set(changed.map(subjectOf))].join(", ")}`]
-      : []),
-    ...(Forced ? ["it restarts with a dependency (restart: true)"] : []),
-  ];
-  return [
+  const causes: string[] = [];
+  if (tag) causes.push(`the registry has a new image for ${tag}`);
+  if (changed.length > 0)
+    causes.push(`a change of its ${[...new Set(changed.map(subjectOf))].join(", ")}`);
+  if (Forced) causes.push("it restarts with a dependency (restart: true)");
+  const lines = [
     `${Plan.Name} will be interrupted: ${Interruption}`,
     `  Cause: ${causes.join("; ") || "its tasks are not up to date"}`,
-    ...(tag
-      ? [
-          "  To keep its image, give it `pull_policy: missing` (for `skep deploy`), or add --resolve-image changed",
-        ]
-      : []),
   ];
+  if (tag)
+    lines.push(
+      "  To keep its image, give it `pull_policy: missing` (for `skep deploy`), or add --resolve-image changed",
+    );
+  return lines;
 }
 
 /** The tag that has another digest, although the file names the same image as before. */
@@ -57,20 +55,25 @@ function subjectOf(difference: Difference): string {
   return key.replace(/^deploy\./, "").replace(/\..*/s, "");
 }
 
-/** The manager plans a change of mode as a removal and a new service. */
+/**
+ * Describes a step that changes the mode, which the manager plans as a removal and a new service.
+ */
 export function withModeChange(
   step: ServiceStep,
   before: ServiceSpec,
   after: ServiceSpec,
 ): ServiceStep {
-  const [Before, After] = [modeOf(before), modeOf(after)];
-  const volumes = localVolumes(after.TaskTemplate ?? {});
-  const Interruption = [
-    "it is removed with its revisions and logs, and created again",
-    ...(isJob(before) ? ["a run that is under way ends"] : []),
-    ...(volumes.length > 0 ? ["its volumes stay"] : []),
-    ...(volumes.length > 0 && After.startsWith("global") ? ["each other host gets its own"] : []),
-  ].join("; ");
-  const Differences = [{ Path: "Mode", Before, After }];
-  return { ...step, Changes: Differences.map(describeDifference), Differences, Interruption };
+  const newMode = modeOf(after);
+  const hasVolumes = localVolumes(after.TaskTemplate ?? {}).length > 0;
+  const effects = ["it is removed with its revisions and logs, and created again"];
+  if (isJob(before)) effects.push("a run that is under way ends");
+  if (hasVolumes) effects.push("its volumes stay");
+  if (hasVolumes && newMode.startsWith("global")) effects.push("each other host gets its own");
+  const differences = [{ Path: "Mode", Before: modeOf(before), After: newMode }];
+  return {
+    ...step,
+    Changes: differences.map(describeDifference),
+    Differences: differences,
+    Interruption: effects.join("; "),
+  };
 }

@@ -5,7 +5,7 @@ import { filterQuery } from "../flags/filter.js";
 
 const ENDED = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 
-/** No filter knows a removed service, but the names of its tasks begin with its id. */
+/** The `service` filter cannot find a removed service, but its tasks' names begin with its id. */
 export function liveTasks(client: Client, id: string): Promise<Task[]> {
   return findLiveTasks(client, { name: [id] });
 }
@@ -16,7 +16,7 @@ export async function findLiveTasks(
 ): Promise<Task[]> {
   const tasks = await client.request("GET /tasks", { query: { filters: filterQuery(filters) } });
   const nodes = await client.request("GET /nodes");
-  const live = new Set(nodes.flatMap(({ ID, Status }) => (Status.State === "down" ? [] : ID)));
+  const live = new Set(nodes.filter(({ Status }) => Status.State !== "down").map(({ ID }) => ID));
   return tasks.filter(
     ({ NodeID = "", Status }) => live.has(NodeID) && !ENDED.includes(Status.State),
   );

@@ -22,7 +22,9 @@ import { service } from "./schema/service.js";
 
 const INCLUDED_SECTIONS = new Set(["services", "networks", "volumes", "secrets", "configs"]);
 
-/** Files that are merged, and what they are read with. */
+/**
+ * The files that are merged into one project, with the folder and the variables for reading them.
+ */
 interface FileSet {
   readonly paths: readonly string[];
   readonly documents: readonly YamlNode[];
@@ -66,14 +68,16 @@ export class FileLoader {
     const includedVariables = this.#includedVariables;
     const sources = { files, variables: set.variables, includedVariables, problems, isFormatV3 };
     // The including project can still change the `env_file` of an included service.
-    const isLeft = keepsVariables || (set.includedBy.length > 0 && !isFormatV3);
+    const defersEnvironments = keepsVariables || (set.includedBy.length > 0 && !isFormatV3);
     const merged = mergeFiles([first, ...later], {
       composeFile,
       problems,
       isFormatV3,
       rules: this.#rules,
       withEnvironments: (file) =>
-        isLeft ? file : withEnvironments(file, { ...sources, profiles: activeProfiles(file) }),
+        defersEnvironments
+          ? file
+          : withEnvironments(file, { ...sources, profiles: activeProfiles(file) }),
     });
     return dialect === "compose" ? withBuildContexts(merged, set.folder) : merged;
   }
@@ -129,7 +133,9 @@ export class FileLoader {
     }
   }
 
-  /** A file takes precedence over those that it includes, and an earlier one of these over a later one. */
+  /**
+   * A file takes precedence over the files that it includes, and an earlier include over a later.
+   */
   #withIncluded({ file, written }: Layer, set: FileSet): MapNode {
     const node = entryOf(file, "include");
     const tagged = entryOf(written, "include");

@@ -15,7 +15,7 @@ import type { ProjectFlags } from "./project-flags.js";
 import { readProject } from "./read-project.js";
 import { type StackSpec, stackSpec } from "./specs/stack-spec.js";
 
-/** How the stack was last deployed; undefined if it has no releases. */
+/** Returns how the stack was last deployed, or undefined if it has no releases. */
 export async function lastSource(
   client: Client,
   stack: string,

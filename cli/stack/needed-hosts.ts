@@ -10,10 +10,10 @@ import type { Client } from "../daemon/client.js";
 import { predictLosses } from "../drill/predict-losses.js";
 import { stackQuery } from "./stack-objects.js";
 
-/** Each host costs the manager a dry run. */
+/** The prediction is skipped for more hosts, because each host costs the manager a dry run. */
 const HOSTS_MAX = 32;
 
-/** @param routes those of the stack @returns undefined if nothing of the stack runs */
+/** @param routes the routes of the stack @returns undefined if no task of the stack runs */
 export async function neededHostsLine(
   client: Client,
   stack: string,
@@ -32,20 +32,23 @@ export async function neededHostsLine(
   const used = new Set(
     [...tasks, ...holders, ...(routers.length === 1 ? routers : [])].map(({ NodeID }) => NodeID),
   );
-  const node = nodes.flatMap(({ ID, Status }) =>
-    used.has(ID) && Status.State !== "down" ? ID : [],
-  );
-  if (node.length === 0) return undefined;
-  if (node.length > HOSTS_MAX)
-    return `Stack ${stack} runs on ${node.length} hosts; \`skep drill\` says which it cannot do without`;
-  const services = specs.flatMap((spec) => (isJob(spec) || isScheduled(spec) ? [] : spec.Name));
-  const losses = await predictLosses(client, { node });
-  const needed = losses.flatMap((loss) => {
+  const nodeIds = nodes
+    .filter(({ ID, Status }) => used.has(ID) && Status.State !== "down")
+    .map(({ ID }) => ID);
+  if (nodeIds.length === 0) return undefined;
+  if (nodeIds.length > HOSTS_MAX)
+    return `Stack ${stack} runs on ${nodeIds.length} hosts; \`skep drill\` says which it cannot do without`;
+  const services = specs
+    .filter((spec) => !isJob(spec) && !isScheduled(spec))
+    .map(({ Name }) => Name);
+  const losses = await predictLosses(client, { node: nodeIds });
+  const needed: string[] = [];
+  for (const loss of losses) {
     const lost = lostServices(loss).filter((name) => services.includes(name));
     if (routers.length === 1 && routers[0]?.Hostname === loss.Name) lost.push("the only router");
     else if (routes !== undefined) lost.push(...lostAddresses(loss));
-    return lost.length === 0 ? [] : `${loss.Name} (${lost.join(", ")})`;
-  });
+    if (lost.length > 0) needed.push(`${loss.Name} (${lost.join(", ")})`);
+  }
   if (needed.length === 0) return printable(`Stack ${stack} ${outlook(losses, services)}`);
   return printable(`Stack ${stack} cannot do without ${needed.join(" or ")}; see \`skep drill\``);
 }
@@ -54,15 +57,15 @@ function outlook(losses: readonly JudgedLoss[], services: readonly (string | und
   const findings = losses
     .flatMap(({ Findings }) => Findings)
     .filter(({ Cause, Subject }) => services.includes(Subject) && Cause !== "quorum");
-  const doubts = findings.flatMap(({ Subject, Verdict }) =>
-    Verdict === "unchecked" ? Subject : [],
-  );
-  if (doubts.length > 0)
-    return `is unchecked for the loss of a host (${someOf([...new Set(doubts)])}); see \`skep drill\``;
+  const unchecked = findings
+    .filter(({ Verdict }) => Verdict === "unchecked")
+    .map(({ Subject }) => Subject);
+  if (unchecked.length > 0)
+    return `is unchecked for the loss of a host (${someOf([...new Set(unchecked)])}); see \`skep drill\``;
   const worst = worstOf(findings);
-  const managers = losses.flatMap(({ Managers, Name }) =>
-    Managers.Left < Managers.Needed ? Name : [],
-  );
+  const managers = losses
+    .filter(({ Managers }) => Managers.Left < Managers.Needed)
+    .map(({ Name }) => Name);
   return [
     "can do without any one host",
     worst.Verdict === "returns" ? `: it ${verdictText(worst)}` : "",
@@ -73,19 +76,24 @@ function outlook(losses: readonly JudgedLoss[], services: readonly (string | und
 }
 
 function lostAddresses({ Addresses = [] }: Loss): string[] {
-  return Addresses.flatMap(({ Address, Outcome }) =>
-    Outcome === "lost" ? `the address ${Address}` : [],
+  return Addresses.filter(({ Outcome }) => Outcome === "lost").map(
+    ({ Address }) => `the address ${Address}`,
   );
 }
 
-/** A start from a backup takes time and loses writes, so it does not count. */
+/**
+ * Names the services that a loss takes down. A service that only restarts from a backup counts as
+ * lost, because that takes time and loses writes.
+ */
 function lostServices({ Findings, Services, Tasks }: JudgedLoss): string[] {
   const recovered = (service: string): number =>
     Tasks.filter(({ Name, Outcome }) => Outcome === "recovers" && Name.startsWith(`${service}.`))
       .length;
   const isLoss = ({ Cause, Verdict }: Finding): boolean =>
     Verdict === "stays-down" && Cause !== "dependency";
-  // A manager of an earlier release has only the counts.
-  const empty = Services.flatMap(({ After, Name }) => (After > recovered(Name) ? [] : Name));
+  // A manager of an earlier release sends no findings, only the counts of tasks.
+  const empty = Services.filter(({ After, Name }) => After <= recovered(Name)).map(
+    ({ Name }) => Name,
+  );
   return [...new Set([...empty, ...Findings.filter(isLoss).map(({ Subject }) => Subject)])];
 }

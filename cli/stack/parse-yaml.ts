@@ -33,7 +33,9 @@ import {
 
 /** A file may have as much as the API accepts in a request. */
 const TEXT_LENGTH_MAX = 4 * 2 ** 20;
-/** Including the expanded anchors; the largest public stack files have a few thousand. */
+/**
+ * The count includes expanded anchors. The largest public stack files have a few thousand values.
+ */
 const VALUES_MAX = 200_000;
 /** The total length of all values and keys, including the expanded anchors. */
 const CHARACTERS_MAX = 4 * TEXT_LENGTH_MAX;
@@ -52,8 +54,8 @@ const MERGE_TAGS: Readonly<Record<string, MergeTag>> = {
 };
 
 /**
- * @param file for positions
- * @param problems for warnings
+ * @param file the name that positions get
+ * @param problems collects the warnings
  * @returns one value per document that is not empty
  * @throws ComposeFileError
  */
@@ -75,7 +77,8 @@ export function parseYaml(text: string, file: string, problems = new Problems())
     uniqueKeys: false,
   });
   // A plain object means that the text has no document at all.
-  return (Array.isArray(documents) ? documents : []).flatMap((document) => {
+  const roots: YamlNode[] = [];
+  for (const document of Array.isArray(documents) ? documents : []) {
     const [error] = document.errors;
     if (error !== undefined) {
       const at = reader.positionOf(error.pos[0]);
@@ -84,8 +87,10 @@ export function parseYaml(text: string, file: string, problems = new Problems())
       throw new ComposeFileError(located(at, cause));
     }
     const root = document.contents;
-    return root === null || (isScalar(root) && root.value === null) ? [] : [reader.read(root)];
-  });
+    const isEmpty = root === null || (isScalar(root) && root.value === null);
+    if (!isEmpty) roots.push(reader.read(root));
+  }
+  return roots;
 }
 
 interface Expanded {
@@ -116,7 +121,11 @@ class TreeReader {
   /** @param key the position of the key, which is clearer than that of a value below it */
   read(node: Node, key?: Position): YamlNode {
     const at = key ?? this.positionOf(node.range?.[0] ?? 0);
-    const [values, characters, anchors] = [this.#values, this.#characters, this.#anchors.size];
+    const [valuesBefore, charactersBefore, anchorsBefore] = [
+      this.#values,
+      this.#characters,
+      this.#anchors.size,
+    ];
     this.#count({ values: 1, characters: isScalar(node) ? String(node.value).length : 0 }, at);
     if (isAlias(node)) return this.#expanded(node.source, at);
     this.#depth += 1;
@@ -129,11 +138,13 @@ class TreeReader {
     if (anchor !== undefined) {
       this.#anchors.set(anchor, {
         node: value,
-        values: this.#values - values,
-        characters: this.#characters - characters,
+        values: this.#values - valuesBefore,
+        characters: this.#characters - charactersBefore,
       });
     }
-    return this.#anchors.size > anchors ? { ...value, at: { ...at, hasAnchor: true } } : value;
+    return this.#anchors.size > anchorsBefore
+      ? { ...value, at: { ...at, hasAnchor: true } }
+      : value;
   }
 
   #convert(node: Node, at: Position): YamlNode {
@@ -210,7 +221,7 @@ class TreeReader {
   }
 }
 
-/** `<<: *one` or `<<: [*one, *other]`, where the first one wins. */
+/** Reads the value of `<<: *first` or `<<: [*first, *second]`. Earlier entries take precedence. */
 function mergedEntries(node: YamlNode): (readonly [string, YamlNode])[] {
   if (node.kind === "map") return [...node.entries];
   if (node.kind === "list") return node.items.flatMap(mergedEntries);
@@ -227,7 +238,10 @@ function plainValue({ value, source = "", type }: Scalar): Plain {
   return typeof value === "string" ? value : source;
 }
 
-/** Whether Compose makes another text of it; it writes small and large fractions with exponents. */
+/**
+ * Returns whether Compose turns the value into different text. For example, Compose writes very
+ * small and very large fractions with an exponent.
+ */
 function isRewritten({ value, source = "", type, tag }: Scalar): boolean {
   if (type !== "PLAIN" || tag !== undefined) return false;
   if (typeof value !== "number") return OLD_NUMBER.test(source) || OLD_DATE.test(source);

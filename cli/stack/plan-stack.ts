@@ -15,7 +15,7 @@ import { ofStack } from "./stack-objects.js";
 import { type ReadStack, wantedRelease } from "./wanted-release.js";
 
 export interface PlannedDeployment {
-  /** It includes the secrets that this deployment generates. */
+  /** The stack, including the secrets that this deployment generates. */
   readonly stack: StackSpec;
   readonly wanted: WantedRelease;
   readonly plan: DeploymentPlan;
@@ -55,7 +55,7 @@ export function stackPlanPage({ plan, wanted }: PlannedDeployment, values: Secre
   return [`${lines.join("\n")}\n`, ...pages].join("\n");
 }
 
-/** For a deployment that goes on at once. It names only what changes. */
+/** Summarizes the plan for a deployment that starts at once. It names only what changes. */
 export function stackPlanSummary(
   { plan, wanted }: PlannedDeployment,
   values: SecretValues,

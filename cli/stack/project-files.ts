@@ -11,7 +11,7 @@ import { parseYaml } from "./parse-yaml.js";
 
 export const STDIN = "-";
 
-/** Files that include two others each would double with every level. */
+/** Without a limit, files that include two others each would double the work with every level. */
 const FILES_MAX = 200;
 
 export class ProjectFiles {
@@ -31,7 +31,7 @@ export class ProjectFiles {
     return [...this.#composePaths];
   }
 
-  /** One that cannot be read or decoded exists: its error follows when it is used. */
+  /** A file that cannot be read or decoded counts as existing. Its error is reported on its use. */
   exists(path: string): boolean {
     try {
       this.#readText(path);
@@ -43,7 +43,7 @@ export class ProjectFiles {
   }
 
   /**
-   * @param label for messages
+   * @param label the name of the file in messages
    * @throws ComposeFileError, BadValueError if the file cannot be read
    */
   documents(path: string, label = path === STDIN ? "standard input" : path): YamlNode[] {
@@ -52,7 +52,7 @@ export class ProjectFiles {
   }
 
   /**
-   * Of an env file, which many services can share.
+   * Reads an env file. The text is cached, because many services can share the file.
    *
    * @throws BadValueError if the file cannot be read
    */
@@ -63,9 +63,9 @@ export class ProjectFiles {
   }
 
   /**
-   * `known`, and the variables of files that it lacks.
+   * Returns `known`, completed by the variables of env files.
    *
-   * @param paths none means the `.env` file in `folder`, if it exists
+   * @param paths the env files. If there are none, the `.env` in `folder` is read if it exists.
    */
   variables(folder: string, paths: readonly string[], known: Variables): Variables {
     const found = new Map<string, string>();
@@ -85,13 +85,12 @@ export class ProjectFiles {
   /** Where the env files that have been read so far refer to a variable. */
   usesOf(name: string): Position[] {
     const use = new RegExp(`^[^#']*\\$\\{?${name}\\b`);
-    return [...this.#shared].flatMap(([path, text]) =>
-      text
-        .split("\n")
-        .flatMap((line, index) =>
-          use.test(line) ? { file: shownPath(path), line: index + 1 } : [],
-        ),
-    );
+    const positions: Position[] = [];
+    for (const [path, text] of this.#shared) {
+      for (const [index, line] of text.split("\n").entries())
+        if (use.test(line)) positions.push({ file: shownPath(path), line: index + 1 });
+    }
+    return positions;
   }
 
   #text(path: string): string {
@@ -110,7 +109,7 @@ export function isMissing(error: unknown): boolean {
   return ["ENOENT", "ENOTDIR", "EISDIR"].includes(code);
 }
 
-/** Relative to the working directory if it is below. */
+/** Shortens a path below the working directory to a relative path, for messages. */
 export function shownPath(path: string): string {
   const short = relative("", path);
   return short === "" || short.startsWith("..") ? path : short;

@@ -32,8 +32,8 @@ export function writtenName(
   problems: Problems,
 ): YamlNode | undefined {
   const name = documents
-    .map((one) => entryOf(one, "name"))
-    .findLast((one) => one?.tag ?? textOf(one));
+    .map((document) => entryOf(document, "name"))
+    .findLast((node) => node?.tag ?? textOf(node));
   if (name === undefined || name.tag === "reset") return undefined;
   return interpolateTree(name, variables, problems);
 }

@@ -16,20 +16,20 @@ import { PROJECT_NAME, projectName, writtenName } from "./project-name.js";
 import { type ComposeFile, composeFile, withExternalNames } from "./schema/compose-file.js";
 
 export interface FileSource extends FileChoice {
-  /** Undefined takes the name of the project. */
+  /** If this is undefined, the stack gets the name of the project. */
   readonly stackName: string | undefined;
   readonly dialect: Dialect;
   readonly interpolation: "replace-variables" | "keep-variables";
-  /** The profiles of this service are active too. */
+  /** A service whose profiles are activated in addition to the chosen profiles. */
   readonly service?: string | undefined;
   /** @throws BadValueError if the file cannot be read */
   readText(path: string): string;
 }
 
 export interface Project {
-  /** Empty if the stack has none. */
+  /** The name of the stack, or an empty string if it has none. */
   readonly name: string;
-  /** For the record only: what follows from it is in the other fields. */
+  /** The dialect is only recorded here. The other fields hold everything that follows from it. */
   readonly readAs: Dialect;
   /** The absolute paths of the merged files; `-` is the standard input. */
   readonly files: readonly string[];
@@ -41,21 +41,21 @@ export interface Project {
   readonly profiles: readonly string[];
   /** The names of all services, also of those whose profiles are not active. */
   readonly serviceKeys: readonly string[];
-  /** By default that of the first file; relative paths start here. */
+  /** The folder at which relative paths start. By default, it is the folder of the first file. */
   readonly folder: string;
   /** The merged files in canonical form, for its positions and for printing. */
   readonly root: MapNode;
   readonly model: ComposeFile;
-  /** As in the files, and including those of inactive profiles. */
+  /** The services as the files declare them, including those of inactive profiles. */
   readonly declaredServices?: ComposeFile["services"];
   readonly variables: Variables;
   /** New tasks are labelled with the Git commit of this folder. */
   readonly workTree?: string;
-  /** The images that the cluster's copy replaces if no registry gives them. */
+  /** The images for which the cluster's copy is used if no registry has them. */
   readonly localImages?: readonly string[];
-  /** The services that have failed if they exit with 0 again and again. */
+  /** The services that count as failed if they keep exiting, even with exit code 0. */
   readonly longRunning?: readonly string[];
-  /** The order of routed services that name none, where it is not that of the API. */
+  /** The update order of routed services that set none. If undefined, the API's default applies. */
   readonly routedOrder?: "start-first";
   readonly warnings: readonly string[];
 }
@@ -63,7 +63,7 @@ export interface Project {
 /**
  * With `keep-variables`, `model` is incomplete, and only `root` can be used.
  *
- * @param profiles none means those in `COMPOSE_PROFILES`
+ * @param profiles the profiles to activate. If there are none, `COMPOSE_PROFILES` names them.
  * @throws UsageError without a file, ComposeFileError, BadValueError
  */
 export function loadProject(source: FileSource, profiles: readonly string[]): Project {

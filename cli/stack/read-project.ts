@@ -4,13 +4,13 @@ import { asStack } from "./compose/as-stack.js";
 import { chosenFiles, type FileFlags } from "./file-flags.js";
 import { type FileSource, loadProject, type Project } from "./project.js";
 
-interface Surroundings extends Pick<CommandContext, "env" | "readText"> {
+interface ReadingContext extends Pick<CommandContext, "env" | "readText"> {
   readonly stderr: Pick<OutputStream, "write">;
 }
 
 /** Prints the warnings. @throws UsageError without a file, ComposeFileError */
 export function readProject(
-  context: Surroundings,
+  context: ReadingContext,
   flags: FileFlags,
   reading: Pick<FileSource, "stackName" | "dialect" | "interpolation" | "service">,
 ): Project {

@@ -18,12 +18,12 @@ import { stackQuery } from "./stack-objects.js";
 
 export interface DeployedService {
   readonly id: string;
-  /** Undefined for a new service. */
+  /** The service before the change, or undefined if it is new. */
   readonly before: Service | undefined;
 }
 
 interface RolloutOptions<T extends Dependent> {
-  /** Undefined if the services belong to several stacks, or to none. */
+  /** The stack is undefined if the services belong to several stacks, or to none. */
   readonly stack: string | undefined;
   readonly services: readonly T[];
   readonly progress: "shown" | "quiet";
@@ -32,7 +32,10 @@ interface RolloutOptions<T extends Dependent> {
   deploy(service: T): Promise<DeployedService>;
 }
 
-/** @throws PartialFailureError with the reason of each service that does not run; the reason of Ctrl-C */
+/**
+ * @throws PartialFailureError that says why each service does not run, or the signal's reason after
+ * Ctrl-C
+ */
 export async function rollOut<T extends Dependent>(
   context: CommandContext,
   options: RolloutOptions<T>,
@@ -91,10 +94,10 @@ class Rollout<T extends Dependent> {
       if (verdict === "converged") return;
       if (verdict === "failed") throw await this.#failure([]);
       await this.#checkTimeout();
-      const states = [...this.#states.values()];
-      const ends = states.flatMap((state) =>
-        state.kind === "deployed" ? (state.untilMs ?? []) : [],
-      );
+      const ends = [...this.#states.values()]
+        .filter((state) => state.kind === "deployed")
+        .map(({ untilMs }) => untilMs)
+        .filter((untilMs) => untilMs !== undefined);
       await this.#poller.wait(Math.min(...ends.filter((ms) => ms > this.#context.clock.nowMs())));
       await this.#observe();
     }
@@ -147,7 +150,7 @@ class Rollout<T extends Dependent> {
   }
 }
 
-/** The observations are keyed by id of the service. */
+/** @returns the observations by the id of their service */
 async function observeServices(
   client: Client,
   stack: string | undefined,
@@ -163,7 +166,7 @@ async function observeServices(
     client.request("GET /tasks", { query: { filters: tasksQuery } }),
     client.request("GET /nodes"),
   ]);
-  // A list does not say what waits for a minimum.
+  // Only the inspection of a service says whether its update waits for `min_available`.
   const services = await Promise.all(
     listed.map(async (service) =>
       minAvailable(service.Spec) === 0

@@ -1,11 +1,14 @@
-/** What a deployment prints of its builds and pushes: a line for each, and the log only on failure or request. */
+/**
+ * Prints the progress of builds and pushes: one line for each, and the log only after a failure or
+ * on request.
+ */
 import { stripVTControlCharacters } from "node:util";
 
 import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { createDisplay, NO_DISPLAY, type ProgressDisplay } from "../../output/progress/display.js";
 
-/** The cause of a failure is at the end of a log. */
+/** Only the end of a log is kept, because the cause of a failure is there. */
 const LOG_LINES_MAX = 1_000;
 
 export interface OutputOptions {
@@ -18,7 +21,7 @@ type Streams = Pick<CommandContext, "stderr" | "stdout">;
 export class BuildProgress {
   readonly #streams: Streams;
   readonly #showsLog: boolean;
-  /** Undefined where lines are not redrawn. */
+  /** Redraws the lines in a terminal. It is undefined if each line is printed only once. */
   readonly #display: ProgressDisplay | undefined;
   readonly #rows = new Map<string, ProgressRow>();
   #failedLog: readonly string[] | undefined;
@@ -38,7 +41,7 @@ export class BuildProgress {
   ): Promise<void> {
     const log: string[] = [];
     const onLine = (written: string): void => {
-      // The last words of a cancelled build would follow the error of the build that has failed.
+      // The last output of a cancelled build would otherwise follow the error of the failed build.
       if (this.#failedLog !== undefined) return;
       const line = stripVTControlCharacters(written);
       if (this.#showsLog) printLine(this.#streams.stderr, prefix + line);

@@ -1,6 +1,7 @@
 /**
- * Turns builds into one step for each platform, after the steps of the images that they use. A step names these
- * by Skep's own tags: the name in the Dockerfile may give an earlier build, another platform or a registry's copy.
+ * Turns builds into steps: one for each platform, after the steps of the base images. A step refers
+ * to its base images by Skep's own tags, because the name in the Dockerfile could resolve to an
+ * earlier build, another platform or a registry's copy.
  */
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import {
@@ -18,10 +19,10 @@ const PATHS_SHOWN = 20;
 
 export interface BuildStep {
   readonly build: PlannedBuild;
-  /** `repository:tag`; it ends in the platform unless that is the only one of its build. */
+  /** The image's `repository:tag`. The platform is appended unless the build has only this one. */
   readonly name: string;
   readonly request: BuildRequest;
-  /** Otherwise only other builds need it. */
+  /** An image is not pushed if it is only the base of other builds. */
   readonly isPushed: boolean;
   readonly warnings: readonly string[];
 }
@@ -50,16 +51,18 @@ export function buildSteps(
         `these services are built from each other's images: ${cycle.join(" -> ")}`,
       );
     }
-    const own = platformsOf(build);
+    const buildPlatforms = platformsOf(build);
     const name =
-      own.join() === platform ? build.name : `${build.name}-${platform.replaceAll("/", "-")}`;
+      buildPlatforms.join() === platform
+        ? build.name
+        : `${build.name}-${platform.replaceAll("/", "-")}`;
     const provide: ProvideBase = (base, wanted) =>
       add(base, base.platforms.includes(wanted) ? wanted : (base.platforms[0] ?? wanted), chain);
     if (!steps.has(name)) {
       const step = isRemoteContext(build.request.context)
         ? remoteStep(build, platform, provide)
         : localStep(build, { platform, ofBuilder }, provide);
-      const isPushed = builds.includes(build) && own.includes(platform);
+      const isPushed = builds.includes(build) && buildPlatforms.includes(platform);
       steps.set(name, withoutPullOfBases({ ...step, build, name, isPushed }));
     }
     return `${STORE_HOST}/${name}`;
@@ -68,10 +71,10 @@ export function buildSteps(
   return [...steps.values()];
 }
 
-/** Whether their images differ only in their names. */
-export function isSameBuild(one: BuildStep, other: BuildStep): boolean {
+/** Returns whether two steps build the same image, apart from its names. */
+export function isSameBuild(step: BuildStep, other: BuildStep): boolean {
   const textOf = ({ request }: BuildStep): string => JSON.stringify({ ...request, tags: [] });
-  return textOf(one) === textOf(other);
+  return textOf(step) === textOf(other);
 }
 
 function localStep(
@@ -109,24 +112,30 @@ function localStep(
   return { request: { ...request, platform, files, hasBases }, warnings };
 }
 
-/** Only the builder reads the Dockerfile, so only `additional_contexts` can name other builds. */
+/**
+ * Plans a build whose context is a URL. Skep cannot read its Dockerfile, so only
+ * `additional_contexts` can refer to other builds.
+ */
 function remoteStep(
   build: PlannedBuild,
   platform: string,
   provide: ProvideBase,
 ): Pick<BuildStep, "request" | "warnings"> {
-  const flags = Object.keys(build.contexts).flatMap((name) => {
+  const flags: { key: string; flag: string }[] = [];
+  for (const name of Object.keys(build.contexts)) {
     const base = build.baseNamed(name);
-    if (base === undefined) return [];
+    if (base === undefined) continue;
     const flag = `--build-context=${name}=docker-image://${provide(base, platform)}`;
-    return { key: "additional_contexts", flag };
-  });
+    flags.push({ key: "additional_contexts", flag });
+  }
   const buildKitFlags = [...build.request.buildKitFlags, ...flags];
   const hasBases = flags.length > 0;
   return { request: { ...build.request, platform, buildKitFlags, hasBases }, warnings: [] };
 }
 
-/** A builder pulls all base images or none. */
+/**
+ * Turns `pull` off for a step with a locally built base: a builder pulls all base images or none.
+ */
 function withoutPullOfBases(step: BuildStep): BuildStep {
   const { build, request, warnings } = step;
   if (!request.pull || !request.hasBases) return step;
@@ -134,7 +143,7 @@ function withoutPullOfBases(step: BuildStep): BuildStep {
   return { ...step, request: { ...request, pull: false }, warnings: [...warnings, warning] };
 }
 
-/** The arguments that BuildKit sets by itself. */
+/** Returns the build arguments that BuildKit predefines, such as `TARGETARCH`. */
 function platformArgs(prefix: "BUILD" | "TARGET", platform: string): Record<string, string> {
   const [OS = "", ARCH = "", VARIANT = ""] = platform.split("/");
   const values = Object.entries({ PLATFORM: platform, OS, ARCH, VARIANT });

@@ -4,20 +4,26 @@ import { STORE_HOST, storeNameOf } from "../../../shared/model/stored-image.js";
 import type { Project } from "../project.js";
 import type { ComposeService } from "../schema/service.js";
 
-/** `repository:tag` in the cluster. */
+/** Returns the `repository:tag` that a service's image has in the cluster. */
 export function imageName({ name }: Project, key: string, { image }: ComposeService): string {
   const plain = (word: string): string =>
     word.replaceAll(/[^a-z0-9]+/gi, "-").replace(/^-|-$/g, "");
   return storeNameOf(image ?? `${plain(name)}/${plain(key)}`);
 }
 
-/** The active services are first. One of an inactive profile may be there only to build a base image. */
+/**
+ * Lists the active services, then those of inactive profiles, which may exist only to build a base
+ * image.
+ */
 export function allServices({ declaredServices, model }: Project): [string, ComposeService][] {
   const inactive = [...(declaredServices ?? [])].filter(([key]) => !model.services?.has(key));
   return [...(model.services ?? []), ...inactive];
 }
 
-/** @param place as in `additional_contexts`, such as `service:NAME` or `docker-image://IMAGE` */
+/**
+ * Finds the service that builds an image.
+ * @param place a value of `additional_contexts`, such as `service:NAME` or `docker-image://IMAGE`
+ */
 export function serviceBuilding(
   project: Project,
   place: string,
@@ -35,8 +41,8 @@ export function serviceBuilding(
   });
 }
 
-export function isSameImage(one: string, other: string): boolean {
-  return fullName(one) === fullName(other);
+export function isSameImage(image: string, other: string): boolean {
+  return fullName(image) === fullName(other);
 }
 
 function fullName(image: string): string {

@@ -13,18 +13,21 @@ import type { ComposeService } from "../schema/service.js";
 import { allServices, imageName, isSameImage, serviceBuilding } from "./image-names.js";
 
 export interface PlannedBuild {
-  /** The first service that has it. */
+  /** The first service that declares this build. */
   readonly service: string;
-  /** `repository:tag` in the cluster. */
+  /** The image's `repository:tag` in the cluster. */
   readonly name: string;
-  /** Empty for those of the cluster's nodes. */
+  /** An empty list stands for the platforms of the cluster's nodes. */
   readonly platforms: readonly string[];
   readonly request: BuildSettings;
-  /** `x-reuse` */
+  /** Whether the build sets `x-reuse`. */
   readonly isReusable: boolean;
-  /** `additional_contexts` */
+  /** The build's `additional_contexts`. */
   readonly contexts: Readonly<Record<string, string>>;
-  /** The other build that its Dockerfile means by this name of an image or a context. @throws ComposeFileError */
+  /**
+   * Finds the build that a name of an image or a context in the Dockerfile refers to.
+   * @throws ComposeFileError
+   */
   baseNamed(name: string): PlannedBuild | undefined;
 }
 
@@ -33,7 +36,8 @@ type Entry = readonly [key: string, service: ComposeService];
 
 /**
  * @param only the services whose images are wanted; by default all
- * @returns the project without what only builds need, and the builds in the order of `depends_on`
+ * @returns the project without the secrets that only builds use, and the builds in the order of
+ * `depends_on`
  * @throws ComposeFileError
  */
 export function planBuilds(
@@ -49,7 +53,10 @@ export function planBuilds(
   const byComposeName = new Map(
     services
       .filter(([, { image }]) => image === undefined)
-      .map(([key, one]) => [storeNameOf(`${project.name}-${key}`), imageName(project, key, one)]),
+      .map(([key, service]) => [
+        storeNameOf(`${project.name}-${key}`),
+        imageName(project, key, service),
+      ]),
   );
   const named = services.map(([key, service]) => {
     const given = imageName(project, key, service);
@@ -76,14 +83,15 @@ export function planBuilds(
   };
 }
 
-/** Cycles and unknown services are reported with the order of their start. */
+/** Skips cycles and unknown services, because `inStartOrder` reports them later. */
 function inDependencyOrder(services: ReadonlyMap<string, ComposeService>): Entry[] {
   const seen = new Set<string>();
   const visit = (key: string): Entry[] => {
     const service = services.get(key);
     if (service === undefined || seen.has(key)) return [];
     seen.add(key);
-    return [...[...(service.depends_on?.keys() ?? [])].flatMap(visit), [key, service]];
+    const dependencies = [...(service.depends_on?.keys() ?? [])];
+    return [...dependencies.flatMap(visit), [key, service]];
   };
   return [...services.keys()].flatMap(visit);
 }
@@ -96,7 +104,9 @@ function addBuilds(
 ): void {
   const problems = new Problems();
   const baseOf = ({ contexts, name: own }: Settings, name: string): PlannedBuild | undefined => {
-    const place = Object.entries(contexts).find(([one]) => isSameImage(one, name))?.[1];
+    const place = Object.entries(contexts).find(([contextName]) =>
+      isSameImage(contextName, name),
+    )?.[1];
     const found = serviceBuilding(project, place ?? `docker-image://${name}`);
     if (found === undefined) return undefined;
     const image = imageName(project, ...found);
@@ -133,10 +143,11 @@ function planBuild(project: Project, key: string, service: ComposeService): Sett
     : [context, resolve(context, inline ? "" : dockerfile)];
   const missing = needed.find((path) => !existsSync(path));
   if (missing !== undefined) throw new ComposeFileError(`${missing} does not exist`);
-  const args = [...(build.args ?? [])].flatMap(([name, given]) => {
+  const args = new Map<string, string>();
+  for (const [name, given] of build.args ?? []) {
     const value = given ?? project.variables.get(name);
-    return value === undefined ? [] : [[name, value] as const];
-  });
+    if (value !== undefined) args.set(name, value);
+  }
   return {
     service: key,
     name: imageName(project, key, service),
@@ -159,8 +170,9 @@ function planBuild(project: Project, key: string, service: ComposeService): Sett
 }
 
 function secretsOf({ secrets = [] }: ComposeBuild): { source: string; target: string }[] {
-  return secrets.map((one) => {
-    const { source = "", target = source } = typeof one === "string" ? { source: one } : one;
+  return secrets.map((secret) => {
+    const { source = "", target = source } =
+      typeof secret === "string" ? { source: secret } : secret;
     return { source, target };
   });
 }
@@ -180,14 +192,15 @@ function buildKitOptions(
     secretVariables[`SKEP_BUILD_SECRET_${index}`] = value;
     return `--secret=id=${target},env=SKEP_BUILD_SECRET_${index}`;
   });
-  const contexts = [...(build.additional_contexts ?? [])].flatMap(([name, place]) => {
-    if (serviceBuilding(project, place) !== undefined) return [];
-    if (place.startsWith("service:"))
-      throw new ComposeFileError(
-        `the additional context ${place} names no service that has a build`,
-      );
-    return `--build-context=${name}=${place}`;
-  });
+  const contexts = [...(build.additional_contexts ?? [])]
+    .filter(([, place]) => serviceBuilding(project, place) === undefined)
+    .map(([name, place]) => {
+      if (place.startsWith("service:"))
+        throw new ComposeFileError(
+          `the additional context ${place} names no service that has a build`,
+        );
+      return `--build-context=${name}=${place}`;
+    });
   const flags = {
     secrets,
     additional_contexts: contexts,

@@ -1,6 +1,6 @@
 /**
- * `build.x-reuse` keeps the cluster's image while its sources are the same. A builder without the cache
- * would give another image, which replaces the tasks.
+ * Implements `build.x-reuse`, which keeps the cluster's image while its sources are unchanged. A
+ * builder without the cache would produce a different image, which would replace the tasks.
  */
 import { createHash } from "node:crypto";
 
@@ -12,17 +12,17 @@ import { ComposeFileError } from "../core/problems.js";
 import type { BuildStep } from "./build-steps.js";
 import type { PlannedBuild } from "./plan-builds.js";
 
-/** An annotation of the image's index. */
+/** The annotation of an image's index that holds the digest of its sources. */
 export const SOURCES = "internal.skep.sources";
 
-/** `pull` and `no_cache` ask for what the sources do not show, so they take precedence. */
+/** `pull` and `no_cache` take precedence, because they ask for changes outside the sources. */
 export function mayKeepImage({ isReusable, request }: PlannedBuild): boolean {
   return isReusable && !request.pull && !request.noCache;
 }
 
 /**
- * The same for every checkout of a project.
- * @param steps of one build, with those of its bases
+ * Hashes the sources of a build. Every checkout of a project gives the same digest.
+ * @param steps the steps of one build and of its base images
  * @throws ClusterError
  */
 export async function sourcesDigest(steps: readonly BuildStep[]): Promise<string> {

@@ -12,14 +12,14 @@ import { pushImage } from "../../images/push-image.js";
 import { BuildProgress, type OutputOptions } from "./build-progress.js";
 import { type BuildStep, isSameBuild } from "./build-steps.js";
 
-/** More would mostly compete for memory. */
+/** More parallel builds would mostly compete for memory. */
 const BUILDS_AT_ONCE = 4;
 
 export interface RunOptions extends OutputOptions {
   readonly builder: Builder;
-  /** Undefined for the user's own Docker. */
+  /** The node that builds, or undefined to build with the user's own Docker. */
   readonly node: string | undefined;
-  /** That of this machine. */
+  /** The platform of this machine. */
   readonly platform: string;
 }
 
@@ -28,7 +28,10 @@ interface BuildOptions extends RunOptions {
   readonly isAlone: boolean;
 }
 
-/** @param steps each after those of its bases @throws ClusterError after the other builds have ended */
+/**
+ * @param steps in an order in which each step follows the steps of its base images
+ * @throws ClusterError after the other builds have ended
+ */
 export async function runBuilds(
   context: CommandContext,
   steps: readonly BuildStep[],
@@ -69,12 +72,12 @@ async function build(
   same: readonly BuildStep[],
   { builder, isAlone, node, platform, progress }: BuildOptions,
 ): Promise<void> {
-  const subject = `${same.map((one) => one.build.service).join(", ")} for ${request.platform}`;
+  const subject = `${same.map((step) => step.build.service).join(", ")} for ${request.platform}`;
   // The developer's own names must not get an image that this machine cannot run.
-  const isOwn = node !== undefined || request.platform === platform;
-  const tags = same.flatMap((one) => [
-    `${STORE_HOST}/${one.name}`,
-    ...(isOwn ? one.request.tags : []),
+  const getsUserTags = node !== undefined || request.platform === platform;
+  const tags = same.flatMap((step) => [
+    `${STORE_HOST}/${step.name}`,
+    ...(getsUserTags ? step.request.tags : []),
   ]);
   const tagged = { ...request, tags };
   const what = `the build of ${subject}`;
@@ -87,7 +90,7 @@ async function build(
 }
 
 /**
- * One after the other, so that layers which they share are compressed and sent once.
+ * Pushes the images one after the other, so that shared layers are compressed and sent once.
  * @returns the digest of each step's image
  * @throws ClusterError
  */

@@ -15,11 +15,11 @@ import type { PlannedBuild } from "./plan-builds.js";
 import { mayKeepImage, reusableImage, SOURCES, sourcesDigest } from "./reuse.js";
 import { pushBuilds, runBuilds } from "./run-builds.js";
 
-/** The image that services get, by the name that they have so far. */
+/** Maps the name of each built image to the reference that services get, usually with a digest. */
 export type BuiltImages = ReadonlyMap<string, string>;
 
 export interface ShipOptions extends OutputOptions {
-  /** Undefined for the user's own Docker. */
+  /** The node that builds, or undefined to build with the user's own Docker. */
   readonly node: string | undefined;
 }
 
@@ -84,7 +84,10 @@ async function buildAndPush(
   return pushed;
 }
 
-/** For a plan, which builds nothing: the images of the last push. A new one gets a name that needs no lookup. */
+/**
+ * Returns the images of the last push, for a plan, which builds nothing. An image that was never
+ * pushed gets a name that needs no lookup.
+ */
 export async function lastBuilds(
   context: CommandContext,
   builds: readonly PlannedBuild[],
@@ -107,7 +110,7 @@ export async function lastBuilds(
   );
 }
 
-/** Prints their warnings. @throws ClusterError */
+/** Plans the steps of the builds and prints their warnings. @throws ClusterError */
 async function stepsFor(
   context: CommandContext,
   builds: readonly PlannedBuild[],
@@ -130,11 +133,12 @@ function platformOf(architecture: string): string {
     .replace(/^i\d86$/, "386")}`;
 }
 
-/** Nodes that are down count, because they may return. */
+/** Includes the platforms of nodes that are down, because these may return. */
 function platformsOf(nodes: readonly Node[]): string[] {
-  const platforms = nodes.flatMap(({ Description: { Platform } }) =>
-    Platform?.Architecture ? platformOf(Platform.Architecture) : [],
-  );
+  const platforms = nodes
+    .map(({ Description }) => Description.Platform?.Architecture ?? "")
+    .filter((architecture) => architecture !== "")
+    .map(platformOf);
   return [...new Set(platforms)].sort();
 }
 

@@ -17,7 +17,8 @@ export function asStack(project: Project): Project {
     ...project,
     model,
     workTree: project.folder,
-    // Compose runs an image that only its host has, and does not restart a program by default.
+    // Compose can run an image that exists only on its host, and by default does not restart a
+    // program.
     localImages: services.flatMap(([, { image }]) => image ?? []),
     longRunning: services.map(([name]) => name),
     routedOrder: "start-first",

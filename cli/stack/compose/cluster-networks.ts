@@ -21,10 +21,10 @@ export function withClusterNetworks({ model, root }: Project, problems: Problems
         report("error", "links", `: ${linked} is not a service`);
     const { network_mode: mode = "default", ports = [], ...service } = withLinkedFirst(given);
     if (mode === "default") {
-      const aliases = links.flatMap(([linked, alias]) => (linked === name ? alias : []));
-      const others = [given.container_name ?? [], aliases]
-        .flat()
-        .filter((alias) => alias !== name && alias !== "");
+      const aliases = links.filter(([linked]) => linked === name).map(([, alias]) => alias);
+      const others = [given.container_name ?? "", ...aliases].filter(
+        (alias) => alias !== name && alias !== "",
+      );
       services.set(
         name,
         withAliases({ ...service, ...(given.ports && { ports }) }, others, networks),
@@ -36,7 +36,7 @@ export function withClusterNetworks({ model, root }: Project, problems: Problems
     const isPublished = mode === "bridge";
     if (!isPublished && ports.length > 0)
       report("warn", "ports", ` is ignored with network_mode: ${mode}, as by Compose`);
-    // No key of the file has a space.
+    // The space keeps this key from colliding with the keys of the file's networks.
     const key = `mode ${mode}`;
     networks.set(key, { name: mode, external: true });
     services.set(name, {

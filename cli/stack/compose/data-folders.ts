@@ -35,12 +35,15 @@ export function withDataVolumes(project: Project, problems: Problems): ComposeFi
   return { ...model, services, volumes: new Map([...(model.volumes ?? []), ...added]) };
 }
 
-/** The key of the volume for a folder. It follows from the path within the project. */
+/** Derives the key of a folder's volume from the folder's path within the project. */
 export function volumeKeyOf({ folder }: Project, source: string): string {
   return slug(relative(folder, source));
 }
 
-/** The key of its volume for each folder. Where a volume would mean something else, there is none. */
+/**
+ * Maps each missing folder to the key of the volume that replaces it. A folder is left out if a
+ * volume would behave differently, for example because another mount lies within it.
+ */
 function newFolders(project: Project): Map<string, string> {
   const { services = new Map<string, ComposeService>(), volumes } = project.model;
   const mounts = [...services.values()]
@@ -50,7 +53,7 @@ function newFolders(project: Project): Map<string, string> {
   for (const { bind, read_only: isReadOnly, source = "" } of mounts) {
     const key = volumeKeyOf(project, source);
     const isCreated = isReadOnly !== true && bind?.create_host_path !== false;
-    // A missing `nginx.conf` is a mistake, and no place for data.
+    // A missing file such as `nginx.conf` is a mistake, not a folder for data.
     if (!isCreated || extname(source) !== "" || existsSync(source)) continue;
     const clashes = ({ source: other = "" }: ServiceVolume): boolean =>
       other !== source &&

@@ -1,4 +1,6 @@
-/** Reads what a bind mount with a relative source names on this machine, if it is small enough to ship. */
+/**
+ * Reads the local files of a bind mount with a relative source, if they are small enough to ship.
+ */
 import { readdirSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs";
 import { basename, join, sep } from "node:path";
 
@@ -8,7 +10,7 @@ import { shownPath } from "../project-files.js";
 /** Each file becomes a mount of every task, and managers and agents keep its data in memory. */
 const FOLDER_ENTRIES_MAX = 100;
 const FOLDER_BYTES_MAX = 4 * 1024 * 1024;
-/** The managers' limits. */
+/** The sizes from which the managers refuse a config or a secret. */
 const BYTES_LIMITS = { configs: 1000 * 1024, secrets: 500 * 1024 };
 
 const READABLE_BY_ALL = 0o004;
@@ -22,9 +24,9 @@ const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY/;
 const TOO_LARGE = "put it into the image, or into a named volume";
 
 export interface LocalFile {
-  /** Below the mount's source; empty for the source itself. */
+  /** The path below the mount's source, which is empty for the source itself. */
   readonly path: string;
-  /** Everyone with access to the cluster can read configs. */
+  /** Confidential files become secrets, because everyone with access can read configs. */
   readonly section: "configs" | "secrets";
   readonly bytes: number;
   readonly mode: number;
@@ -41,7 +43,8 @@ export interface LocalFiles {
 /** @throws BadValueError */
 export function kindOf(path: string): "file" | "folder" | "missing" {
   const stats = reading(path, () => statSync(path, { throwIfNoEntry: false }));
-  return stats === undefined ? "missing" : stats.isDirectory() ? "folder" : "file";
+  if (stats === undefined) return "missing";
+  return stats.isDirectory() ? "folder" : "file";
 }
 
 /**

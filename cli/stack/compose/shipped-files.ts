@@ -46,7 +46,7 @@ export function withShippedFiles(project: Project, problems: Problems): ComposeF
       const { files, folders } = readLocalFiles(source, (path) =>
         others.includes(posix.join(target, path)),
       );
-      // Like a bind mount, it hides what the image has in the folder.
+      // An empty tmpfs hides what the image has in the folder, as a bind mount would.
       for (const path of folders)
         volumes.push({
           type: "tmpfs",
@@ -80,7 +80,7 @@ export function withShippedFiles(project: Project, problems: Problems): ComposeF
   return { ...model, ...objects, services };
 }
 
-/** @throws BadValueError with what to write instead */
+/** @throws BadValueError that says what to write instead */
 function checkShippable(
   project: Project,
   { read_only: isReadOnly, source = "", target = "" }: ServiceVolume,

@@ -23,15 +23,15 @@ import {
 } from "./yaml-tree.js";
 
 export interface ListOptions {
-  /** Of two entries with the same key, the later one replaces the other. */
+  /** Identifies an entry. Of two entries with the same key, the later one is kept. */
   readonly keyOf?: KeyOf;
-  /** The key in format v3, if it differs; with null, all entries stay. */
+  /** Replaces `keyOf` in format v3. With null, all entries are kept. */
   readonly keyOfV3?: KeyOf | null;
 }
 
 type KeyOf = (item: YamlNode) => string;
 
-/** The entries of a later file are appended; in format v3 also those that are there already. */
+/** The entries of a later file are appended. Format v3 also appends duplicates. */
 export function listOf<T>(
   item: Shape<T>,
   { keyOf, keyOfV3 = keyOf }: ListOptions = {},
@@ -43,7 +43,7 @@ export function listOf<T>(
     read(node, reading) {
       if (node.kind !== "list") return refuse(node, reading, expected);
       return list(
-        node.items.map((one) => item.read(one, reading)),
+        node.items.map((entry) => item.read(entry, reading)),
         node,
       );
     },
@@ -51,13 +51,15 @@ export function listOf<T>(
       const items = [base, over].flatMap((node) => (node.kind === "list" ? node.items : []));
       const key = rules === "v3" ? keyOfV3 : (keyOf ?? withoutPositions);
       if (!key) return list(items, base);
-      return list(new Map(items.map((one) => [key(one), one])).values(), base);
+      return list(new Map(items.map((entry) => [key(entry), entry])).values(), base);
     },
-    valueOf: (node) => (node.kind === "list" ? node.items.map((one) => item.valueOf(one)) : []),
+    valueOf: (node) => (node.kind === "list" ? node.items.map((entry) => item.valueOf(entry)) : []),
   };
 }
 
-/** For Compose, the last of several entries with the same key counts also within one file. */
+/**
+ * Keeps only the last of several entries with the same key within one file too, as Compose does.
+ */
 export function distinct<T>(shape: Shape<T>): Shape<T> {
   const read = (node: YamlNode, reading: Reading): YamlNode => {
     const all = shape.read(node, reading);
@@ -71,7 +73,7 @@ export function replacedList<T>(item: Shape<T>): Shape<readonly T[]> {
   return { ...listOf(item), merge: (_base, over) => over };
 }
 
-/** Names chosen by the user, sorted. */
+/** A mapping whose keys are names that the user chooses. Its entries are sorted by name. */
 export function mapOf<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
   const expected = `a mapping from names to ${value.expected}`;
   return {
@@ -79,9 +81,9 @@ export function mapOf<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
     keys: value.keys,
     read(node, reading) {
       if (node.kind !== "map") return refuse(node, reading, "a mapping");
-      for (const [key, one] of node.entries) checkName(one, inside(reading, key));
+      for (const [key, entry] of node.entries) checkName(entry, inside(reading, key));
       const entries = [...node.entries].map(
-        ([key, one]) => [key, value.read(one, inside(reading, key))] as const,
+        ([key, entry]) => [key, value.read(entry, inside(reading, key))] as const,
       );
       return map(entries.toSorted(byKey), node);
     },
@@ -90,7 +92,7 @@ export function mapOf<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
       return { ...merged, entries: new Map([...merged.entries].toSorted(byKey)) };
     },
     valueOf: (node) =>
-      new Map(entriesOf(node).map(([key, one]) => [key, value.valueOf(one)] as const)),
+      new Map(entriesOf(node).map(([key, entry]) => [key, value.valueOf(entry)] as const)),
   };
 }
 
@@ -112,10 +114,11 @@ export function struct<F extends Fields>(
     Object.hasOwn(fields, key) ? fields[key] : undefined;
   const inOrder = (node: MapNode): MapNode => {
     const extensions = [...node.entries].filter(([key]) => fieldOf(key) === undefined);
-    const known = Object.keys(fields).flatMap((key) => {
+    const known = new Map<string, YamlNode>();
+    for (const key of Object.keys(fields)) {
       const value = node.entries.get(key);
-      return value === undefined ? [] : [[key, value] as const];
-    });
+      if (value !== undefined) known.set(key, value);
+    }
     return map([...known, ...extensions.toSorted(byKey)], node);
   };
   return {
@@ -135,16 +138,17 @@ export function struct<F extends Fields>(
     },
     merge: (base, over, rules) => inOrder(mergeEntries(base, over, { rules, shapeOf: fieldOf })),
     valueOf(node) {
-      const values = entriesOf(node).flatMap(([key, value]) => {
+      const values: Record<string, unknown> = {};
+      for (const [key, value] of entriesOf(node)) {
         const field = fieldOf(key);
-        return field === undefined ? [] : [[key, field.valueOf(value)] as const];
-      });
-      return Object.fromEntries(values) as Struct<F>;
+        if (field !== undefined) values[key] = field.valueOf(value);
+      }
+      return values as Struct<F>;
     },
   };
 }
 
-/** A key without a value, such as a network without settings. */
+/** Reads a key without a value, such as a network without settings, as an empty mapping. */
 export function emptyIfNull<T>(shape: Shape<T>): Shape<T> {
   return {
     ...shape,
@@ -204,7 +208,7 @@ function entriesOf(node: YamlNode): (readonly [string, YamlNode])[] {
   return node.kind === "map" ? [...node.entries] : [];
 }
 
-/** `NAME=value` entries or a mapping; both become a mapping. */
+/** Accepts a list of `NAME=value` entries or a mapping, and reads both as a mapping. */
 export function pairs<T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> {
   const mapping = mapOf(value);
   const expected = "a mapping or a list of NAME=value";

@@ -1,6 +1,6 @@
 /** Finds the markers that Git and `skep add --update` leave around a conflict. */
 
-/** `=======` alone also underlines headings. */
+/** `=======` is not matched, because it also underlines headings. */
 const MARKER = /^(<{7}|>{7})(\s|$)/;
 
 export const UNRESOLVED_CONFLICT =

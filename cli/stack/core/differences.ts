@@ -1,8 +1,8 @@
-/** Warns of what Skep does not take as Compose does. */
+/** Warns of values that Skep interprets differently from Compose. */
 import type { Problems } from "./problems.js";
 import { entryOf, type MapNode, type YamlNode } from "./yaml-tree.js";
 
-/** @param node merged, so that a value that has been replaced gives no warning */
+/** @param node the merged file, so that a value which a later file replaced gives no warning */
 export function warnOfDifferences(node: YamlNode, path: string, problems: Problems): void {
   if (node.difference !== undefined)
     problems.warn(node.at, `${path} differs from Compose, which ${node.difference}`);

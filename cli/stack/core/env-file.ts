@@ -1,6 +1,6 @@
 /**
- * The variables of a file with lines of `NAME=value`. No message quotes a value or a line, which
- * may be a password or a part of a private key.
+ * Parses a file with lines of `NAME=value`. No message quotes a value or a line, because it may be
+ * a password or a part of a private key.
  */
 import { type Assignment, assignments, type EnvLines } from "../../../shared/core/env-lines.js";
 import {
@@ -19,15 +19,16 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 export interface EnvFile extends Pick<EnvLines, "file" | "format"> {
-  /** For `$NAME` and for a name alone; they take precedence over earlier lines of the file. */
+  /** The values for `$NAME` and for a name without `=`. They take precedence over earlier lines. */
   readonly variables: Variables;
-  /** The variables of the files before this one; its own lines take precedence over them. */
+  /** The variables of earlier files. The lines of this file take precedence over them. */
   readonly earlier?: Variables;
   readonly problems: Problems;
 }
 
 /**
- * @returns the variables in the order of their last lines, without a name alone that is not set
+ * @returns the variables in the order of their last assignments. A name without `=` is left out if
+ * it is not set.
  * @throws ComposeFileError
  */
 export function parseEnvFile(text: string, source: EnvFile): Variables {
@@ -53,7 +54,10 @@ function refuse(at: Position, message: string): never {
   throw new ComposeFileError(located(at, message));
 }
 
-/** A password that an upgrade changes would lock a service out of its database. */
+/**
+ * Describes how Skep 0.3.0 read this line differently. That deserves a warning, because a password
+ * that changes with an upgrade would lock a service out of its database.
+ */
 function changedReading(
   { text, value = "", quote = "" }: Assignment,
   format: EnvFile["format"],

@@ -5,14 +5,16 @@ import type { Problems } from "./problems.js";
 import type { MergeRules, Shape } from "./shape.js";
 import { entryOf, type MapNode, textOf, withEntries, type YamlNode } from "./yaml-tree.js";
 
-/** More would exhaust the stack; people use one or two levels. */
+/**
+ * Limits the recursion, which could otherwise exhaust the stack. Real files use one or two levels.
+ */
 const LEVELS_MAX = 50;
 
 export interface ExtendsContext {
   readonly service: Shape<unknown>;
   readonly problems: Problems;
   readonly rules: MergeRules;
-  /** The services of another file, or undefined after reporting why it cannot be read. */
+  /** Reads another file, or returns undefined after reporting why it cannot be read. */
   readFile(path: string, extending: YamlNode): Layer | undefined;
 }
 
@@ -30,7 +32,7 @@ interface Place {
   readonly name: string;
   readonly layer: Layer;
   readonly context: ExtendsContext;
-  /** The services that led here. */
+  /** The chain of services whose `extends` led to this service. */
   readonly levels: readonly YamlNode[];
 }
 

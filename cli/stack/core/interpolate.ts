@@ -17,16 +17,20 @@ export interface Scope {
 
 export class InterpolationError extends Error {}
 
-/** `${NAME:?message}` without a value. */
+/** Thrown for `${NAME:?message}` if the variable has no value. */
 export class RequiredVariableError extends InterpolationError {}
 
 export function variablesOf(env: Readonly<Record<string, string | undefined>>): Variables {
-  return new Map(
-    Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
-  );
+  const variables = new Map<string, string>();
+  for (const [name, value] of Object.entries(env))
+    if (value !== undefined) variables.set(name, value);
+  return variables;
 }
 
-/** Extensions (`x-…`) are for other tools, and for anchors, which are expanded already. */
+/**
+ * Leaves top-level extensions (`x-…`) unchanged. They serve other tools, or hold anchors, which
+ * have already been expanded.
+ */
 export function interpolateFile(
   file: YamlNode,
   variables: Variables,
@@ -114,7 +118,10 @@ export function substitute(text: string, scope: Scope, depth = 0): string {
   return result + text.slice(at);
 }
 
-/** The end of `{…}`, which may contain further braces; the last one if they are not balanced. */
+/**
+ * Finds the end of `{…}`, which may contain further braces. If the braces are not balanced, the
+ * last closing brace counts.
+ */
 function closingBrace(text: string, open: number): number {
   let depth = 0;
   for (let at = open; at < text.length; at += 1) {

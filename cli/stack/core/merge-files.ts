@@ -22,8 +22,8 @@ export interface MergeContext {
 
 export function mergeFiles(layers: readonly [Layer, ...Layer[]], context: MergeContext): MapNode {
   const { composeFile, problems } = context;
-  const merged = (some: readonly Layer[], rules: MergeRules): MapNode =>
-    some.reduce(
+  const merged = (files: readonly Layer[], rules: MergeRules): MapNode =>
+    files.reduce(
       (base, { file, written }) => {
         warnOfMerge(base, written, "", problems);
         return composeFile.merge(withoutReplaced(base, written), file, rules);
@@ -40,26 +40,29 @@ export function mergeFiles(layers: readonly [Layer, ...Layer[]], context: MergeC
   return result;
 }
 
-/** `!reset` and `!override` are of today's specification. */
+/** A file with `!reset` or `!override` is not of format v3, which has no such tags. */
 export function hasFormatV3({ file, written }: Layer): boolean {
   return /^3(\.|$)/.test(textOf(entryOf(file, "version")) ?? "") && !hasTags(written);
 }
 
 /**
- * Removes the services, and their keys, that have no value but a list or a mapping in an earlier
- * file, as when all their entries are commented out. An empty command means that of the image.
+ * Removes a service, or a key of a service, that has no value here but is a list or a mapping in an
+ * earlier file. That happens when all its entries are commented out. An empty command is kept,
+ * because it selects the image's command.
  */
 export function withoutEmptied(node: YamlNode, earlier: YamlNode | undefined, path = ""): YamlNode {
   if (node.kind !== "map" || earlier?.kind !== "map") return node;
-  const entries = [...node.entries].flatMap(([key, value]) => {
+  const entries = new Map<string, YamlNode>();
+  for (const [key, value] of node.entries) {
     const before = earlier.entries.get(key);
     const place = `${path}/${key}`;
-    if (!place.startsWith("/services") || /\/(command|entrypoint|networks\/.*)$/.test(place))
-      return [[key, value] as const];
+    const isAlwaysKept =
+      !place.startsWith("/services") || /\/(command|entrypoint|networks\/.*)$/.test(place);
     const isEmpty = value.kind === "scalar" && value.value === null;
-    if (isEmpty && before !== undefined && before.kind !== "scalar") return [];
-    return [[key, withoutEmptied(value, before, place)] as const];
-  });
+    const wasCollection = before !== undefined && before.kind !== "scalar";
+    if (isAlwaysKept) entries.set(key, value);
+    else if (!isEmpty || !wasCollection) entries.set(key, withoutEmptied(value, before, place));
+  }
   return map(entries, node);
 }
 
@@ -75,15 +78,20 @@ function warnOfDifferences(v3: MapNode, today: MapNode, problems: Problems): voi
   }
 }
 
-/** `services.web.ports`, `networks.front` and so on. */
+/**
+ * Splits a file into the parts that are compared, such as `services.web.ports` and
+ * `networks.front`.
+ */
 function parts(file: MapNode): ReadonlyMap<string, YamlNode> {
   const below = ([path, node]: readonly [string, YamlNode]): [string, YamlNode][] =>
     node.kind === "map" ? [...node.entries].map(([key, value]) => [`${path}.${key}`, value]) : [];
   const objects = [...file.entries].flatMap(below);
-  return new Map(objects.flatMap((one) => (one[0].startsWith("services.") ? below(one) : [one])));
+  return new Map(
+    objects.flatMap((object) => (object[0].startsWith("services.") ? below(object) : [object])),
+  );
 }
 
-/** The same for lists that differ only in their order or in repeated items. */
+/** Returns the same text for lists that differ only in their order or in repeated items. */
 function comparable(node: YamlNode): string {
   if (node.kind === "scalar") return JSON.stringify(node.value);
   if (node.kind === "list") return JSON.stringify([...new Set(node.items.map(comparable))].sort());

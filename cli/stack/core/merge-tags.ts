@@ -1,20 +1,22 @@
 /**
- * `!reset` and `!override`. Both remove a value from all that their file builds on: earlier files,
- * included files and extended services. `!override` then sets its own.
+ * Applies the tags `!reset` and `!override`. Both remove a value from everything that their file
+ * builds on: earlier files, included files and extended services. `!override` then sets a new
+ * value.
  */
 import { settingKey } from "./own-keys.js";
 import { entryOf, type MapNode, textOf, type YamlNode } from "./yaml-tree.js";
 
 /** One document of a Compose file. */
 export interface Layer {
-  /** In canonical form, which has no tags. */
+  /** The document in canonical form, which has no tags. */
   readonly file: MapNode;
+  /** The document as the user wrote it, with its tags. */
   readonly written: YamlNode;
 }
 
 /**
  * Removes from `base` the values that have a tag in `written`.
- * @param parent the key of both
+ * @param parent the key under which `base` and `written` are found
  */
 export function withoutReplaced<T extends YamlNode>(
   base: T,

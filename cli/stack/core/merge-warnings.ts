@@ -6,8 +6,8 @@ const KEEPS_ENTRY = "can ignore !reset on an entry of a list or of merged mappin
 const DEPENDENCY_DEFAULTS = { condition: "service_started", required: "true" };
 
 /**
- * @param base in canonical form
- * @param written what changes it, with its tags
+ * @param base the earlier value, in canonical form
+ * @param written the value that is merged into it, with its tags
  */
 export function warnOfMerge(
   base: YamlNode | undefined,

@@ -12,14 +12,14 @@ export function intendedKey(key: string): string | undefined {
     .replace(/^(?:x[_-])?(?:skep[._-])?/, "")
     .replace(/ies$/, "y")
     .replace(/ing$/, "e");
-  const own = OWN_KEYS.find((one) => resembles(word, one.key.slice("x-".length)));
+  const own = OWN_KEYS.find((candidate) => resembles(word, candidate.key.slice("x-".length)));
   return own && `${COMPOSE_SECTIONS[own.section]}.${own.key}`;
 }
 
 /**
  * A key that is indented too little becomes the name of a service or a volume.
  * @param path such as `volumes.x-backup`
- * @returns as `intendedKey`
+ * @returns the path of the key that was probably meant
  */
 export function outdentedKey(path: string): string | undefined {
   const own = OWN_KEYS.find(({ key }) => path === `services.${key}` || path === `volumes.${key}`);
@@ -35,6 +35,7 @@ export function settingKey(parent: string, key: string): string {
 /** Two typing errors would turn `route` into `role` or `root`, so only swapped letters may count as two. */
 function resembles(word: string, name: string): boolean {
   if (word.startsWith(name)) return true;
-  const isSwap = word.length === name.length && Array.from(name).every((one) => word.includes(one));
+  const isSwap =
+    word.length === name.length && Array.from(name).every((letter) => word.includes(letter));
   return nearest(word, [name], isSwap ? 2 : 1) !== undefined;
 }

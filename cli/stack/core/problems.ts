@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Position } from "./yaml-tree.js";
 
-/** With more errors, the file is probably not a Compose file. */
+/** Only this many errors are printed. A file with more is probably not a Compose file. */
 const ERRORS_MAX = 20;
 
 export class ComposeFileError extends InvalidArgumentError {
@@ -27,7 +27,9 @@ export class Problems {
     this.#warnings.add(located(at, message));
   }
 
-  /** Reading continues, so that one run shows all errors; `throwErrors` ends it. */
+  /**
+   * Records an error without stopping, so that one run shows all errors. `throwErrors` throws them.
+   */
   error(at: Position, message: string): void {
     this.#errors.add(located(at, `${message}${noBreakSpaceHint(message)}`));
   }
@@ -41,7 +43,7 @@ export class Problems {
   }
 }
 
-/** Text copied from a web page often has some: YAML treats them like letters. */
+/** Text copied from a web page often has no-break spaces, which YAML treats like letters. */
 export function noBreakSpaceHint(text: string): string {
   return text.includes("\u00a0") ? " (replace the no-break space by a normal one)" : "";
 }

@@ -29,7 +29,7 @@ export function profilesOf(service: YamlNode | undefined): string[] {
   return own?.kind === "list" ? own.items.flatMap((item) => textOf(item) ?? []) : [];
 }
 
-/** @param services those of the model, which has `build` only where it is applied */
+/** @param services the services of the model, which have `build` only in a dialect that builds */
 export function checkImages(
   root: MapNode,
   services: Iterable<readonly [string, { readonly image?: string; readonly build?: unknown }]>,

@@ -1,14 +1,15 @@
 /**
- * What a value of a Compose file may look like. From these descriptions follow the messages for
- * wrong values, the canonical form, how several files merge, and the TypeScript type.
+ * A shape describes what a value of a Compose file may look like. The messages for wrong values,
+ * the canonical form, the merging of files and the TypeScript type all follow from it.
  */
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Problems } from "./problems.js";
 import { type Plain, scalar, textOf, type YamlNode } from "./yaml-tree.js";
 
 /**
- * How values of several files merge: as in today's specification, or as `docker stack` merges files
- * of format v3. `compose` is the specification, also for the keys that only `skep deploy` applies.
+ * Says how the values of several files merge. `specification` follows today's Compose
+ * specification, and `v3` follows what `docker stack` does with files of format v3. `compose` is
+ * like `specification`, but also merges the keys that only `skep deploy` applies.
  */
 export type MergeRules = "specification" | "v3" | "compose";
 
@@ -21,15 +22,15 @@ export type Dialect = "stack" | "compose";
 export interface Shape<T> {
   /** What a message says was expected, such as `a whole number`. */
   readonly expected: string;
-  /** Why the key has no effect; it is read nevertheless, and named in a warning. */
+  /** The reason why the key has no effect. The key is still read, and a warning names it. */
   readonly ignored?: string;
   /** Set if the key is ignored in this dialect only. */
   readonly ignoredIn?: Dialect;
   /** The keys of a mapping, or of the items of a collection. The manual lists them. */
   readonly keys?: Readonly<Record<string, Shape<unknown>>> | undefined;
   /**
-   * The canonical form, in which a meaning has one spelling. Reports a value that does not fit, and
-   * returns it as it was.
+   * Returns the canonical form, in which each meaning has one spelling. A value that does not fit
+   * is reported and returned unchanged.
    */
   read(node: YamlNode, reading: Reading): YamlNode;
   /** Merges two values in canonical form; `over` is from the later file. */
@@ -42,11 +43,11 @@ export type ValueOf<S> = S extends Shape<infer T> ? T : never;
 
 /** Where a value is, and what reading it needs. */
 export interface Reading {
-  /** `services.web.ports` */
+  /** The keys that lead to the value, such as `services.web.ports`. */
   readonly path: string;
   readonly problems: Problems;
   readonly dialect: Dialect;
-  /** `$NAME` has not been replaced: such text fits everywhere. */
+  /** Whether variables are left unreplaced. Text with a `$` then fits every shape. */
   readonly keepsVariables: boolean;
   /** Makes a path of the file absolute; `~` is the home directory. */
   resolvePath(path: string): string;
@@ -79,7 +80,7 @@ export function refuse(
   return node;
 }
 
-/** So many characters of a wrong text are shown, which is enough to find it. */
+/** An error shows this many characters of a wrong text, which is enough to find it. */
 const SHOWN_MAX = 60;
 
 function described(node: YamlNode): string {
@@ -132,7 +133,7 @@ export const textOrNumber: Shape<string> = plain("text or a number", (value) =>
 
 export const number: Shape<number> = plain("a number", (value) => numberOf(value));
 
-/** Text counts as well, because variables are replaced by text. */
+/** Accepts text as well, because a variable is always replaced by text. */
 export const integer = integerBetween(-Infinity, Infinity, "a whole number");
 export const count = integerBetween(0, Infinity, "a whole number of 0 or more");
 export const port = integerBetween(0, 65_535, "a port number up to 65535");
@@ -152,13 +153,14 @@ function numberOf(value: Plain): number | undefined {
 }
 
 export const TRUE = /^(true|yes|y|on|1)$/i;
-/** These words are those of YAML 1.1, which many files are written for. */
+/** `TRUE` and `FALSE` match the words of YAML 1.1, for which many files are written. */
 export const FALSE = /^(false|no|n|off|0)$/i;
 
 export const flag: Shape<boolean> = plain("true or false", (value) => {
   if (typeof value === "boolean") return value;
   if (typeof value !== "string") return undefined;
-  return TRUE.test(value) ? true : FALSE.test(value) ? false : undefined;
+  if (TRUE.test(value)) return true;
+  return FALSE.test(value) ? false : undefined;
 });
 
 export function choice<const T extends string>(...words: readonly T[]): Shape<T> {
@@ -205,8 +207,11 @@ export function nullable<T>(shape: Shape<T>): Shape<T | null> {
   return {
     ...shape,
     read: (node, reading) => (isNull(node) ? node : shape.read(node, reading)),
-    merge: (base, over, rules) =>
-      isNull(over) ? base : isNull(base) ? over : shape.merge(base, over, rules),
+    merge(base, over, rules) {
+      if (isNull(over)) return base;
+      if (isNull(base)) return over;
+      return shape.merge(base, over, rules);
+    },
     valueOf: (node) => (isNull(node) ? null : shape.valueOf(node)),
   };
 }
@@ -251,7 +256,7 @@ export const APPLIED_BY_DEPLOY = "`skep deploy` applies it";
 
 /**
  * A key that only `skep deploy` applies.
- * @param inStack how `skep stack deploy` reads it; its model does not have the key
+ * @param inStack the shape with which `skep stack deploy` checks the key before it drops the key
  */
 export function composeOnly<T>(shape: Shape<T>, inStack: Shape<unknown> = anything): Shape<T> {
   const reason = inStack.ignored ?? APPLIED_BY_DEPLOY;
@@ -267,7 +272,7 @@ export function forCompose<T>(shape: Shape<T>, inStack: Shape<unknown>): Shape<T
   };
 }
 
-/** Anything: for keys whose values are not used. */
+/** Accepts any value. It is the shape of keys whose values are not used. */
 export const anything: Shape<unknown> = {
   expected: "anything",
   read: (node) => node,

@@ -15,7 +15,7 @@ interface Located {
   /** A value in a mapping has the position of its key. */
   readonly at: Position;
   readonly tag?: MergeTag | undefined;
-  /** What Compose does with this value and Skep does not, for a warning. */
+  /** What Compose does with this value that Skep does not. It completes a warning. */
   readonly difference?: string | undefined;
 }
 
@@ -33,7 +33,7 @@ export interface ListNode extends Located {
 
 export interface MapNode extends Located {
   readonly kind: "map";
-  /** Compose has a list of `NAME=value` here: it was written so, or is the result of a merge. */
+  /** Set if Compose holds a list of `NAME=value` here, as written or as the result of a merge. */
   readonly isListInCompose?: true;
   readonly entries: ReadonlyMap<string, YamlNode>;
 }
@@ -55,7 +55,7 @@ export function map(
   return { kind: "map", entries: new Map(entries), at, tag, difference };
 }
 
-/** A copy with `changes`; undefined removes an entry. */
+/** Returns a copy of `node` with `changes`, in which undefined removes an entry. */
 export function withEntries(
   node: MapNode,
   changes: Readonly<Record<string, YamlNode | undefined>>,
@@ -98,16 +98,14 @@ export function sorted(node: YamlNode): YamlNode {
 }
 
 export function byKey(a: readonly [string, unknown], b: readonly [string, unknown]): number {
-  return a[0] < b[0] ? -1 : a[0] > b[0] ? 1 : 0;
+  if (a[0] === b[0]) return 0;
+  return a[0] < b[0] ? -1 : 1;
 }
 
 /** Writes a node as text, for comparisons. */
 export function withoutPositions(node: YamlNode): string {
-  return JSON.stringify(node, (key, value: unknown) =>
-    ["at", "difference", "isListInCompose"].includes(key)
-      ? undefined
-      : value instanceof Map
-        ? [...value]
-        : value,
-  );
+  return JSON.stringify(node, (key, value: unknown) => {
+    if (["at", "difference", "isListInCompose"].includes(key)) return undefined;
+    return value instanceof Map ? [...value] : value;
+  });
 }

@@ -20,7 +20,7 @@ import { fullReport } from "./reports.js";
 export async function attachOperation(context: CommandContext, reference: string): Promise<void> {
   const { client, clock, stderr } = context;
   const last = await lastOperationOf(client, reference);
-  // A client that was lost early has begun no operation, so this may be an older one.
+  // A client that was lost early has begun no operation, so the last operation may be an old one.
   if (last?.EndedAt !== undefined) {
     const age = humanDuration(clock.wallMs() - Date.parse(last.EndedAt)).toLowerCase();
     printLine(stderr, `The last ${last.Kind} of ${reference} ended ${age} ago.`);
@@ -33,7 +33,10 @@ export async function attachOperation(context: CommandContext, reference: string
   else reportResult(context, ended);
 }
 
-/** A watch and an undo belong to their deployment: the success of an undo is not the user's success. */
+/**
+ * Finds the running or last operation on a subject. For a watch or an undo, it returns the
+ * deployment to which that belongs, because a successful undo is not a success for the user.
+ */
 async function lastOperationOf(
   client: Client,
   subject: string,

@@ -4,7 +4,7 @@ import type { Client } from "../../daemon/client.js";
 import { UsageError } from "../../errors.js";
 import { unless } from "../../optional-answer.js";
 
-/** Oldest first. @throws UsageError if there are none */
+/** Lists the releases, oldest first. @throws UsageError if there are none */
 export async function findReleases(client: Client, stack: string): Promise<readonly Release[]> {
   const releases = await unless(
     "missing",

@@ -19,7 +19,7 @@ interface Followed {
   readonly report: DeployReport;
 }
 
-/** @throws PartialFailureError also after an undo; the reason of Ctrl-C */
+/** @throws PartialFailureError also after a successful undo, or the signal's reason after Ctrl-C */
 export async function followDeployment(
   context: CommandContext,
   lease: Lease,
@@ -68,7 +68,8 @@ function reportCancellation(
       stderr,
       undoAdvice(context, operation.Subject, result.RollbackTo, result.OutdatedVolumes),
     );
-  // A message says what was not deployed.
+  // If the operation has a message, it says what was not deployed, so it is printed even after
+  // Ctrl-C.
   if (!operation.Message) context.interrupted.throwIfAborted();
   throw new PartialFailureError([resultOf(operation)]);
 }
@@ -81,7 +82,8 @@ async function followFailure(
   result: DeploymentResult | undefined,
 ): Promise<PartialFailureError> {
   const { NextID: undoId, Subject: stack } = failed;
-  // A deployment that has stored nothing gets the newest release, which may already be the undo.
+  // If the deployment has stored no release, the result has the newest release, which may be the
+  // undo.
   const number = result?.Release?.UndoOf ?? result?.Release?.Number;
   const summary = `${number === undefined ? "The release" : `Release ${number}`} of ${stack} has failed`;
   const history = `see \`skep history -p ${stack}\``;
@@ -100,7 +102,7 @@ async function followFailure(
 
   printLine(context.stderr, resultOf(failed));
   printLine(context.stdout, "Undoing the release");
-  // A cancelled undo would leave the stack half in each release.
+  // Ctrl-C only detaches, because a cancelled undo would leave the stack half in each release.
   const undo = await followOperation(context, undoId, {
     ...report.progress,
     onInterrupt: "detach",

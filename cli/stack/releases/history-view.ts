@@ -7,11 +7,11 @@ import { type ListView, renderTable } from "../../output/table.js";
 
 /** @param releases oldest first */
 export function historyView(releases: readonly Release[], wallMs: number): ListView<Release> {
-  const previous = ({ Number }: Release): Release | undefined =>
-    releases.find((one) => one.Number === Number - 1);
+  const previous = (release: Release): Release | undefined =>
+    releases.find((other) => other.Number === release.Number - 1);
   return {
     fields: {
-      Number: { header: "RELEASE", of: ({ Number }) => Number },
+      Number: { header: "RELEASE", of: (release) => release.Number },
       Started: {
         header: "STARTED",
         of: ({ StartedAt }) => `${humanDuration(wallMs - Date.parse(StartedAt))} ago`,
@@ -27,15 +27,14 @@ export function historyView(releases: readonly Release[], wallMs: number): ListV
 }
 
 export function releasePage(release: Release): string {
-  const { By, EndedAt, Files, Message, Number, Outcome, RollbackOf, Services, Source, Stack } =
-    release;
+  const { By, EndedAt, Files, Message, Outcome, RollbackOf, Services, Source, Stack } = release;
   const command = Source && [
     Source.Dialect === "compose" ? "skep deploy" : "skep stack deploy",
     ...Source.Files.map((file) => `-c ${file}`),
     ...Source.Profiles.map((profile) => `--profile ${profile}`),
   ];
   const facts = [
-    ["Release:", `${Number} of ${Stack}`],
+    ["Release:", `${release.Number} of ${Stack}`],
     ["Outcome:", release.WasRunning ? `${Outcome}, and ran until the next deployment` : Outcome],
     ...(Message?.split("\n") ?? []).map((line) => ["", line]),
     ...(release.LastLines ?? []).map((line) => ["", line]),
@@ -70,9 +69,10 @@ export function summaryOf(release: Release): string {
 }
 
 export function resultLine({ IsStored, Release: release }: DeploymentResult): string {
-  const { Number = 0, RollbackOf, Stack = "" } = release ?? {};
-  if (!IsStored) return `${Stack} is still at release ${Number}`;
-  return `${Stack} is now at release ${Number}${RollbackOf === undefined ? "" : `, a rollback to release ${RollbackOf}`}`;
+  const { Number: number = 0, RollbackOf, Stack = "" } = release ?? {};
+  if (!IsStored) return `${Stack} is still at release ${number}`;
+  const rollback = RollbackOf === undefined ? "" : `, a rollback to release ${RollbackOf}`;
+  return `${Stack} is now at release ${number}${rollback}`;
 }
 
 function shortCommit({ Source }: Release): string {

@@ -1,4 +1,4 @@
-/** What the two commands print around a deployment. */
+/** What `skep deploy` and `skep stack deploy` print before, during and after a deployment. */
 import type { DeploymentResult } from "../../../shared/docker-api/release.js";
 import type { RouteList } from "../../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
@@ -30,12 +30,12 @@ interface DeployedStack {
 }
 
 export interface DeployReport {
-  /** `--plan` prints them too. */
+  /** Returns the warnings that are printed before a deployment, and also with `--plan`. */
   warnings(plan: StackPlan): readonly string[];
   planned(planned: PlannedDeployment): void;
   readonly progress: FollowOptions;
   deployed(deployed: DeployedStack): Promise<void>;
-  /** Called before the reason is printed. */
+  /** Is called before the reason of the failure is printed. */
   failed?(stack: string): Promise<void>;
 }
 
@@ -48,14 +48,14 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
       if (flags.quiet !== true) stdout.write(stackPlanSummary(planned, secretValuesOf(flags)));
     },
     progress: {
-      // The plan has named each change.
+      // Only warnings are printed, because the plan has already named each change.
       showsLine: ({ IsWarning }) => IsWarning === true,
       ...(flags.quiet === true && { showsRow: () => false }),
     },
     async deployed({ result, specs, stack }) {
       await warnOfChains(context, specs);
       const routes = await awaitedRoutes(context, flags, specs);
-      // The deployment has succeeded also without this advice.
+      // The line is only advice, so a failure to compute it does not fail the deployment.
       if (flags.detach !== true) {
         const line = await unless(
           "failed",
@@ -113,7 +113,7 @@ function reportAwaited(
   if (routes.Routes.length > 0) reportRoutes(context, routes, output);
 }
 
-/** Without `--quiet`, the progress has said so. */
+/** Names the updates that hold at their canaries. Without `--quiet`, the progress shows them. */
 function printHolds(
   { stderr }: CommandContext,
   flags: Flags,

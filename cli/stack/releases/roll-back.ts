@@ -21,20 +21,25 @@ import { fullReport } from "./reports.js";
 
 interface Rollback {
   readonly stack: string;
-  /** Undefined for the release that undoes the last change. */
+  /** The number of the target release. If undefined, the rollback undoes the last change. */
   readonly to: number | undefined;
   readonly flags: Pick<DeployFlags, "quiet" | "show-values" | "timeout">;
   readonly allowsOutdatedVolumes: boolean;
 }
 
-/** It names the cluster as this command did, because another one may have a stack of the same name. */
+/**
+ * Builds the `skep rollback` command that a message advises. It selects the cluster as the current
+ * command did, because another cluster may have a stack of the same name.
+ */
 export function rollbackCommandLine(
   { choice: { context, host } }: CommandContext,
   stack: string,
   to: number,
   { allowsOutdatedVolumes = false }: Partial<Pick<Rollback, "allowsOutdatedVolumes">> = {},
 ): string {
-  const cluster = host ? ` --host ${host}` : context ? ` --context ${context}` : "";
+  let cluster = "";
+  if (host) cluster = ` --host ${host}`;
+  else if (context) cluster = ` --context ${context}`;
   const override = allowsOutdatedVolumes ? " --allow-outdated-volumes" : "";
   return `skep${cluster} rollback${override} -p ${stack} ${to}`;
 }

@@ -68,7 +68,9 @@ export const build = composeOnly(
   ignored("a stack uses images that are already built; `skep deploy` builds them", anything),
 );
 
-/** The default depends on the project that has the service, which may be an included one. */
+/**
+ * Gives each build without a `context` the folder of its project, which may be an included project.
+ */
 export function withBuildContexts(file: MapNode, folder: string): MapNode {
   const services = entryOf(file, "services");
   if (services?.kind !== "map") return file;

@@ -40,22 +40,27 @@ function external<T>(shape: Shape<T>): Shape<T> {
   return mergedInV3(emptyIfNull(named), (_base, over) => over);
 }
 
-/** An external object exists already, under its key unless one of the merged files has a `name`. */
+/** Gives each external object its key as its name, unless one of the merged files sets `name`. */
 export function withExternalNames(root: MapNode): MapNode {
-  const sections = ["networks", "volumes", "secrets", "configs"].flatMap((section) => {
+  const sections = new Map<string, MapNode>();
+  for (const section of ["networks", "volumes", "secrets", "configs"]) {
     const objects = entryOf(root, section);
-    if (objects?.kind !== "map") return [];
+    if (objects?.kind !== "map") continue;
     const names = [...objects.entries]
-      .filter(([, one]) => textOf(entryOf(one, "external")) === "true" && !entryOf(one, "name"))
-      .map(([key, one]) => [key, map([["name", scalar(key, one)]], one)] as const);
-    return [[section, map(names, objects)] as const];
-  });
+      .filter(
+        ([, object]) => textOf(entryOf(object, "external")) === "true" && !entryOf(object, "name"),
+      )
+      .map(([key, object]) => [key, map([["name", scalar(key, object)]], object)] as const);
+    sections.set(section, map(names, objects));
+  }
   return composeFile.merge(root, map(sections, root), "specification");
 }
 
 const pool = struct({ subnet: text, ip_range: text, gateway: text, aux_addresses: driverOptions });
 
-/** A later file chooses the subnets, which keep the settings that it does not change. */
+/**
+ * A later file decides which subnets exist. Each keeps the settings that this file does not change.
+ */
 const pools: Shape<readonly ValueOf<typeof pool>[]> = {
   ...listOf(pool),
   merge(base, over, rules) {

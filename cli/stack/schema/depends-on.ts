@@ -14,7 +14,7 @@ export type Dependency = ValueOf<typeof dependency>;
 
 const dependencies = mapOf(dependency);
 
-/** Stays a list of names while no dependency has settings of its own. */
+/** The canonical form stays a list of names as long as no dependency has settings. */
 export const dependsOn: Shape<ReadonlyMap<string, Dependency>> = {
   ...dependencies,
   expected: "a list of services or a mapping",

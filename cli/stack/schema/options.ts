@@ -30,9 +30,12 @@ function checked(
       const given = text.read(node, reading);
       if (given.kind !== "scalar" || typeof given.value !== "string") return given;
       const value = convert(given.value, reading);
-      // Variables that are not set leave empty values, and a profile is read later.
-      const isLeft = (form === "value" && value === "") || seccompFile(value) !== undefined;
-      const problem = isLeft ? undefined : optionProblem(name, form === "item" ? [value] : value);
+      // Two values are not checked here: the empty value of an unset variable, and a seccomp
+      // profile, which is read later.
+      const isUnchecked = (form === "value" && value === "") || seccompFile(value) !== undefined;
+      const problem = isUnchecked
+        ? undefined
+        : optionProblem(name, form === "item" ? [value] : value);
       if (problem !== undefined) reading.problems.error(node.at, `${reading.path} ${problem}`);
       return scalar(value, node);
     },

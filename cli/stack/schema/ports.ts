@@ -27,7 +27,8 @@ const port = struct({
 });
 
 const portList = listOf(port, {
-  // In format v3, several files can publish a port once, and have one without a published one.
+  // In format v3, the published port identifies an entry. All entries without one have the same
+  // key.
   keyOfV3: (item) => textOf(entryOf(item, "published")) ?? "",
   keyOf,
 });
@@ -37,10 +38,11 @@ export const ports = distinct({
   merge(base, over, rules) {
     if (rules === "v3" || base.kind !== "list" || over.kind !== "list")
       return portList.merge(base, over, rules);
-    const [earlier, later] = [collisionsWith(base.items), collisionsWith(over.items)];
-    const kept = base.items.filter((old) => later(old) === undefined);
+    const earlierCollision = collisionsWith(base.items);
+    const laterCollision = collisionsWith(over.items);
+    const kept = base.items.filter((old) => laterCollision(old) === undefined);
     const added = over.items.map((item) => {
-      const old = earlier(item);
+      const old = earlierCollision(item);
       if (old === undefined) return item;
       const difference = `also keeps ${keyOf(old)}. Skep replaces it, as both do with !override`;
       return { ...item, difference };
@@ -62,7 +64,10 @@ function keyOf(item: YamlNode): string {
   return `${[host_ip, published, target].filter(Boolean).join(":")}/${protocol}`;
 }
 
-/** A range has thousands of ports, so only those with the same number are compared. */
+/**
+ * Returns a function that finds the item with which a port collides. A range can have thousands of
+ * ports, so only ports with the same number are compared.
+ */
 function collisionsWith(items: readonly YamlNode[]): (item: YamlNode) => YamlNode | undefined {
   const numberOf = (item: YamlNode): string => {
     const { published = 0, target = 0, protocol = "tcp" } = port.valueOf(item);
@@ -78,8 +83,8 @@ function collisionsWith(items: readonly YamlNode[]): (item: YamlNode) => YamlNod
 function collide(first: YamlNode, second: YamlNode): boolean {
   const [a, b] = [port.valueOf(first), port.valueOf(second)];
   if (a.target !== b.target) return true;
-  const isOpen = [a, b].some(({ host_ip = "" }) => ["", "0.0.0.0"].includes(host_ip));
-  return isOpen && keyOf(first) !== keyOf(second);
+  const isOnAllAddresses = [a, b].some(({ host_ip = "" }) => ["", "0.0.0.0"].includes(host_ip));
+  return isOnAllAddresses && keyOf(first) !== keyOf(second);
 }
 
 function checkAddress(item: YamlNode, { path, problems }: Reading): void {
@@ -90,15 +95,15 @@ function checkAddress(item: YamlNode, { path, problems }: Reading): void {
 
 function longForm(item: YamlNode, reading: Reading): YamlNode {
   // A variable that is not set leaves the choice of the port to the cluster.
-  const isChosen = item.kind === "map" && textOf(entryOf(item, "published")) === "";
-  const read = port.read(isChosen ? withEntries(item, { published: undefined }) : item, reading);
+  const isUnset = item.kind === "map" && textOf(entryOf(item, "published")) === "";
+  const read = port.read(isUnset ? withEntries(item, { published: undefined }) : item, reading);
   if (read.kind === "map" && !read.entries.has("target")) {
     reading.problems.error(item.at, `${reading.path} needs a target, the port in the container`);
   }
   return read;
 }
 
-/** A range is several ports. */
+/** Returns several ports for a range. */
 function shortForm(item: YamlNode, reading: Reading): YamlNode[] {
   const input = textOf(item) ?? "";
   const [, address, rest = input] = /^(.+):([^:]*:[^:]*)$/.exec(input) ?? [];
@@ -115,12 +120,10 @@ function shortForm(item: YamlNode, reading: Reading): YamlNode[] {
         ["published", published === 0 ? undefined : published],
         ["protocol", found.Protocol],
       ];
-      return map(
-        entries.flatMap(([key, value]) =>
-          value === undefined ? [] : [[key, scalar(value, item)] as const],
-        ),
-        { ...item, difference },
-      );
+      const fields = new Map<string, YamlNode>();
+      for (const [key, value] of entries)
+        if (value !== undefined) fields.set(key, scalar(value, item));
+      return map(fields, { ...item, difference });
     });
   } catch (error) {
     if (!(error instanceof BadValueError)) throw error;

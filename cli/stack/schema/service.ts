@@ -122,7 +122,7 @@ const healthcheck = struct({
 
 const loggingFields = struct({ driver: text, options: driverOptions });
 
-/** Options belong to their driver: those of another one are replaced. */
+/** Options belong to their driver, so a file that changes the driver replaces all options. */
 const logging: Shape<ValueOf<typeof loggingFields>> = {
   ...loggingFields,
   merge(base, over, rules) {
@@ -133,7 +133,7 @@ const logging: Shape<ValueOf<typeof loggingFields>> = {
   },
 };
 
-/** A variable that is not set leaves an empty entry. */
+/** Drops the empty entries that unset variables leave. */
 const nameServers: typeof textOrTexts = {
   ...textOrTexts,
   read(node, reading) {
@@ -267,8 +267,8 @@ export const serviceFields = struct({
 export type ComposeService = ValueOf<typeof serviceFields>;
 
 /**
- * As with Docker, a service of several files has its volumes in the order of their targets, and its
- * ports in that of the published ones: another order would be a change that replaces its tasks.
+ * As with Docker, a service that is merged from several files has its volumes sorted by target and
+ * its ports by published port. Another order would be a change that replaces its tasks.
  */
 export const service: Shape<ComposeService> = {
   ...serviceFields,

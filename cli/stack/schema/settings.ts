@@ -33,7 +33,9 @@ const SHAPES: Partial<Record<Notation, Shape<boolean | number | string>>> = {
   boolean: flag,
   "boolean-or-text": plain("true, false or text", (value) => {
     if (value === null) return undefined;
-    return TRUE.test(String(value)) ? "true" : FALSE.test(String(value)) ? "false" : String(value);
+    if (TRUE.test(String(value))) return "true";
+    if (FALSE.test(String(value))) return "false";
+    return String(value);
   }),
   bytes: size,
   command: scalarOr(textOrNumber, {
@@ -48,7 +50,7 @@ const SHAPES: Partial<Record<Notation, Shape<boolean | number | string>>> = {
 export function groupsIn(section: ComposeSection): Group[] {
   return GROUPS.filter(
     ({ compose, settings }) =>
-      compose?.section === section && !settings.every((one) => one.hasOwnNotation),
+      compose?.section === section && !settings.every((setting) => setting.hasOwnNotation),
   );
 }
 
@@ -62,12 +64,17 @@ export function settingKeys(section: ComposeSection): Fields {
   );
 }
 
-/** A mapping, or the value of one of its settings alone. @param more keys that are no settings */
+/**
+ * Accepts a group's mapping, or the value of its main setting alone.
+ * @param more further keys of the mapping, which are not settings
+ */
 export function groupShape(
   { compose, main, settings }: Group,
   more: Fields = {},
 ): Shape<SettingValues> {
-  const fields = Object.fromEntries(settings.map((one) => [one.key ?? "", shapeOf(one)]));
+  const fields = Object.fromEntries(
+    settings.map((setting) => [setting.key ?? "", shapeOf(setting)]),
+  );
   const mapping = withAliases(
     struct({ ...fields, ...more }, refuseKey) as Shape<SettingValues>,
     settings,

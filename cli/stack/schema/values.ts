@@ -83,7 +83,7 @@ const variableValue = plain<string | null>("text", (value) =>
 
 export const labels = pairs(labelValue);
 
-/** Null takes the value of the caller's environment. */
+/** A variable whose value is null takes the value of the caller's environment. */
 export const environment = pairs(variableValue);
 
 export const driverOptions = mapOf(labelValue);
@@ -105,7 +105,9 @@ export function textBefore(separator: string): (item: YamlNode) => string {
 
 const wordList = replacedList(text);
 
-/** `sh -c 'a b'`, or a list of words. Null is the image's own command. */
+/**
+ * A command is a line such as `sh -c 'a b'` or a list of words. Null selects the image's command.
+ */
 export const command = forCompose(
   commandShape(commandWords),
   commandShape((line) => ({ words: shellWords(line) })),

@@ -46,7 +46,7 @@ const fields = struct({
 const RELATIVE = "x-relative";
 
 export type ServiceVolume = ReturnType<typeof fields.valueOf> & {
-  /** For `skep deploy`: the source is a path in the project, and not one of the hosts. */
+  /** Set by `skep deploy` if the source is a path in the project, and not a path on the hosts. */
   readonly isRelative?: boolean;
 };
 
@@ -81,7 +81,10 @@ export const volumes = distinct(
   }),
 );
 
-/** `SOURCE:TARGET:OPTIONS`; a target alone is an anonymous volume, and a path a bind mount. */
+/**
+ * Reads `SOURCE:TARGET:OPTIONS`. A target alone is an anonymous volume, and a path as the source
+ * makes a bind mount.
+ */
 function shortForm(node: YamlNode, input: string, reading: Reading): YamlNode {
   const parts = input.split(":");
   if (parts.length > 3 || parts.includes("")) {
