@@ -1,7 +1,7 @@
 /** The loops that a manager starts in each term in which it leads. */
 import { fileURLToPath } from "node:url";
 
-import { checkWritesOf } from "./api/access/client-writer.js";
+import { checkWritesOf } from "./access/check-writes.js";
 import { run } from "./backups/helper-commands.js";
 import { ResticStorage } from "./backups/restic-storage.js";
 import { within, type Work } from "./backups/work.js";

@@ -47,7 +47,7 @@ const NAMED_ONLY: Readonly<Record<string, readonly string[]>> = {
   "cli/one-off/run-one-off.ts": ["run"],
   "cli/stack/deploy.ts": ["swarm join"],
   "cli/stack/releases/find-releases.ts": ["service"],
-  "manager/api/access/check-service-changes.ts": ["run"],
+  "manager/access/check-service-changes.ts": ["run"],
   "manager/raft/snapshots/snapshot-stream.ts": ["swarm restore"],
   "manager/volume-operations/core/request.ts": ["swarm restore"],
   "node/cluster-node.ts": ["swarm restore"],

@@ -9,7 +9,7 @@ import type { Flag } from "../cli/flags/flag.js";
 import { commandHelp } from "../cli/help/pages.js";
 import type { Shape } from "../cli/stack/core/shape.js";
 import { composeFile } from "../cli/stack/schema/compose-file.js";
-import { checkSettings } from "../manager/api/swarm/core/check-settings.js";
+import { checkSettings } from "../manager/swarm/core/check-settings.js";
 import { flagParser } from "../node/config/flags.js";
 import {
   COMPOSE_SECTIONS,

@@ -9,8 +9,8 @@ import { fileURLToPath } from "node:url";
 import { KindGuard, type TSchema, Type } from "@sinclair/typebox";
 import { describe, expect, test } from "vitest";
 
-import { checkService } from "../manager/api/services/core/check-service.js";
-import { checkSwarmSpec } from "../manager/api/swarm/core/check-swarm.js";
+import { checkService } from "../manager/services/core/checks/check-service.js";
+import { checkSwarmSpec } from "../manager/swarm/core/check-swarm.js";
 import { hostAccessOf } from "../manager/node-access/host-access.js";
 import { choicesOf } from "../shared/docker-api/canonical-form.js";
 import { ConfigSpec } from "../shared/docker-api/config.js";

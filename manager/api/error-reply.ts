@@ -8,7 +8,10 @@ import { ClusterError, type ErrorCode, TooLargeError } from "../../shared/errors
 import { ERROR_CODE_HEADER, STATUS_OF } from "../../shared/errors/status-codes.js";
 import type { ErrorReply } from "../../shared/http-proxy.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import { MalformedRequestError, SwarmNotLockedError } from "./core/malformed-request.js";
+import {
+  MalformedRequestError,
+  SwarmNotLockedError,
+} from "../../shared/errors/malformed-request.js";
 import { RequestTimeoutError } from "./raw-body.js";
 
 const REQUEST_TIMEOUT = 408;

@@ -1,4 +1,8 @@
 /** What a deployment asks the nodes: whether a route answers, and what its failed tasks printed last. */
+import type { LogReader } from "../node-access/logs/log-reader.js";
+import type { Tunnels } from "../node-access/tunnels/tunnels.js";
+import type { RouterObservations } from "../routes/route-publisher.js";
+import { dryRunInput, type DryRunSource } from "../orchestration/explain/dry-run-input.js";
 import { abortable, childController } from "../../shared/async/signals.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { RouteProbe, RouterStatus } from "../../shared/docker-api/routes.js";
@@ -13,10 +17,8 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { DeploymentFailure } from "../../shared/records/deployment.js";
 import { storedSecretsToMask } from "../../shared/secrets-to-mask.js";
-import type { ApiManager } from "../api/api-host.js";
-import { showFailure } from "../api/explain/core/show-explanation.js";
-import { dryRunInput } from "../api/explain/explain-routes.js";
-import { probeRoute } from "../api/routes/probe-route.js";
+import { showFailure } from "../services/core/explain/show-explanation.js";
+import { probeRoute } from "../node-access/tunnels/probe-route.js";
 import { callEngine } from "../node-access/tunnels/task-exec.js";
 import {
   explainService,
@@ -37,8 +39,11 @@ const READ_LIMIT_MS = 5 * SECOND_MS;
 const SERVICES_READ_MAX = 3;
 
 export interface NodeAsker {
-  readonly manager: Pick<ApiManager, "knowledge" | "routers" | "store" | "tunnels"> & {
-    readonly logs: Pick<ApiManager["logs"], "lastLines">;
+  readonly manager: DryRunSource & {
+    /** This is undefined unless the manager leads. */
+    readonly routers?: RouterObservations | undefined;
+    readonly tunnels: Pick<Tunnels, "open">;
+    readonly logs: Pick<LogReader, "lastLines">;
   };
   readonly clock: Clock;
   readonly logger: Logger;

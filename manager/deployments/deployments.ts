@@ -8,11 +8,11 @@ import type { RouteList } from "../../shared/docker-api/routes.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
-import { checkWritesOf } from "../api/access/client-writer.js";
-import { findService } from "../api/core/find-object.js";
-import { showRoutes } from "../api/routes/show-routes.js";
-import { showService } from "../api/services/core/show-service.js";
-import { dryRunnerOn, type RunDryRun } from "../api/stacks/dry-runner.js";
+import { checkWritesOf } from "../access/check-writes.js";
+import { findService } from "../lookup/core/find-object.js";
+import { showRoutes } from "../routes/show-routes.js";
+import { showService } from "../services/core/show/show-service.js";
+import { dryRunnerOn, type RunDryRun } from "./plan/dry-runner.js";
 import { withProgress } from "../operations/core/progress.js";
 import {
   changedOperations,

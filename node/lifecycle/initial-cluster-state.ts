@@ -2,7 +2,7 @@
  * Builds the initial state of a new cluster for `swarm init`: cluster object, ingress network and
  * first node.
  */
-import { makeNetwork } from "../../manager/api/networks/core/network-changes.js";
+import { makeNetwork } from "../../manager/networks/core/network-changes.js";
 import type { ManagerOptions } from "../../manager/manager.js";
 import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
 import { completeSwarmSpec } from "../../shared/docker-api/defaults.js";

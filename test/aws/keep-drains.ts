@@ -1,7 +1,7 @@
 /** Runs the leader's loop for drains and handovers until the end of the test. */
 import { onTestFinished } from "vitest";
 
-import { checkWritesOf } from "../../manager/api/access/client-writer.js";
+import { checkWritesOf } from "../../manager/access/check-writes.js";
 import { drainKeeper } from "../../manager/drains/drains.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
 import { seededRandom } from "../../shared/ports/random.js";

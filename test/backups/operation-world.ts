@@ -1,7 +1,7 @@
 /** The leader's real loops for tasks and volumes, with the nodes n1 and n2, whose agents act at once. */
 import { expect, onTestFinished } from "vitest";
 
-import { checkWritesOf } from "../../manager/api/access/client-writer.js";
+import { checkWritesOf } from "../../manager/access/check-writes.js";
 import { drainKeeper } from "../../manager/drains/drains.js";
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { volumeNamesOn } from "../../manager/orchestration/scheduler/core/slot-volumes.js";

@@ -27,7 +27,7 @@ import { InterpolationError, substitute } from "../../cli/stack/core/interpolate
 import { Problems } from "../../cli/stack/core/problems.js";
 import { parseYaml } from "../../cli/stack/parse-yaml.js";
 import { parseFields } from "../../manager/api/containers/core/container-request.js";
-import { parseFilters } from "../../manager/api/core/filters.js";
+import { parseFilters } from "../../manager/lookup/core/filters.js";
 import { parseEventQuery } from "../../manager/api/events/core/event-query.js";
 import { readRegistryAuth } from "../../manager/api/registries/registry-auth.js";
 import { parseArchiveReport } from "../../manager/backups/archive-report.js";

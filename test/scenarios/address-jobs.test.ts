@@ -1,9 +1,9 @@
 /** Address jobs with the real orchestrator and scheduler, in simulated time. */
 import { expect, onTestFinished, test } from "vitest";
 
-import { lostAddresses } from "../../manager/api/drill/core/lost-addresses.js";
-import { oneOffSpec } from "../../manager/api/one-offs/core/one-off-spec.js";
-import { showAddressJobs } from "../../manager/api/routes/show-address-jobs.js";
+import { lostAddresses } from "../../manager/drill/core/lost-addresses.js";
+import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
+import { showAddressJobs } from "../../manager/routes/show-address-jobs.js";
 import { jobEvents } from "../../manager/monitoring/events/core/job-events.js";
 import { notificationOf } from "../../manager/notifications/core/notification.js";
 import { AddressJobKeeper } from "../../manager/routes/address-jobs/address-job-keeper.js";

@@ -1,11 +1,11 @@
 /** Prints plans and explanations as the CLI does, through the types of the API. */
 import { serviceExplanationPage, taskExplanationPage } from "../../cli/output/explanation-page.js";
 import { planPage } from "../../cli/output/plan-page.js";
-import { dryRunChange } from "../../manager/api/explain/core/dry-run-change.js";
+import { dryRunChange } from "../../manager/services/core/explain/dry-run-change.js";
 import {
   showServiceExplanation,
   showTaskExplanation,
-} from "../../manager/api/explain/core/show-explanation.js";
+} from "../../manager/services/core/explain/show-explanation.js";
 import {
   type ExplainContext,
   explainService,

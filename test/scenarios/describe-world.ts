@@ -6,7 +6,7 @@
  *      \_ web.1  n1  failed: task: non-zero exit (1)
  */
 import { historyPage } from "../../cli/output/history-page.js";
-import { showHistory } from "../../manager/api/services/core/show-history.js";
+import { showHistory } from "../../manager/services/core/show/show-history.js";
 import { backOffSettings } from "../../manager/orchestration/orchestrator/core/orchestration-settings.js";
 import { describeBackOff } from "../../manager/orchestration/orchestrator/core/restart.js";
 import { groupBySlot, type Slot } from "../../manager/orchestration/orchestrator/core/slot.js";

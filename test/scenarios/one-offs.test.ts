@@ -2,8 +2,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { oneOffSpec } from "../../manager/api/one-offs/core/one-off-spec.js";
-import { showOneOff } from "../../manager/api/one-offs/core/show-one-off.js";
+import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
+import { showOneOff } from "../../manager/one-offs/core/show-one-off.js";
 import { notificationOf } from "../../manager/notifications/core/notification.js";
 import { stalledDeployment } from "../../manager/notifications/core/stalled-deployment.js";
 import { haveStopped } from "../../manager/orchestration/orchestrator/core/volume-stops.js";

@@ -2,11 +2,11 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
-import { withCanaries } from "../../manager/api/services/core/canary-changes.js";
+import { withCanaries } from "../../manager/services/core/canary-changes.js";
 import {
   planRollbackToRevision,
   planServiceRollback,
-} from "../../manager/api/services/core/service-changes.js";
+} from "../../manager/services/core/service-changes.js";
 import { Allocator } from "../../manager/orchestration/allocator/allocator.js";
 import { RecentlyReleased } from "../../manager/orchestration/allocator/core/recently-released.js";
 import {

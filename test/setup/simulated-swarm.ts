@@ -2,7 +2,7 @@
  * The real API and leader with the simulated hosts of the transcripts, for tests of commands that
  * wait. Time passes only while a command, or the test, sleeps.
  */
-import { checkWritesOf } from "../../manager/api/access/client-writer.js";
+import { checkWritesOf } from "../../manager/access/check-writes.js";
 import { ProblemKeeper } from "../../manager/problems/problem-keeper.js";
 import { imageChangeKeeper } from "../../manager/routes/image-change/image-change.js";
 import { RouterKeeper } from "../../manager/routes/router-keeper.js";

@@ -2,22 +2,12 @@
  * Who sends a request. The server of the API sets it in a header and replaces what the client itself
  * sent there, so that the leader gets it with a forwarded request, which only managers can send.
  */
+import type { ApiClient } from "../../access/core/api-client.js";
 import type { IncomingMessage } from "node:http";
 
 import type { FastifyRequest } from "fastify";
 
-import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
-import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import type { AuditedClient } from "../../../shared/model/audit-entry.js";
-import { includesRole } from "../../../shared/model/client-certificate.js";
-
-export interface ApiClient {
-  /** The name of the certificate; `local` for users of the unix socket. */
-  readonly name: string;
-  readonly role: ClientRole;
-  /** IP address, or the host whose socket was used. */
-  readonly address: string;
-}
 
 export const CLIENT_HEADER = "x-skep-client";
 /** Marks a request that another manager forwarded; it is never forwarded again. */
@@ -61,12 +51,4 @@ export function clientOf({ headers }: Pick<FastifyRequest, "headers">): ApiClien
 export function auditedClient(request: Pick<FastifyRequest, "headers">): AuditedClient {
   const { name: user, role, address } = clientOf(request);
   return { user, role, address, agent: request.headers["user-agent"] ?? "" };
-}
-
-/** @throws PermissionDeniedError */
-export function requireRole(client: ApiClient, needed: ClientRole, what: string): void {
-  if (includesRole(client.role, needed)) return;
-  throw new PermissionDeniedError(
-    `${what} needs the role ${needed}: the certificate of ${client.name} has the role ${client.role}`,
-  );
 }

@@ -11,7 +11,7 @@ import type { ClientCertificate } from "../../../shared/model/client-certificate
 import type { Cluster } from "../../../shared/model/cluster.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { pathId, readJson } from "../request-input.js";
 import { type RequestWithBody, serve } from "../route-handler.js";
 import { writerFor } from "./client-writer.js";
@@ -20,7 +20,7 @@ import {
   checkClientName,
   revokeCertificates,
   showCertificate,
-} from "./core/client-certificates.js";
+} from "../../access/core/client-certificates.js";
 
 const YEAR_MS = 365 * 24 * HOUR_MS;
 

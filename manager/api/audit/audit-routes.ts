@@ -6,7 +6,7 @@ import type { ShownAuditEntry } from "../../../shared/docker-api/audit.js";
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import type { AuditEntry } from "../../../shared/model/audit-entry.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { formatTime } from "../core/format-time.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import { isForwarded } from "../forwarding.js";
 import { readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";

@@ -21,11 +21,11 @@ import {
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { SECRET } from "../core/file-kind.js";
+import { SECRET } from "../../lookup/core/file-kind.js";
 import { idempotent, pathId, userAgentOf } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
 import { readBody, readData } from "../secrets/file-routes.js";
-import { rotate } from "../secrets/rotate.js";
+import { rotate } from "../../secrets/rotate.js";
 
 /** Any content that is no JSON object turns the archive off. */
 const OFF = "off";
@@ -37,7 +37,7 @@ interface ArchivedData {
 
 export function serveArchives(app: FastifyInstance, context: ApiContext): void {
   serve(app, "POST /skep/v1/backups/:id/archive", async (request) => {
-    const { acceptArchive } = await import("./archive-settings.js");
+    const { acceptArchive } = await import("../../backups/archive-settings.js");
     const { tryArchive } = await import("../../backups/archive.js");
     const sent = readBody(request, SECRET, ArchiveRequest);
     const { key, primary, secretName } = await readCommitted(context, (view) => {
@@ -91,7 +91,8 @@ function storeSettings(
   secretName: string,
   settings: string,
 ): Promise<FileRotateResponse> {
-  return rotate(context, SECRET, {
+  const { store } = context.host.manager();
+  return rotate({ random: context.random, store }, SECRET, {
     reference: secretName,
     data: readData(Buffer.from(settings).toString("base64")),
     except: [],

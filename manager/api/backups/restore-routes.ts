@@ -16,7 +16,7 @@ import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import type { RepositoryRestore } from "../../backups/repository-restore.js";
 import type { ApiContext } from "../api-context.js";
 import type { RestoreSteps } from "../api-host.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { queryText, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { showSnapshot } from "../volumes/core/show-operations.js";
@@ -80,7 +80,7 @@ async function openSource(
   context: ApiContext,
   sent: RepositoryRestoreRequest,
 ): Promise<RepositoryRestore> {
-  const { acceptRepository } = await import("./repository-request.js");
+  const { acceptRepository } = await import("../../backups/repository-request.js");
   const { RepositoryRestore } = await import("../../backups/repository-restore.js");
   const untilMs = sent.Until === undefined ? undefined : Date.parse(sent.Until);
   if (Number.isNaN(untilMs)) throw new InvalidArgumentError("Until must be a time");

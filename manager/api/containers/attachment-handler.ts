@@ -12,7 +12,7 @@ import { type EngineResponse, sendError, sendResponse } from "../../../shared/ht
 import { newId, type TaskId } from "../../../shared/model/ids.js";
 import type { ApiContext } from "../api-context.js";
 import type { ContainerNetworks } from "../api-host.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { PassThrough } from "../engine/pass-through.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";

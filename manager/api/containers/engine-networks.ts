@@ -10,7 +10,7 @@ import type { AttachRequest } from "../../../shared/model/attachment.js";
 import { ENGINE_NETWORK_LABEL, ENGINE_NETWORK_NAME_LABEL } from "../../../shared/model/network.js";
 import { checkResolverNames } from "../../../shared/model/resolver-names.js";
 import type { AttachedContainer, ContainerNetworks } from "../api-host.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { dockerOf, ENGINE_TIMEOUT_MS } from "../engine/request-engine.js";
 import {
   type EndpointFormat,

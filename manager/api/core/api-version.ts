@@ -1,6 +1,6 @@
 /** The versions of the Docker API that are supported. */
 import { compareVersions } from "../../../shared/docker-api/core/versioned-path.js";
-import { MalformedRequestError } from "./malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 
 /** Newer clients negotiate down to it. */
 export const API_VERSION = "1.55";

@@ -1,5 +1,5 @@
 /** The API representation of the networks that every host has: `host`, `none` and `bridge`. */
-import { formatTime } from "./format-time.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 
 export interface ShownNetwork {
   readonly Name: string;

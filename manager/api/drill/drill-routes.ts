@@ -13,10 +13,10 @@ import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
-import { findNode } from "../core/find-object.js";
+import { findNode } from "../../lookup/core/find-object.js";
 import { disconnection, pathId, queryList, queryText, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { cancelIsolation, planIsolation } from "./core/plan-isolation.js";
+import { cancelIsolation, planIsolation } from "../../drill/core/plan-isolation.js";
 import { Predictor } from "./predictor.js";
 
 /** The agent only runs `nft`, and a follower waits little longer for a forwarded request. */

@@ -7,10 +7,10 @@ import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findImageHosts } from "../images/image-hosts.js";
 import { SerializedJson } from "../route-handler.js";
-import { runInSlices } from "../run-in-slices.js";
-import { doubtfulImages } from "./core/judge-images.js";
-import { type DrillRequest, predictLosses } from "./core/predict-loss.js";
-import { surveyStacks } from "./core/survey-stacks.js";
+import { runInSlices } from "../../../shared/async/run-in-slices.js";
+import { doubtfulImages } from "../../drill/core/judge-images.js";
+import { type DrillRequest, predictLosses } from "../../drill/core/predict-loss.js";
+import { surveyStacks } from "../../drill/core/survey-stacks.js";
 
 /** A survey is kept for this many times as long as it took, however many dashboards are open. */
 const REST_FACTOR = 20;

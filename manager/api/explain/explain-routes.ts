@@ -2,6 +2,7 @@
  * `/skep/v1/…/plan` and `…/explain`: the effects of a change before it is made, and the reasons for
  * the state of a service, a task or a route. Extensions to Docker's API.
  */
+import { dryRunInput } from "../../orchestration/explain/dry-run-input.js";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
@@ -14,26 +15,28 @@ import { explainTask } from "../../orchestration/explain/core/explain-task.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import type { StoreView } from "../../store/core/view.js";
 import { clientOf } from "../access/api-client.js";
-import { checkServiceChange } from "../access/check-service-changes.js";
-import { checkService } from "../access/check-tasks.js";
+import { checkServiceChange } from "../../access/check-service-changes.js";
+import { checkService } from "../../access/check-tasks.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import type { ApiManager } from "../api-host.js";
-import { findService, findTaskOrSlot } from "../core/find-object.js";
+import { findService, findTaskOrSlot } from "../../lookup/core/find-object.js";
 import { forward, isForwarded } from "../forwarding.js";
 import { pathId, queryText } from "../request-input.js";
 import { RawResponse, serve } from "../route-handler.js";
-import { showRoutes } from "../routes/show-routes.js";
-import { scaleWarnings } from "../services/core/check-autoscaling.js";
-import { contestedLookups } from "../services/core/name-lookups.js";
-import { nameWarnings } from "../services/core/name-warnings.js";
+import { showRoutes } from "../../routes/show-routes.js";
+import { scaleWarnings } from "../../services/core/checks/check-autoscaling.js";
+import { contestedLookups } from "../../services/core/warnings/name-lookups.js";
+import { nameWarnings } from "../../services/core/warnings/name-warnings.js";
 import {
   readServiceCreate,
   readServiceRollback,
   readServiceUpdate,
-  type ServiceRequest,
 } from "../services/service-request.js";
-import { dryRunChange } from "./core/dry-run-change.js";
-import { showServiceExplanation, showTaskExplanation } from "./core/show-explanation.js";
+import type { ServiceRequest } from "../../services/write-service.js";
+import { dryRunChange } from "../../services/core/explain/dry-run-change.js";
+import {
+  showServiceExplanation,
+  showTaskExplanation,
+} from "../../services/core/explain/show-explanation.js";
 
 export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   serve(
@@ -150,15 +153,4 @@ async function explainOnLeader<T>(
   return await readCommitted(context, (view, manager) =>
     explain(view, dryRunInput(context, manager), { FromLeader: isLeader }),
   );
-}
-
-export function dryRunInput(
-  { clock }: Pick<ApiContext, "clock">,
-  { store, knowledge }: Pick<ApiManager, "knowledge" | "store">,
-): ExplainContext {
-  return {
-    copyState: () => store.fork(),
-    time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },
-    observations: knowledge,
-  };
 }

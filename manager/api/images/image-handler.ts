@@ -15,7 +15,7 @@ import { findImage } from "../../images/core/image-use.js";
 import { checkImageName } from "../../images/core/registry-route.js";
 import { auditedClient } from "../access/api-client.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { findNode } from "../core/find-object.js";
+import { findNode } from "../../lookup/core/find-object.js";
 import { toErrorReply } from "../error-reply.js";
 import { proxyToNode } from "../task-containers/node-proxy.js";
 

@@ -9,7 +9,7 @@ import { holdersOf, usersOfImages } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { formatTime } from "../core/format-time.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import { idempotent, queryText } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { findImageHosts } from "./image-hosts.js";

@@ -12,7 +12,7 @@ import type { LogSelection } from "../../node-access/logs/core/log-selection.js"
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { hasVersion } from "../core/api-version.js";
-import { findService, findTask } from "../core/find-object.js";
+import { findService, findTask } from "../../lookup/core/find-object.js";
 import { pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, type RouteReply, serve } from "../route-handler.js";
 import { logOptions } from "./core/log-query.js";

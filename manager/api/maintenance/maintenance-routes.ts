@@ -13,13 +13,13 @@ import { beginDrain, beginHandover } from "../../drains/drains.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { userOf, writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { findNode } from "../core/find-object.js";
+import { findNode } from "../../lookup/core/find-object.js";
 import { disconnection, pathId, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { runInSlices } from "../run-in-slices.js";
-import { predictDrain } from "./core/predict-drain.js";
-import { showReboot } from "./core/reboot-lease.js";
-import { updateReboot } from "./update-reboot.js";
+import { runInSlices } from "../../../shared/async/run-in-slices.js";
+import { predictDrain } from "../../drains/core/predict-drain.js";
+import { showReboot } from "../../reboots/core/reboot-lease.js";
+import { updateReboot } from "../../reboots/update-reboot.js";
 
 export function serveMaintenance(app: FastifyInstance, context: ApiContext): void {
   const { clock } = context;

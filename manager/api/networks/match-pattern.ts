@@ -5,7 +5,7 @@
  */
 import { type Context, createContext, Script } from "node:vm";
 
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 
 /** Matched in linear time. */
 const SIMPLE = /^\^?[\w .-]*\$?$/;

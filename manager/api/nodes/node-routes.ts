@@ -15,9 +15,9 @@ import { waitForState } from "../../store/wait-for-state.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
-import { parseFilters } from "../core/filters.js";
-import { findNode } from "../core/find-object.js";
-import { NODE_FILTERS, selectNodes } from "../core/select-objects.js";
+import { parseFilters } from "../../lookup/core/filters.js";
+import { findNode } from "../../lookup/core/find-object.js";
+import { NODE_FILTERS, selectNodes } from "../../lookup/core/select-objects.js";
 import {
   idempotent,
   pathId,
@@ -34,8 +34,8 @@ import {
   isBeingDemoted,
   isDemotion,
   planNodeUpdate,
-} from "./core/node-changes.js";
-import { showNode } from "./core/show-node.js";
+} from "../../nodes/core/node-changes.js";
+import { showNode } from "../../nodes/core/show-node.js";
 
 /** A removal often follows a demotion at once, which may first have to move the leadership. */
 const DEMOTION_TIMEOUT_MS = 5_000;

@@ -14,15 +14,15 @@ import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { clientOf } from "../access/api-client.js";
-import { checkService } from "../access/check-tasks.js";
+import { checkService } from "../../access/check-tasks.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import { idempotent, pathId, queryBoolean, readJson, userAgentOf } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { acceptSpec, createChange } from "../services/service-request.js";
-import { oneOffSpec, sourceSlot } from "./core/one-off-spec.js";
-import { showOneOff } from "./core/show-one-off.js";
+import { acceptSpec, createChange } from "../../services/accept-service.js";
+import { oneOffSpec, sourceSlot } from "../../one-offs/core/one-off-spec.js";
+import { showOneOff } from "../../one-offs/core/show-one-off.js";
 
 export function serveOneOffs(app: FastifyInstance, context: ApiContext): void {
   serveCreation(app, context);

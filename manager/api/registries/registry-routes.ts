@@ -10,11 +10,11 @@ import type { RegistryCredential } from "../../../shared/model/registry-credenti
 import { isRegistryHost, registryHost } from "../../../shared/model/registry-host.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { idempotent, pathId, readJson } from "../request-input.js";
 import { type RequestWithBody, serve } from "../route-handler.js";
 import { showRegistryLogins } from "./core/show-registry-logins.js";
-import { storedAuth } from "./registry-auth.js";
+import { storedAuth } from "../../images/registry-auth.js";
 
 const replay = (): void => undefined;
 

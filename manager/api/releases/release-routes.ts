@@ -33,10 +33,10 @@ import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { disconnection, idempotent, pathId, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { dryRunner } from "../stacks/dry-runner.js";
+import { dryRunner } from "./request-dry-runner.js";
 import { deployerOf, serveDeploymentStart } from "./deployment-routes.js";
-import { restoreChanges } from "./restore-object.js";
-import { planRollback } from "./rollback-plan.js";
+import { restoreChanges } from "../../deployments/rollback/restore-object.js";
+import { planRollback } from "../../deployments/rollback/rollback-plan.js";
 
 export function serveReleases(app: FastifyInstance, context: ApiContext): void {
   serveLeases(app, context);

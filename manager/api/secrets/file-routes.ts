@@ -10,10 +10,10 @@ import { releaseFile } from "../../volume-operations/requests.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { CONFIG, type FileKind, SECRET } from "../core/file-kind.js";
-import { parseFilters } from "../core/filters.js";
-import { findFile } from "../core/find-object.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { CONFIG, type FileKind, SECRET } from "../../lookup/core/file-kind.js";
+import { parseFilters } from "../../lookup/core/filters.js";
+import { findFile } from "../../lookup/core/find-object.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import {
   idempotent,
   pathId,
@@ -23,9 +23,9 @@ import {
   userAgentOf,
 } from "../request-input.js";
 import { type RequestWithBody, serve } from "../route-handler.js";
-import { checkFileSpec, type FileData, planFileUpdate } from "./core/file-changes.js";
-import { FILE_FILTERS, selectFiles, showFile } from "./core/show-file.js";
-import { rotate } from "./rotate.js";
+import { checkFileSpec, type FileData, planFileUpdate } from "../../secrets/core/file-changes.js";
+import { FILE_FILTERS, selectFiles, showFile } from "../../secrets/core/show-file.js";
+import { rotate } from "../../secrets/rotate.js";
 
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;
@@ -107,7 +107,8 @@ function serveWrites(app: FastifyInstance, context: ApiContext, kind: FileKind):
 function serveRotation(app: FastifyInstance, context: ApiContext, kind: FileKind): void {
   serve(app, `POST /skep/v1/${kind.kind}s/:id/rotate`, async (request) => {
     const { Data, Except: except = [] } = readBody(request, kind, FileRotateRequest);
-    return await rotate(context, kind, {
+    const { store } = context.host.manager();
+    return await rotate({ random: context.random, store }, kind, {
       reference: pathId(request),
       data: readData(Data),
       except,

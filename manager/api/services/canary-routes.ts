@@ -4,11 +4,11 @@ import type { FastifyInstance } from "fastify";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import { writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
-import { findService } from "../core/find-object.js";
+import { findService } from "../../lookup/core/find-object.js";
 import { idempotent, pathId, queryText, queryVersion, userAgentOf } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { checkHolds, planPromotion } from "./core/canary-changes.js";
-import { planServiceRollback } from "./core/service-changes.js";
+import { checkHolds, planPromotion } from "../../services/core/canary-changes.js";
+import { planServiceRollback } from "../../services/core/service-changes.js";
 
 export function serveCanaries(app: FastifyInstance, context: ApiContext): void {
   for (const verb of ["promote", "abort"] as const) {

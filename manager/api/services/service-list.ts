@@ -5,7 +5,7 @@
 import type { Service } from "../../../shared/model/service.js";
 import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
 import type { StoreView } from "../../store/core/view.js";
-import { serializeServices } from "./core/serialize-services.js";
+import { serializeServices } from "../../services/core/show/serialize-services.js";
 
 /** Smaller ones need less than a millisecond. */
 const KEPT_LENGTH_MIN = 128 * 1024;

@@ -2,25 +2,24 @@
  * Parses and validates requests that create or update a service. The routes that execute the change
  * and those that only plan it share this code, so both report the same errors.
  */
+import type { ServiceRequest } from "../../services/write-service.js";
+import {
+  acceptSpec,
+  checkedRollback,
+  createChange,
+  updateChange,
+} from "../../services/accept-service.js";
 import type { FastifyRequest } from "fastify";
 
-import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
-import { isJob, type Service } from "../../../shared/model/service.js";
-import { withStoredLabels } from "../../../shared/model/settings/find-setting.js";
-import { withStoredImage } from "../../images/core/image-use.js";
 import {
   type NextCredential,
   planServiceCredential,
 } from "../../orchestration/orchestrator/core/updater/service-credential.js";
-import type { Change } from "../../store/core/change.js";
-import type { StoreView } from "../../store/core/view.js";
 import type { ApiContext } from "../api-context.js";
-import { withCurrentFiles } from "../core/file-kind.js";
-import { findService } from "../core/find-object.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
-import { withNetworkIds } from "../networks/core/network-changes.js";
+import { findService } from "../../lookup/core/find-object.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import {
   pathId,
@@ -31,37 +30,13 @@ import {
   userAgentOf,
 } from "../request-input.js";
 import type { RequestWithBody, RequestWithId } from "../route-handler.js";
-import { withCanaries } from "./core/canary-changes.js";
-import { checkEngines } from "./core/check-engines.js";
-import { checkVolumesAreCurrent } from "./core/check-outdated-volumes.js";
-import { checkPrimaryAliases } from "./core/check-primary.js";
-import { checkService } from "./core/check-service.js";
-import { checkMinAvailable, ignoringMinimum } from "./core/min-available.js";
-import { randomServiceName } from "./core/random-service-name.js";
+import { checkVolumesAreCurrent } from "../../services/core/checks/check-outdated-volumes.js";
+import { ignoringMinimum } from "../../services/core/min-available.js";
 import {
-  type AcceptedSpec,
-  type PlannedUpdate,
   planRollbackToRevision,
-  planServiceCreate,
   planServiceRollback,
-  planServiceUpdate,
   previousOf,
-  splitSpec,
-} from "./core/service-changes.js";
-
-export interface ServiceRequest {
-  /** @throws ClusterError the change conflicts with the current state. */
-  readonly changeOf: (view: StoreView, atMs: number) => Change;
-  /**
-   * Changes of the service's registry credential, from the view before the change above.
-   * @throws FailedPreconditionError
-   */
-  readonly credentialChanges: (view: StoreView) => readonly Change[];
-  /** The client has written the spec anew, as `stack deploy` does, and has not edited the stored one. */
-  readonly replacesSpec?: boolean;
-  /** The number of replicas that the client has chosen, or has read. */
-  readonly askedReplicas?: number | undefined;
-}
+} from "../../services/core/service-changes.js";
 
 /** @throws MalformedRequestError, InvalidArgumentError */
 export function readServiceCreate(
@@ -128,60 +103,6 @@ export function readServiceUpdate(
   };
 }
 
-/** @throws ClusterError the service conflicts with the state. */
-export function createChange(
-  view: StoreView,
-  id: ServiceId,
-  spec: AcceptedSpec,
-  authorship: Omit<PlannedUpdate, "expectedVersion">,
-): Change {
-  checkEngines(view, spec.template);
-  checkMinAvailable(view, spec.frame);
-  const complete = resolved(view, spec);
-  checkPrimaryAliases(view, id, complete);
-  return planServiceCreate(view, id, complete, authorship);
-}
-
-/** @throws as `createChange` */
-export function updateChange(
-  view: StoreView,
-  service: Service,
-  spec: AcceptedSpec,
-  planned: PlannedUpdate & { readonly ignoresMinimum?: boolean },
-): Change {
-  checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
-  checkMinAvailable(view, spec.frame, service.frame, planned);
-  const { frame, template } = resolved(view, spec);
-  checkPrimaryAliases(view, service.id, { frame, template });
-  const change = planServiceUpdate(view, service, { frame, template }, planned);
-  if (!isJob(frame)) return withCanaries(view, service, change, planned.atMs);
-  if (change.newRevision === undefined) return change;
-  // A rotation leaves a job alone, until it runs again.
-  const current = { frame, template: withCurrentFiles(view, template) };
-  return planServiceUpdate(view, service, current, planned);
-}
-
-/** @throws InvalidArgumentError */
-export function acceptSpec(sent: ServiceSpec, context: Pick<ApiContext, "random">): AcceptedSpec {
-  const spec = completeServiceSpec({
-    ...withNetworksInTemplate(withStoredLabels(sent)),
-    Name: sent.Name || randomServiceName(context.random),
-  });
-  checkService(spec);
-  return splitSpec(spec);
-}
-
-function resolved(view: StoreView, { frame, template }: AcceptedSpec): AcceptedSpec {
-  return { frame, template: withStoredImage(view, withNetworkIds(view, template)) };
-}
-
-/** Clients before API 1.25 send a service's networks outside its task template. */
-function withNetworksInTemplate(spec: ServiceSpec): ServiceSpec {
-  const { Networks: legacyNetworks = [], TaskTemplate: template = {}, ...rest } = spec;
-  if (legacyNetworks.length === 0 || (template.Networks ?? []).length > 0) return spec;
-  return { ...rest, TaskTemplate: { ...template, Networks: legacyNetworks } };
-}
-
 function rollbackOf(request: FastifyRequest): boolean {
   const rollback = queryText(request, "rollback") ?? "";
   if (rollback === "" || rollback === "none") return false;
@@ -222,15 +143,6 @@ export function readServiceRollback(request: RequestWithId): ServiceRequest["cha
 
 function allowsOutdatedVolumes(request: FastifyRequest): boolean {
   return queryFlag(request, "allowOutdatedVolumes");
-}
-
-/** Another service may have taken a name of the earlier spec since. @throws InvalidArgumentError */
-function checkedRollback(view: StoreView, change: Change): Change {
-  if (change.kind !== "update-service") return change;
-  const { frame, newRevision, revision, serviceId } = change;
-  const { template = {} } = newRevision ?? view.revision(serviceId, revision) ?? {};
-  checkPrimaryAliases(view, serviceId, { frame, template });
-  return change;
 }
 
 function withOverride(

@@ -1,10 +1,11 @@
 /** `/services`: lists, creates, inspects, updates, rolls back, rebalances, runs and removes services. */
+import { applyRequest } from "../../services/write-service.js";
 import type { FastifyInstance } from "fastify";
 
 import { completeUpdates } from "../../../shared/docker-api/defaults.js";
 import type { JobRun } from "../../../shared/docker-api/service-spec.js";
 import { isAddressJob } from "../../../shared/model/schedule.js";
-import { type Service, serviceName } from "../../../shared/model/service.js";
+import type { Service } from "../../../shared/model/service.js";
 import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import {
@@ -14,36 +15,23 @@ import {
 import { factsOfRequestedRun } from "../../routes/address-jobs/core/plan-address-job.js";
 import { storeAddressJob } from "../../routes/address-jobs/store-address-job.js";
 import type { StoreView } from "../../store/core/view.js";
-import type { Transaction } from "../../store/store-access.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { parseFilters } from "../core/filters.js";
-import { findService } from "../core/find-object.js";
-import { selectServices, SERVICE_FILTERS } from "../core/select-objects.js";
-import { showSchedule } from "../core/show-schedule.js";
+import { parseFilters } from "../../lookup/core/filters.js";
+import { findService } from "../../lookup/core/find-object.js";
+import { selectServices, SERVICE_FILTERS } from "../../lookup/core/select-objects.js";
+import { showSchedule } from "../../services/core/show/show-schedule.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
 import { SerializedJson, serve } from "../route-handler.js";
-import { chainWarningsOfService } from "../routes/chain-warnings.js";
 import { serveCanaries } from "./canary-routes.js";
-import { scaleWarnings } from "./core/check-autoscaling.js";
-import { showAvailability } from "./core/min-available.js";
-import { affectsLookups, contestedLookups } from "./core/name-lookups.js";
-import { nameWarnings } from "./core/name-warnings.js";
-import { planRebalanceRequest } from "./core/rebalance-request.js";
-import { planRunRequest } from "./core/run-request.js";
-import { serializeServices } from "./core/serialize-services.js";
-import { changedService } from "./core/service-changes.js";
-import { serviceWarnings } from "./core/service-warnings.js";
-import { showHistory } from "./core/show-history.js";
-import { showService } from "./core/show-service.js";
-import { lostParts } from "./lost-parts.js";
+import { showAvailability } from "../../services/core/min-available.js";
+import { planRebalanceRequest } from "../../services/core/rebalance-request.js";
+import { planRunRequest } from "../../services/core/run-request.js";
+import { serializeServices } from "../../services/core/show/serialize-services.js";
+import { showHistory } from "../../services/core/show/show-history.js";
+import { showService } from "../../services/core/show/show-service.js";
 import { ServiceList } from "./service-list.js";
-import {
-  readServiceCreate,
-  readServiceRollback,
-  readServiceUpdate,
-  type ServiceRequest,
-} from "./service-request.js";
+import { readServiceCreate, readServiceRollback, readServiceUpdate } from "./service-request.js";
 
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;
@@ -112,28 +100,6 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
       idempotent(request, "remove-service", replay),
     );
   });
-}
-
-/** @returns the warnings; null for none, as in Docker */
-function applyRequest(tx: Transaction, request: ServiceRequest): string[] | null {
-  const { changeOf, credentialChanges, replacesSpec } = request;
-  const ofCredential = credentialChanges(tx.view);
-  const change = changeOf(tx.view, tx.atMs);
-  const id = changedService(change);
-  const before = tx.view.service(id);
-  const checksNames = affectsLookups(tx.view, change);
-  const lookups =
-    checksNames && before ? contestedLookups(tx.view, [serviceName(before.frame)]) : [];
-  for (const one of [change, ...ofCredential]) tx.apply(one);
-  const after = findService(tx.view, id);
-  const warnings = [
-    ...serviceWarnings(tx.view, id, before),
-    ...scaleWarnings(after, before, request),
-    ...(checksNames ? nameWarnings(tx.view, [serviceName(after.frame)], lookups) : []),
-    ...chainWarningsOfService(tx.view, after),
-  ];
-  if (replacesSpec && before) warnings.push(...lostParts(tx.view, before, after));
-  return warnings.length === 0 ? null : warnings;
 }
 
 /** `POST /skep/v1/services/{id}/rebalance`: moves tasks to nodes with fewer tasks of the service. */

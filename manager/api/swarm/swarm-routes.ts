@@ -14,11 +14,14 @@ import {
 } from "../../../shared/errors/cluster-error.js";
 import { clientOf } from "../access/api-client.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { MalformedRequestError, SwarmNotLockedError } from "../core/malformed-request.js";
+import {
+  MalformedRequestError,
+  SwarmNotLockedError,
+} from "../../../shared/errors/malformed-request.js";
 import { queryBoolean, queryFlag, queryVersion, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { checkInit, checkJoin } from "./core/check-swarm.js";
-import { showSwarm } from "./core/show-cluster.js";
+import { checkInit, checkJoin } from "../../swarm/core/check-swarm.js";
+import { showSwarm } from "../../swarm/core/show-cluster.js";
 import { applyOptions, noSwarm, requireCluster, updateSwarm } from "./update-swarm.js";
 
 /** For clients who may not add nodes. `docker swarm join-token` shows it in place of a token. */

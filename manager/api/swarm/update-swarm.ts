@@ -18,10 +18,10 @@ import type { StoreView } from "../../store/core/view.js";
 import { newJoinTokens } from "../../trust/ca/join-tokens.js";
 import { userOf, writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { idempotent, queryText } from "../request-input.js";
-import { acceptRouterSettings } from "../routes/router-settings.js";
-import { checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
+import { acceptRouterSettings } from "../../swarm/router-settings.js";
+import { checkSwarmSpec, isAutolocked } from "../../swarm/core/check-swarm.js";
 
 /** From this format on, the state records that an unlock key has not been shown. */
 const UNSEEN_KEY_FORMAT = 5;

@@ -8,7 +8,7 @@ import type { ApiContext } from "../api-context.js";
 import type { ApiHost, ApiManager } from "../api-host.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
 import { type RouteReply, serve } from "../route-handler.js";
-import { showCluster } from "../swarm/core/show-cluster.js";
+import { showCluster } from "../../swarm/core/show-cluster.js";
 import { ignoredLabels } from "./core/ignored-labels.js";
 import { showSwarmInfo, type SwarmState } from "./core/show-swarm-info.js";
 import { showVersion } from "./core/show-version.js";

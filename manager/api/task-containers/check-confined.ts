@@ -4,8 +4,8 @@ import type { Task } from "../../../shared/model/task.js";
 import { hostAccessOf } from "../../node-access/host-access.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
-import { checkNotHelper } from "../access/check-tasks.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { checkNotHelper } from "../../access/check-tasks.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 
 /** @throws PermissionDeniedError */
 export function checkConfined(view: StoreView, task: Task): void {

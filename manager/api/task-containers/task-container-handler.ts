@@ -36,7 +36,7 @@ import { mayDiffer, showContainer } from "../containers/core/show-container.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
 import { readRawBody } from "../raw-body.js";
-import { showTask } from "../tasks/core/show-task.js";
+import { showTask } from "../../services/core/show/show-task.js";
 import { checkConfined, ConfinedExecs, unprivilegedExec } from "./check-confined.js";
 import { accessAction } from "./core/access-action.js";
 import { formatExecId, parseExecId } from "./core/exec-id.js";

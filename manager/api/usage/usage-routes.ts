@@ -5,7 +5,7 @@ import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
-import { findNode, findService } from "../core/find-object.js";
+import { findNode, findService } from "../../lookup/core/find-object.js";
 import { queryText } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { type ReportOutcome, showUsage } from "./core/show-usage.js";

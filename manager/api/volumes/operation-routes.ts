@@ -23,8 +23,8 @@ import {
 import { groupOf } from "../../volumes/core/volume-group.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { findNode } from "../core/find-object.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { findNode } from "../../lookup/core/find-object.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
 import type { CopyChoice } from "./core/choose-copy.js";

@@ -12,7 +12,7 @@ import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent } from "../request-input.js";
 import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
-import { isOnNoNode } from "./core/list-volumes.js";
+import { isOnNoNode } from "../../volume-operations/core/list-volumes.js";
 import { checkIdle, checkUnused, reachableNode } from "./core/volume-checks.js";
 import { untilReported } from "./until-reported.js";
 

@@ -7,7 +7,7 @@ import type { Outcome } from "../../notifications/core/delivery.js";
 import type { StoreView } from "../../store/core/view.js";
 import { auditedClient } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";
-import { formatTime } from "../core/format-time.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 
 /** Writes the audit entry. A follower fails at this write, and forwards the request to the leader. */
 export function beginTest<Receiver extends StoredRecord>(

@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { WEBHOOK_EVENTS, WEBHOOK_TYPES } from "../../../shared/model/webhook.js";
 import type { Facts } from "../../../shared/records/record.js";
 import { defaultType } from "../../notifications/core/payload.js";
-import { MalformedRequestError } from "../core/malformed-request.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { readJson } from "../request-input.js";
 import type { RequestWithBody } from "../route-handler.js";
 

@@ -8,7 +8,7 @@ import { ONE_OFF_LEASE_MS } from "../../../shared/model/one-off.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import { shortName } from "../../../shared/model/stack.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
-import { createdAfterRemoval, firstNodeOf } from "../../api/stacks/core/check-successors.js";
+import { createdAfterRemoval, firstNodeOf } from "../plan/core/check-successors.js";
 import { describeRejection } from "../../orchestration/orchestrator/core/updater/describe-obstacle.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";

@@ -8,10 +8,10 @@ import {
   observedAll,
   type ServiceState,
 } from "../../../shared/rollout/core/rollout.js";
-import { upToDateIn } from "../../api/core/select-objects.js";
-import { showAvailability } from "../../api/services/core/min-available.js";
-import { showService } from "../../api/services/core/show-service.js";
-import { showTask } from "../../api/tasks/core/show-task.js";
+import { upToDateIn } from "../../lookup/core/select-objects.js";
+import { showAvailability } from "../../services/core/min-available.js";
+import { showService } from "../../services/core/show/show-service.js";
+import { showTask } from "../../services/core/show/show-task.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { DeploymentInput, StageObservations } from "./deployment-step.js";
 

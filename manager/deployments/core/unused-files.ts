@@ -2,7 +2,7 @@
 import type { FileName } from "../../../shared/docker-api/deployment.js";
 import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
-import { CONFIG, SECRET } from "../../api/core/file-kind.js";
+import { CONFIG, SECRET } from "../../lookup/core/file-kind.js";
 import { releasesOf } from "../../releases/core/read-releases.js";
 import { servicesOf } from "../../releases/core/stack-content.js";
 import type { StoreView } from "../../store/core/view.js";

@@ -10,7 +10,7 @@ import {
   sampleTask,
 } from "../../../test/samples/objects.js";
 import { testLogger } from "../../../test/setup/bug-watch.js";
-import { showRoutes } from "../../api/routes/show-routes.js";
+import { showRoutes } from "../show-routes.js";
 import { EventLog } from "../../monitoring/events/event-log.js";
 import { routeHealthMetric } from "../../monitoring/metrics/core/route-health-metrics.js";
 import { NotificationLog } from "../../notifications/notification-log.js";

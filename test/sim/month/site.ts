@@ -1,10 +1,7 @@
 /** A site of three managers and a worker: the simulation of releases, with the loops of volumes and the keeper of problems. */
 import { EventEmitter } from "node:events";
 
-import {
-  planServiceCreate,
-  splitSpec,
-} from "../../../manager/api/services/core/service-changes.js";
+import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { runningOperations } from "../../../manager/operations/core/read-operations.js";
 import { isUpdateInProgress } from "../../../manager/orchestration/orchestrator/core/updater/update-settings.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";

@@ -4,8 +4,8 @@ import type { Mutant } from "./mutant.js";
 const PLAN = "manager/autoscaling/core/plan-scaling.ts";
 const WINDOW = "manager/autoscaling/core/load-window.ts";
 const MEASUREMENT = "manager/autoscaling/core/measurement.ts";
-const CHANGES = "manager/api/services/core/service-changes.ts";
-const CHECKS = "manager/api/services/core/check-autoscaling.ts";
+const CHANGES = "manager/services/core/service-changes.ts";
+const CHECKS = "manager/services/core/checks/check-autoscaling.ts";
 const RULES = "test/sim/scaling/rules.sim.test.ts";
 const COMMANDS = "cli/commands/service/autoscaling.test.ts";
 

@@ -1,6 +1,6 @@
 /** One autoscaled service on three hosts: the real store, orchestration, autoscaler and checks of updates. */
-import { planNetwork } from "../../../manager/api/networks/core/network-changes.js";
-import { acceptSpec, updateChange } from "../../../manager/api/services/service-request.js";
+import { planNetwork } from "../../../manager/networks/core/network-changes.js";
+import { acceptSpec, updateChange } from "../../../manager/services/accept-service.js";
 import { Autoscaler } from "../../../manager/autoscaling/autoscaler.js";
 import { servingTasks } from "../../../manager/autoscaling/core/serving-tasks.js";
 import { findScalingLimits } from "../../../manager/problems/core/rules/scaling-limits.js";

@@ -1,5 +1,5 @@
 /** A user who has lost a volume runs the commands that its waiting task names, until one works. */
-import { findNode } from "../../../manager/api/core/find-object.js";
+import { findNode } from "../../../manager/lookup/core/find-object.js";
 import { copyToRevertTo, volumeToMove } from "../../../manager/api/volumes/core/choose-volume.js";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { backupKeyOf } from "../../../manager/volumes/core/read-volumes.js";

@@ -4,7 +4,7 @@
  */
 import { EventEmitter } from "node:events";
 
-import { checkWritesOf } from "../../../manager/api/access/client-writer.js";
+import { checkWritesOf } from "../../../manager/access/check-writes.js";
 import { drainKeeper } from "../../../manager/drains/drains.js";
 import type { LeaderLoop } from "../../../manager/loops/leader-loops.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";

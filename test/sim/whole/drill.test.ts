@@ -4,11 +4,8 @@
  */
 import { expect, test } from "vitest";
 
-import { predictLosses } from "../../../manager/api/drill/core/predict-loss.js";
-import {
-  planServiceCreate,
-  splitSpec,
-} from "../../../manager/api/services/core/service-changes.js";
+import { predictLosses } from "../../../manager/drill/core/predict-loss.js";
+import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { taskName } from "../../../manager/orchestration/explain/core/task-name.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";

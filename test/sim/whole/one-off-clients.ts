@@ -2,12 +2,9 @@
  * Clients of `skep run`, some of which die or detach. It checks that a command starts at most once and only on
  * request, that its exit status is true, and that its task stays while its lease lasts.
  */
-import { oneOffSpec } from "../../../manager/api/one-offs/core/one-off-spec.js";
-import { showOneOff } from "../../../manager/api/one-offs/core/show-one-off.js";
-import {
-  planServiceCreate,
-  splitSpec,
-} from "../../../manager/api/services/core/service-changes.js";
+import { oneOffSpec } from "../../../manager/one-offs/core/one-off-spec.js";
+import { showOneOff } from "../../../manager/one-offs/core/show-one-off.js";
+import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { findRecord } from "../../../manager/records/core/read-records.js";
 import { createRecord, updateRecord } from "../../../manager/records/write-records.js";
 import { epochOf } from "../../../manager/store/core/epoch.js";

@@ -32,7 +32,7 @@ import {
   repositoryFacts,
 } from "../../../volumes/core/read-volumes.js";
 import { groupOf } from "../../../volumes/core/volume-group.js";
-import { formatTime } from "../../core/format-time.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import { showEnded, showRunning, showSnapshot } from "../../volumes/core/show-operations.js";
 
 export function showBackups(view: StoreView, atMs: number): BackupList {

@@ -7,7 +7,7 @@ import {
   ENDPOINTS_SINCE_MINOR,
   staticAddresses,
 } from "../../../../shared/model/engine-endpoint.js";
-import { MalformedRequestError } from "../../core/malformed-request.js";
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 
 export type Fields = Readonly<Record<string, unknown>>;
 

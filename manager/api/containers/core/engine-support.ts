@@ -8,7 +8,7 @@ import {
   describeRequirement,
   type EngineFeature,
 } from "../../../../shared/model/engine-features.js";
-import { MalformedRequestError } from "../../core/malformed-request.js";
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { endpointsOf, type Fields, fieldsOf, textOf } from "./container-request.js";
 
 const ANNOTATIONS = { what: "--annotation", apiMinor: 43 };

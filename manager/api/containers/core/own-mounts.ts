@@ -2,7 +2,7 @@
  * Skep mounts a task's secrets, its configs and its `resolv.conf` like files of the user. In Docker
  * they are no mounts: `inspect` does not list them, and `--volumes-from` does not pass them on.
  */
-import { MalformedRequestError } from "../../core/malformed-request.js";
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { type Fields, fieldsOf, textOf } from "./container-request.js";
 
 /** The sources that `worker/engine/memory-files.ts` and `worker/network/task-files.ts` create. */

@@ -7,7 +7,7 @@ import { findRecord } from "../../../records/core/read-records.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { maintenancesByRoute } from "../../../routes/core/maintenances.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { isDrilled, isLasting, stacksOf } from "../../drill/core/service-facts.js";
+import { isDrilled, isLasting, stacksOf } from "../../../drill/core/service-facts.js";
 
 /** Skep's own services, such as routers and helpers, are left out. */
 export function summarizeStacks(view: StoreView): StackSummary[] {

@@ -29,7 +29,7 @@ import { describePrimary } from "../../../orchestration/explain/core/describe-pr
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { showSchedule } from "../../core/show-schedule.js";
+import { showSchedule } from "../../../services/core/show/show-schedule.js";
 
 export function summarizeNode(node: Node): NodeSummary {
   return {

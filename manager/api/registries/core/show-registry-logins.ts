@@ -3,7 +3,7 @@ import type { RegistryAuth, RegistryLogin } from "../../../../shared/docker-api/
 import { isRegistryHost, registryOfImage } from "../../../../shared/model/registry-host.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { formatTime } from "../../core/format-time.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 
 export function showRegistryLogins(view: StoreView): readonly RegistryLogin[] {
   const services = view.services().map((service) => ({

@@ -14,7 +14,7 @@ import {
   type Slot,
 } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { MalformedRequestError } from "../../core/malformed-request.js";
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 
 /**
  * Shorter beginnings of ids are left to the host's engine: `db` is the name of an image or a network,

@@ -9,8 +9,8 @@ import { shortCopyId } from "../../../../shared/model/volume-words.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findVolume, volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { describeOtherKeys } from "../../../volumes/core/unknown-key.js";
-import { findNode } from "../../core/find-object.js";
-import { isOnNoNode, listCopies } from "./list-volumes.js";
+import { findNode } from "../../../lookup/core/find-object.js";
+import { isOnNoNode, listCopies } from "../../../volume-operations/core/list-volumes.js";
 import { unreportedCopy } from "./volume-checks.js";
 
 export interface CopyChoice {

@@ -11,7 +11,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import type { OperationRequest } from "../../../volume-operations/core/request.js";
 import { backupKeyOf, findDistributed, findVolume } from "../../../volumes/core/read-volumes.js";
 import { lastKeptCopy, revertCommand } from "../../../volumes/core/volume-commands.js";
-import { findNode } from "../../core/find-object.js";
+import { findNode } from "../../../lookup/core/find-object.js";
 import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
 
 /**

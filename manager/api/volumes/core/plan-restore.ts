@@ -9,7 +9,7 @@ import { volumeNamesOn } from "../../../orchestration/scheduler/core/slot-volume
 import type { StoreView } from "../../../store/core/view.js";
 import { volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { reportOf } from "../../../volumes/core/reports.js";
-import { listVolumes } from "./list-volumes.js";
+import { listVolumes } from "../../../volume-operations/core/list-volumes.js";
 
 /** More than have volumes in practice; each name with placeholders is computed. */
 const SLOTS_MAX = 1_000;

@@ -15,7 +15,7 @@ import type {
 import type { StoreView } from "../../../store/core/view.js";
 import { endedOperations } from "../../../volumes/core/ended-operations.js";
 import { allOperations } from "../../../volumes/core/read-volumes.js";
-import { formatTime } from "../../core/format-time.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 
 type Start = Pick<VolumeOperation, "by" | "id" | "operation" | "startedAtMs">;
 type Running = Start & Pick<VolumeOperation, "nodeId" | "progress" | "step" | "volumes">;

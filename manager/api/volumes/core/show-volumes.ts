@@ -6,7 +6,7 @@ import { Groups } from "../../../volumes/core/groups.js";
 import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
 import { describeOtherKeys } from "../../../volumes/core/unknown-key.js";
 import { groupOf } from "../../../volumes/core/volume-group.js";
-import { listCopies } from "./list-volumes.js";
+import { listCopies } from "../../../volume-operations/core/list-volumes.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 
 export function showVolumes(view: StoreView): VolumeStatus[] {

@@ -1,0 +1,23 @@
+/** Connects explanations and dry runs, which are pure, to a running manager. */
+import type { LeaderObservations } from "../orchestrator/core/leader-observations.js";
+import type { StoreReader } from "../../store/store-access.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { ExplainContext } from "./core/explain-service.js";
+
+/** The parts of a manager that a dry run reads. */
+export interface DryRunSource {
+  readonly store: StoreReader;
+  /** The state that the leader keeps in memory only. */
+  readonly knowledge: LeaderObservations;
+}
+
+export function dryRunInput(
+  { clock }: { readonly clock: Clock },
+  { store, knowledge }: DryRunSource,
+): ExplainContext {
+  return {
+    copyState: () => store.fork(),
+    time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },
+    observations: knowledge,
+  };
+}

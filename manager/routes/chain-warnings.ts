@@ -1,0 +1,24 @@
+/** The warnings of a change that gives routes a certificate without its intermediates. */
+import { routesOf } from "../../shared/model/route.js";
+import type { Service } from "../../shared/model/service.js";
+import { chainWarning } from "./certificates/route-certificates.js";
+import type { StoreView } from "../store/core/view.js";
+
+export function chainWarningsOfService(view: StoreView, service: Service): string[] {
+  return [...new Set(certificateSecrets(service))].flatMap(
+    (name) => chainWarning(view, name) ?? [],
+  );
+}
+
+export function chainWarningsOfSecret(view: StoreView, name: string): string[] {
+  const isUsed = view
+    .services()
+    .flatMap(certificateSecrets)
+    .some((one) => one.toLowerCase() === name.toLowerCase());
+  const warning = isUsed ? chainWarning(view, name) : undefined;
+  return warning === undefined ? [] : [warning];
+}
+
+function certificateSecrets({ frame }: Service): string[] {
+  return routesOf(frame).flatMap(({ tls }) => (tls.kind === "own" ? tls.secret : []));
+}

@@ -1,0 +1,91 @@
+/**
+ * Turns the spec that a user sent into a checked change of the store. Routes, deployments and dry runs
+ * share these functions, so all of them refuse the same specs with the same errors.
+ */
+import type { Random } from "../../shared/ports/random.js";
+import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
+import { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import type { ServiceId } from "../../shared/model/ids.js";
+import { isJob, type Service } from "../../shared/model/service.js";
+import { withStoredLabels } from "../../shared/model/settings/find-setting.js";
+import { withStoredImage } from "../images/core/image-use.js";
+import type { Change } from "../store/core/change.js";
+import type { StoreView } from "../store/core/view.js";
+import { withCurrentFiles } from "../lookup/core/file-kind.js";
+import { withNetworkIds } from "../networks/core/network-changes.js";
+import { withCanaries } from "./core/canary-changes.js";
+import { checkEngines } from "./core/checks/check-engines.js";
+import { checkPrimaryAliases } from "./core/checks/check-primary.js";
+import { checkService } from "./core/checks/check-service.js";
+import { checkMinAvailable } from "./core/min-available.js";
+import { randomServiceName } from "./core/random-service-name.js";
+import {
+  type AcceptedSpec,
+  type PlannedUpdate,
+  planServiceCreate,
+  planServiceUpdate,
+  splitSpec,
+} from "./core/service-changes.js";
+
+/** @throws InvalidArgumentError */
+export function acceptSpec(sent: ServiceSpec, context: { readonly random: Random }): AcceptedSpec {
+  const spec = completeServiceSpec({
+    ...withNetworksInTemplate(withStoredLabels(sent)),
+    Name: sent.Name || randomServiceName(context.random),
+  });
+  checkService(spec);
+  return splitSpec(spec);
+}
+
+/** @throws ClusterError the service conflicts with the state. */
+export function createChange(
+  view: StoreView,
+  id: ServiceId,
+  spec: AcceptedSpec,
+  authorship: Omit<PlannedUpdate, "expectedVersion">,
+): Change {
+  checkEngines(view, spec.template);
+  checkMinAvailable(view, spec.frame);
+  const complete = resolved(view, spec);
+  checkPrimaryAliases(view, id, complete);
+  return planServiceCreate(view, id, complete, authorship);
+}
+
+/** @throws as `createChange` */
+export function updateChange(
+  view: StoreView,
+  service: Service,
+  spec: AcceptedSpec,
+  planned: PlannedUpdate & { readonly ignoresMinimum?: boolean },
+): Change {
+  checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
+  checkMinAvailable(view, spec.frame, service.frame, planned);
+  const { frame, template } = resolved(view, spec);
+  checkPrimaryAliases(view, service.id, { frame, template });
+  const change = planServiceUpdate(view, service, { frame, template }, planned);
+  if (!isJob(frame)) return withCanaries(view, service, change, planned.atMs);
+  if (change.newRevision === undefined) return change;
+  // A rotation leaves a job alone, until it runs again.
+  const current = { frame, template: withCurrentFiles(view, template) };
+  return planServiceUpdate(view, service, current, planned);
+}
+
+/** Another service may have taken a name of the earlier spec since. @throws InvalidArgumentError */
+export function checkedRollback(view: StoreView, change: Change): Change {
+  if (change.kind !== "update-service") return change;
+  const { frame, newRevision, revision, serviceId } = change;
+  const { template = {} } = newRevision ?? view.revision(serviceId, revision) ?? {};
+  checkPrimaryAliases(view, serviceId, { frame, template });
+  return change;
+}
+
+function resolved(view: StoreView, { frame, template }: AcceptedSpec): AcceptedSpec {
+  return { frame, template: withStoredImage(view, withNetworkIds(view, template)) };
+}
+
+/** Clients before API 1.25 send a service's networks outside its task template. */
+function withNetworksInTemplate(spec: ServiceSpec): ServiceSpec {
+  const { Networks: legacyNetworks = [], TaskTemplate: template = {}, ...rest } = spec;
+  if (legacyNetworks.length === 0 || (template.Networks ?? []).length > 0) return spec;
+  return { ...rest, TaskTemplate: { ...template, Networks: legacyNetworks } };
+}
