@@ -2,9 +2,8 @@
 import { fileURLToPath } from "node:url";
 
 import { checkWritesOf } from "./access/check-writes.js";
-import { run } from "./backups/helper-commands.js";
+import { within, type Work } from "./backups/job-context.js";
 import { ResticStorage } from "./backups/restic-storage.js";
-import { within, type Work } from "./backups/work.js";
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
 import { MembershipReconciler } from "./consensus/membership/membership-reconciler.js";
@@ -17,6 +16,7 @@ import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
+import { runCommand } from "./node-access/tunnels/container-commands.js";
 import { RoomReader } from "./node-access/tunnels/node-rooms.js";
 import { MonitorCaller } from "./outside-monitor/monitor-caller.js";
 import { ProblemKeeper, type ProblemKeeperOptions } from "./problems/problem-keeper.js";
@@ -110,6 +110,6 @@ function legoCommands(access: Pick<Work, "clock" | "tunnels">): DnsOrdersOptions
   const title = "a command in lego's container";
   return (container, command, signal) =>
     within({ ...access, signal }, LEGO_COMMAND_LIMIT_MS, title, (limited) =>
-      run(limited, container, { ...command, title }),
+      runCommand(limited, container, { ...command, title }),
     );
 }

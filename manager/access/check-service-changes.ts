@@ -6,11 +6,11 @@ import { nodeHostname } from "../../shared/model/node.js";
 import { isOneOff, ONE_OFF_LABEL } from "../../shared/model/one-off.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import { checkBackupPolicies } from "../backups/core/check-policies.js";
-import { isUnusedCopy } from "../backups/helper-services.js";
+import { isUnusedCopy } from "../backups/operation-helpers.js";
 import { findRecord } from "../records/core/read-records.js";
+import { checkServiceRoutes } from "../routes/check-routes.js";
 import type { StoreEvent } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
-import { checkServiceRoutes } from "../routes/check-routes.js";
 import { checkNotHelper, checkService } from "./check-tasks.js";
 import { changeForAdmins, newlyStopped } from "./core/setting-roles.js";
 

@@ -4,17 +4,18 @@ import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { printable } from "../../shared/printable-text.js";
 import type { Archive } from "../../shared/records/backups.js";
-import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
+import { type ContainerCommand, runCommand } from "../node-access/tunnels/container-commands.js";
+import type { TaskContainer } from "../own-services/core/helper-state.js";
 import { parseArchiveReport } from "./archive-report.js";
-import { standInTemplate, withOwnSocketFolders } from "./core/helper-templates.js";
+import { serviceCopyTemplate, withOwnSocketFolders } from "./core/helper-templates.js";
 import { commandsOf, type PolicyCommands } from "./core/policy-commands.js";
 import { forArchive, restoredCopyName } from "./core/restored-copy.js";
-import { shellCommand } from "./core/shell-command.js";
 import type { ArchiveRestore, Member, Restored } from "./core/transfers.js";
-import { dumpTask } from "./dump.js";
-import { type HelperCommand, run, valuesToMask } from "./helper-commands.js";
-import { createHelper, untilRunning } from "./helper-services.js";
-import { within, type Work } from "./work.js";
+import { taskForCommand } from "./dump.js";
+import { within, type Work } from "./job-context.js";
+import { untilRunning } from "./operation-helpers.js";
+import { policyCommand } from "./policy-command.js";
+import { createServiceCopy } from "./service-copies.js";
 
 const STATUS_LIMIT_MS = MINUTE_MS;
 const TRY_LIMIT_MS = 2 * MINUTE_MS;
@@ -37,7 +38,11 @@ export async function flushArchive(work: MemberWork, member: Member): Promise<vo
   await callMember(work, member, ["flush"], { title: "archiving the last commits" });
 }
 
-/** @param settings what the secret would have @param credentials no error quotes these */
+/**
+ * Tries settings of the archive before they are stored.
+ * @param settings the content that the archive's secret would have
+ * @param credentials the values in the settings that no error may quote
+ */
 export async function tryArchive(
   work: MemberWork,
   member: Member,
@@ -54,19 +59,18 @@ export async function tryArchive(
 export async function restoreArchive(work: Work, restore: ArchiveRestore): Promise<Restored> {
   const { key, purpose, span, untilMs } = restore;
   const { archive, check, service } = archiveCommands(work, key);
-  const own = work.store.committed.revision(service.id, service.revision)?.template ?? {};
-  const template = forArchive(withOwnSocketFolders(standInTemplate(own, work.nodeId, [])));
-  const name = purpose === "keep" ? { name: restoredCopyName(service) } : {};
+  const original = work.store.committed.revision(service.id, service.revision)?.template ?? {};
+  const template = forArchive(withOwnSocketFolders(serviceCopyTemplate(original, work.nodeId, [])));
+  const name = purpose === "keep" ? restoredCopyName(service) : undefined;
   work.onStep("starting a copy of the service");
-  const spec = { key, purpose: "service", template, loginOf: service.id, ...name } as const;
-  const serviceId = await createHelper(work, spec);
+  const serviceId = await createServiceCopy(work, { key, service, template, name });
   const copy = { container: await untilRunning(work, serviceId, "the copy"), template };
 
   work.onStep("restoring the archive");
   const until = untilMs === undefined ? "latest" : new Date(untilMs).toISOString();
-  // No commit follows the last of a span that has ended, so nothing shows that the time was reached.
-  const words = ["restore", span.id, until, span.toMs === undefined ? "fail" : "accept"];
-  const line = [archive.command, ...words].join(" ");
+  // Only a later commit shows that the time was reached, and a span that has ended gets no later commit.
+  const ifNotReached = span.toMs === undefined ? "fail" : "accept";
+  const line = [archive.command, "restore", span.id, until, ifNotReached].join(" ");
   const output = await call(work, copy, line, { title: "restoring the archive" });
   if (purpose === "check" && check !== undefined) {
     work.onStep("checking");
@@ -75,16 +79,16 @@ export async function restoreArchive(work: Work, restore: ArchiveRestore): Promi
   return { serviceId, note: printable(output.trim().slice(0, NOTE_LENGTH_MAX)) };
 }
 
-type Call = Pick<HelperCommand, "credentials" | "input" | "title">;
+type CallOptions = Pick<ContainerCommand, "credentials" | "input" | "title">;
 
 function callMember(
   work: MemberWork,
   { key, taskId }: Member,
   words: readonly string[],
-  options: Call,
+  options: CallOptions,
 ): Promise<string> {
   const { archive, service } = archiveCommands(work, key);
-  const task = dumpTask(work.store.committed, service, key, { nodeId: work.nodeId, taskId });
+  const task = taskForCommand(work.store.committed, service, key, { nodeId: work.nodeId, taskId });
   return call(work, task, [archive.command, ...words].join(" "), options);
 }
 
@@ -92,10 +96,10 @@ function call(
   work: MemberWork,
   { container, template }: { readonly container: TaskContainer; readonly template: TaskSpec },
   line: string,
-  options: Call,
+  options: CallOptions,
 ): Promise<string> {
-  const variables = valuesToMask(work, template, line);
-  return run(work, container, { ...options, command: shellCommand(line), variables });
+  const command = policyCommand(work.store.committed, { title: options.title, line, template });
+  return runCommand(work, container, { ...options, ...command });
 }
 
 function archiveCommands(

@@ -1,24 +1,27 @@
-/** Runs the dump of a policy, or its load, in a task. The policy is that of the newest spec, and a task may be older. */
+/**
+ * Runs the `dump` or `load` command of a policy in a task of the real service. The policy comes from the newest
+ * spec, while the task may have an earlier one.
+ */
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import { hostAccessOf } from "../node-access/host-access.js";
-import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
+import { streamCommand } from "../node-access/tunnels/container-commands.js";
+import { runningContainer, type TaskContainer } from "../own-services/core/helper-state.js";
 import type { StoreView } from "../store/core/view.js";
 import { findVolume } from "../volumes/core/read-volumes.js";
 import { tasksOfVolume } from "../volumes/core/volume-users.js";
 import { commandsOf } from "./core/policy-commands.js";
 import { findRestoredCopy } from "./core/restored-copy.js";
-import { shellCommand, whileInputIsOpen } from "./core/shell-command.js";
+import { whileInputIsOpen } from "./core/shell-command.js";
 import { CONTENT_PATHS } from "./core/snapshots.js";
 import type { Overwrite, Upload, Uploaded } from "./core/transfers.js";
-import { stream, valuesToMask } from "./helper-commands.js";
-import { containerOf } from "./helper-services.js";
+import type { Work } from "./job-context.js";
 import { loadInPlace } from "./load-in-place.js";
+import { policyCommand } from "./policy-command.js";
 import type { Restic } from "./restic.js";
-import type { Work } from "./work.js";
 
 /** A dump that fails leaves no snapshot. */
 export async function uploadDump(
@@ -34,13 +37,13 @@ export async function uploadDump(
   if (dump === undefined || service === undefined)
     throw new FailedPreconditionError("its dump command was removed");
   const copy = findRestoredCopy(view, key);
-  const dumped =
-    copy !== undefined && taskId !== undefined && copy.task?.id === taskId ? copy.service : service;
-  const { container, template } = dumpTask(view, dumped, key, { ...work, taskId });
-  const output = stream(work, container, {
-    title: "the dump",
-    command: whileInputIsOpen(shellCommand(dump)),
-    variables: valuesToMask(work, template, dump),
+  const isInCopy = copy?.task !== undefined && copy.task.id === taskId;
+  const dumped = isInCopy ? copy.service : service;
+  const { container, template } = taskForCommand(view, dumped, key, { ...work, taskId });
+  const command = policyCommand(view, { title: "the dump", line: dump, template });
+  const output = streamCommand(work, container, {
+    ...command,
+    command: whileInputIsOpen(command.command),
     keepsInputOpen: true,
   });
   const uploaded = await restic.backUpDump(upload, output);
@@ -65,42 +68,48 @@ export async function loadDump(
   const { load, service } = commandsOf(view, key, work.nodeId) ?? {};
   if (load === undefined || service === undefined)
     throw new FailedPreconditionError("its load command was removed");
-  const { container, template } = dumpTask(view, service, key, { ...work, taskId });
+  const { container, template } = taskForCommand(view, service, key, { ...work, taskId });
   await loadInPlace(work, container, {
-    title: "loading the dump",
-    command: shellCommand(load),
-    variables: valuesToMask(work, template, load),
+    ...policyCommand(view, { title: "loading the dump", line: load, template }),
     input: restic.readDump(snapshot),
     disks,
   });
 }
 
-/** A task that the planner has chosen is known to mount the volume. */
-export function dumpTask(
+/**
+ * Finds a running task on the node that mounts the volume, and in which the policy's commands may run.
+ * @throws FailedPreconditionError
+ */
+export function taskForCommand(
   view: StoreView,
   service: Service,
   key: string,
   { nodeId, taskId }: { readonly nodeId: NodeId; readonly taskId: TaskId | undefined },
 ): { readonly container: TaskContainer; readonly template: TaskSpec } {
   const newest = view.revision(service.id, service.revision)?.template ?? {};
-  // Only a spec with access to the host, and so its command, is certain to be an administrator's.
+  // A spec with access to the host is certain to be an administrator's, and so are its commands. The commands
+  // of any other spec must not run in an earlier task that has such access.
   const isTrusted = hostAccessOf(newest) !== undefined;
-  const volume = findVolume(view, key);
-  const mounting = taskId
-    ? [taskId]
-    : (volume ? tasksOfVolume(view, volume) : []).map(({ id }) => id);
+  // The planner chooses only a task that mounts the volume.
+  const mounting = taskId === undefined ? tasksMounting(view, key) : [taskId];
   let because = "";
   for (const task of view.tasksOfService(service.id)) {
-    const container = containerOf(task);
+    const container = runningContainer(task);
     if (container?.nodeId !== nodeId || !shouldRun(task.desired)) continue;
     const template = view.revision(service.id, task.revision)?.template ?? {};
-    const access = isTrusted ? undefined : hostAccessOf(template);
-    const obstacle = mounting.includes(task.id) ? access : `do not mount ${key}`;
-    if (obstacle === undefined) return { container, template };
+    const forbiddenAccess = isTrusted ? undefined : hostAccessOf(template);
+    const refusal = mounting.includes(task.id) ? forbiddenAccess : `do not mount ${key}`;
+    if (refusal === undefined) return { container, template };
     if (task.revision !== service.revision)
-      because = `: its update is not finished, and the earlier tasks ${obstacle}`;
+      because = `: its update is not finished, and the earlier tasks ${refusal}`;
   }
   throw new FailedPreconditionError(
     `service ${serviceName(service.frame)} has no running task for the dump${because}`,
   );
+}
+
+function tasksMounting(view: StoreView, key: string): TaskId[] {
+  const volume = findVolume(view, key);
+  if (volume === undefined) return [];
+  return tasksOfVolume(view, volume).map((task) => task.id);
 }

@@ -5,6 +5,7 @@ import { ClusterError, InvalidArgumentError } from "../../shared/errors/cluster-
 import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import type { Blob, StoredImage } from "../../shared/model/stored-image.js";
 import { holdersOf } from "../images/core/image-use.js";
+import { CommandFailedError } from "../node-access/tunnels/container-commands.js";
 import type { StoreView } from "../store/core/view.js";
 import { archiveBytes, type BlobSink, packBlobs, unpackBlobs } from "./blob-archive.js";
 import {
@@ -16,9 +17,8 @@ import {
   neededAt,
   unneededSnapshots,
 } from "./core/image-archives.js";
-import { CommandFailedError } from "./helper-commands.js";
+import type { Work } from "./job-context.js";
 import type { Restic } from "./restic.js";
-import type { Work } from "./work.js";
 
 export type ImageRepository = Pick<Restic, "backUpImageFile" | "dump" | "imageSnapshots">;
 type ImageWork = Pick<Work, "images" | "onStep" | "signal" | "store">;

@@ -1,14 +1,19 @@
 /** Runs a load in a task of the real service, whose container cannot be removed to end it. */
 import { childController, whenAborted } from "../../shared/async/signals.js";
 import type { DiskPlace } from "../../shared/model/disk-room.js";
-import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
+import {
+  AwaitedLine,
+  CommandFailedError,
+  type ContainerCommand,
+  runCommand,
+} from "../node-access/tunnels/container-commands.js";
+import type { TaskContainer } from "../own-services/core/helper-state.js";
 import { stoppedForRoom } from "./core/no-room-error.js";
 import { endingProcess, printingProcessId } from "./core/shell-command.js";
 import { UNCHANGED_STATUS, UnchangedError } from "./core/unchanged-error.js";
-import { AwaitedLine, CommandFailedError, type HelperCommand, run } from "./helper-commands.js";
-import type { Work } from "./work.js";
+import type { Work } from "./job-context.js";
 
-export interface Load extends Omit<HelperCommand, "input"> {
+export interface Load extends Omit<ContainerCommand, "input"> {
   readonly input: AsyncIterable<Uint8Array>;
   /** The disks that it fills, also through replication. */
   readonly disks: readonly DiskPlace[];
@@ -35,7 +40,7 @@ export async function loadInPlace(
   const watching = new AwaitedLine(/^watching\n/);
   const ended = processId.found
     .then((id) =>
-      run(work, container, {
+      runCommand(work, container, {
         title: "watching the load",
         command: endingProcess(id),
         input: emptyUntil(stopping.signal),
@@ -58,7 +63,12 @@ export async function loadInPlace(
   }
   const command = printingProcessId(load.command);
   try {
-    await run(work, container, { ...load, command, input: watchedInput(), awaitedLine: processId });
+    await runCommand(work, container, {
+      ...load,
+      command,
+      input: watchedInput(),
+      awaitedLine: processId,
+    });
     // A load of several commands can succeed although one of them was ended.
     stopping.signal.throwIfAborted();
   } catch (error) {

@@ -1,10 +1,13 @@
-/** restic in a container of this host's engine. It needs no cluster. */
+/** Runs restic in a helper container of this host's engine. A host that restores a cluster is in none yet. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+
+import type { MountSettings } from "dockerode";
 
 import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
 import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
 import { jsonLines } from "../../shared/engine/engine-messages.js";
+import { HelperContainer } from "../../shared/engine/helper-container.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { throwFailure } from "../../shared/images/engine-transfer.js";
 import type { NodeId } from "../../shared/model/ids.js";
@@ -15,7 +18,7 @@ import { repositoryMounts } from "./core/helper-templates.js";
 import type { Repository } from "./repository.js";
 import { Restic } from "./restic.js";
 
-/** If `skepd` is killed, the container goes by itself after the default limit of a restore. */
+/** If `skepd` is killed, the engine removes the container after the default limit of a restore. */
 const LIFE_SECONDS = 12 * 3_600;
 const NEVER = new AbortController().signal;
 
@@ -28,7 +31,7 @@ export interface LocalResticOptions {
 export class LocalRestic implements AsyncDisposable {
   readonly #options: LocalResticOptions;
   readonly #repository: Repository;
-  #containerId: string | undefined;
+  #container: HelperContainer | undefined;
 
   constructor(options: LocalResticOptions, repository: Repository) {
     this.#options = options;
@@ -49,12 +52,13 @@ export class LocalRestic implements AsyncDisposable {
       await once(socket, "connect");
       return socket;
     };
-    const isNew = this.#containerId === undefined;
-    const containerId = this.#containerId ?? (await this.#start());
+    const isNew = this.#container === undefined;
+    const container = this.#container ?? (await this.#start());
     const restic = new Restic(
       { tunnels: { open }, clock, signal: NEVER, onStep: () => undefined },
       {
-        container: { nodeId: "" as NodeId, containerId },
+        // Every tunnel leads to this host's engine, so the node does not matter.
+        container: { nodeId: "" as NodeId, containerId: container.id },
         repository: { ...this.#repository, nodeKey },
         temporaryFiles: "disk",
         mayHaveLock: false,
@@ -66,37 +70,37 @@ export class LocalRestic implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#containerId === undefined) return;
-    const { engine, logger } = this.#options;
-    const path = `/containers/${this.#containerId}`;
-    await engine
-      .send({ method: "DELETE", path, query: { force: true, v: true } }, NEVER)
-      .catch((error: unknown) => logger.warn({ error }, "cannot remove the container of restic"));
+    try {
+      await this.#container?.remove();
+    } catch (error) {
+      this.#options.logger.warn({ error }, "cannot remove the container of restic");
+    }
   }
 
-  async #start(): Promise<string> {
-    const { engine } = this.#options;
+  async #start(): Promise<HelperContainer> {
     const { settings } = this.#repository;
-    const Image = engineImageName(settings.image);
-    await this.#provide(Image);
-    const body = {
-      Image,
+    const image = engineImageName(settings.image);
+    const Mounts = repositoryMounts(settings) as MountSettings[];
+    const config = {
+      Image: image,
       Entrypoint: ["sleep", String(LIFE_SECONDS)],
       User: "0",
       Healthcheck: { Test: ["NONE"] },
-      HostConfig: { AutoRemove: true, NetworkMode: "host", Mounts: repositoryMounts(settings) },
+      HostConfig: { AutoRemove: true, NetworkMode: "host", Mounts },
     };
-    const create = { method: "POST", path: "/containers/create", body };
-    const { Id } = await engine.request<{ Id: string }>(create, NEVER);
-    this.#containerId = Id;
-    await engine.request({ method: "POST", path: `/containers/${Id}/start` }, NEVER);
-    return Id;
+    const provideImage = (): Promise<void> => this.#pull(image);
+    const container = await HelperContainer.create(
+      this.#options.engine,
+      { config, provideImage },
+      NEVER,
+    );
+    this.#container = container;
+    await container.start(NEVER);
+    return container;
   }
 
-  async #provide(image: string): Promise<void> {
+  async #pull(image: string): Promise<void> {
     const { engine } = this.#options;
-    const { status } = await engine.send({ method: "GET", path: `/images/${image}/json` }, NEVER);
-    if (status === 200) return;
     try {
       const pull = { method: "POST", path: "/images/create", query: { fromImage: image } };
       for await (const line of jsonLines(await engine.bytes(pull, NEVER)))

@@ -9,6 +9,7 @@ import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../shared/model/backup.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import { isOnDownNode } from "../orchestration/orchestrator/core/node-eligibility.js";
+import { helperState } from "../own-services/core/helper-state.js";
 import { allOperations } from "../volumes/core/read-volumes.js";
 import {
   type HelperVolume,
@@ -16,17 +17,16 @@ import {
   type TemporaryFiles,
   temporaryFilesFor,
 } from "./core/helper-templates.js";
+import { type StorageOptions, within, type Work } from "./job-context.js";
 import {
   allHelpers,
-  containerOf,
   createHelper,
   type Helper,
   removeHelpers,
   untilRunning,
-} from "./helper-services.js";
+} from "./operation-helpers.js";
 import { readRepository, type Repository, type RepositoryKind } from "./repository.js";
 import { Restic, type ResticHelper } from "./restic.js";
-import { type StorageOptions, within, type Work } from "./work.js";
 
 /** A lock that stays beyond this is removed by the volume's next backup, or by any after 30 minutes. */
 const UNLOCK_LIMIT_MS = MINUTE_MS;
@@ -58,8 +58,8 @@ export class ResticHelpers {
     } = needs;
     const repository = readRepository(store.committed, kind);
     if (repository === undefined) throw new FailedPreconditionError(NO_REPOSITORY);
-    const idle = volumes.length === 0 && this.#idleHelper(work, repository);
-    if (idle) return new Restic(work, idle);
+    const idle = volumes.length === 0 ? this.#idleHelper(work, repository) : undefined;
+    if (idle !== undefined) return new Restic(work, idle);
 
     work.onStep("opening the repository");
     await this.close(operationId, signal);
@@ -90,15 +90,17 @@ export class ResticHelpers {
     return [...new Set([...stored, ...this.#own.keys(), ...this.#closing.keys()])];
   }
 
-  #idleHelper({ nodeId, operationId, store }: Work, repository: Repository): ResticHelper | false {
-    const { id, running } = this.#own.get(operationId) ?? {};
-    return (
-      id !== undefined &&
-      running?.mayHaveLock === false &&
-      containerOf(store.committed.tasksOfService(id)[0])?.nodeId === nodeId &&
-      canonicalText(running.repository) === canonicalText(repository) &&
-      running
-    );
+  /** The operation's helper, if it runs on the job's node with this repository and holds no lock. */
+  #idleHelper(
+    { nodeId, operationId, store }: Work,
+    repository: Repository,
+  ): ResticHelper | undefined {
+    const own = this.#own.get(operationId);
+    if (own?.running === undefined || own.running.mayHaveLock) return undefined;
+    const state = helperState(store.committed, own.id);
+    if (state.kind !== "running" || state.container.nodeId !== nodeId) return undefined;
+    const hasSameRepository = canonicalText(own.running.repository) === canonicalText(repository);
+    return hasSameRepository ? own.running : undefined;
   }
 
   async #close(operationId: string, signal: AbortSignal): Promise<void> {

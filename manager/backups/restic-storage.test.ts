@@ -28,9 +28,9 @@ import type { StorageJob, Upload } from "./backup-storage.js";
 import { NoRoomError } from "./core/no-room-error.js";
 import { RepositoryError } from "./core/repository-error.js";
 import { UnchangedError } from "./core/unchanged-error.js";
+import type { StorageOptions } from "./job-context.js";
 import { putRepository } from "./repository.js";
 import { ResticStorage } from "./restic-storage.js";
-import type { StorageOptions } from "./work.js";
 
 const DB = "db" as ServiceId;
 const JOB: StorageJob = {

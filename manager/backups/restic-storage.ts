@@ -1,4 +1,4 @@
-/** The repository of backups, through restic in short-lived services on the nodes. */
+/** The repository of backups, through restic in helper services on the nodes. */
 import { childController } from "../../shared/async/signals.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { assert } from "../../shared/errors/assert.js";
@@ -9,7 +9,7 @@ import type { Archive, Snapshot } from "../../shared/records/backups.js";
 import { flushArchive, readArchive, restoreArchive } from "./archive.js";
 import type { BackupStorage, Download, StorageJob, Upload, Uploaded } from "./backup-storage.js";
 import { NoRoomError, stoppedForRoom } from "./core/no-room-error.js";
-import { planStandIns } from "./core/policy-commands.js";
+import { planServiceCopies } from "./core/policy-commands.js";
 import { restoredCopyName } from "./core/restored-copy.js";
 import { shareProblem } from "./core/share-mount.js";
 import { CONTENT_PATHS, describeSnapshot, type Snapshots } from "./core/snapshots.js";
@@ -17,12 +17,13 @@ import type { ArchiveRestore, Member, Overwrite, Restored } from "./core/transfe
 import { UnchangedError } from "./core/unchanged-error.js";
 import { loadDump, uploadDump } from "./dump.js";
 import { imagesOnlyOf } from "./image-snapshots.js";
+import type { StorageOptions, Work } from "./job-context.js";
+import { removeHelpers } from "./operation-helpers.js";
 import { putRepository, readRepository } from "./repository.js";
 import type { Restic } from "./restic.js";
 import { ResticHelpers, type ResticNeeds } from "./restic-helpers.js";
-import { runStandIn, type StandInCalls, startStandIn } from "./stand-ins.js";
+import { type CopyOptions, runInServiceCopy } from "./service-copies.js";
 import { uploadState, verifyState } from "./state-snapshot.js";
-import type { StorageOptions, Work } from "./work.js";
 
 const RESTORE_FOLDER = "/restore";
 
@@ -76,9 +77,7 @@ export class ResticStorage implements BackupStorage {
   }
 
   download(job: StorageJob, downloads: readonly Download[]): Promise<void> {
-    return this.#restore(job, downloads, "restore", (_key, error) => {
-      throw error;
-    });
+    return this.#restore(job, downloads, "restore", rethrow);
   }
 
   async overwrite(job: StorageJob, overwrite: Overwrite): Promise<void> {
@@ -131,16 +130,14 @@ export class ResticStorage implements BackupStorage {
     await this.close(job.operationId, job.signal);
     return await this.#withRestic(job, {}, async (restic, work) => {
       await restic.open();
-      const [standIn] = planStandIns(work.store.committed, job.nodeId, [download], "beside");
-      assert(standIn !== undefined, "a dump has a load command, or is refused");
-      const calls: StandInCalls = {
+      const [plan] = planServiceCopies(work.store.committed, job.nodeId, [download], "beside");
+      assert(plan !== undefined, "a dump has a load command, or is refused");
+      const serviceId = await runInServiceCopy(work, plan, {
+        name: restoredCopyName(plan.service),
         dumpOf: () => restic.readDump(download.snapshot),
-        onFailure(_key, error) {
-          throw error;
-        },
-      };
-      const name = restoredCopyName(standIn.service);
-      return { serviceId: await startStandIn(work, standIn, calls, { name }), note: "" };
+        onFailure: rethrow,
+      });
+      return { serviceId, note: "" };
     });
   }
 
@@ -184,7 +181,7 @@ export class ResticStorage implements BackupStorage {
     job: StorageJob,
     downloads: readonly Download[],
     purpose: "restore" | "verify",
-    onFailure: StandInCalls["onFailure"],
+    onFailure: CopyOptions["onFailure"],
   ): Promise<void> {
     const state = downloads.find(({ snapshot }) => snapshot.content === "state");
     if (state !== undefined)
@@ -204,8 +201,10 @@ export class ResticStorage implements BackupStorage {
       async function* dumpOf(key: string): AsyncIterable<Uint8Array> {
         for (const one of downloads) if (one.key === key) yield* restic.readDump(one.snapshot);
       }
-      for (const standIn of planStandIns(work.store.committed, job.nodeId, downloads, purpose))
-        await runStandIn(work, standIn, { dumpOf, onFailure });
+      for (const plan of planServiceCopies(work.store.committed, job.nodeId, downloads, purpose)) {
+        const copyId = await runInServiceCopy(work, plan, { dumpOf, onFailure });
+        await removeHelpers(work, [copyId]);
+      }
       if (purpose === "restore") await restic.sync(volumes.map(({ path }) => path));
     });
     await this.close(job.operationId, job.signal);
@@ -248,4 +247,8 @@ export class ResticStorage implements BackupStorage {
 async function checkShare(restic: Restic, path: string, share: Mount): Promise<void> {
   const problem = shareProblem(await restic.mounts(), path, share);
   if (problem !== undefined) throw new FailedPreconditionError(problem);
+}
+
+function rethrow(_key: string, error: Error): never {
+  throw error;
 }

@@ -2,7 +2,14 @@
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { Snapshot } from "../../shared/records/backups.js";
-import type { TaskContainer } from "../node-access/tunnels/task-exec.js";
+import {
+  AwaitedLine,
+  CommandFailedError,
+  type ContainerCommand,
+  runCommand,
+  streamCommand,
+} from "../node-access/tunnels/container-commands.js";
+import type { TaskContainer } from "../own-services/core/helper-state.js";
 import type { Upload, Uploaded } from "./backup-storage.js";
 import { repositoryInHelper, type TemporaryFiles } from "./core/helper-templates.js";
 import { IMAGES_HOST, type ImageSnapshots, parseImageSnapshots } from "./core/image-archives.js";
@@ -18,15 +25,8 @@ import {
   snapshotTags,
 } from "./core/snapshots.js";
 import { DumpInput } from "./dump-input.js";
-import {
-  AwaitedLine,
-  CommandFailedError,
-  type HelperCommand,
-  run,
-  stream,
-} from "./helper-commands.js";
+import { within, type Work } from "./job-context.js";
 import type { Repository } from "./repository.js";
-import { within, type Work } from "./work.js";
 
 /** restic's exit statuses since 0.17.1. */
 const STATUS = {
@@ -63,7 +63,7 @@ export interface ImageFile {
   readonly path: string;
   readonly tags: readonly string[];
   readonly atMs: number;
-  readonly content: NonNullable<HelperCommand["input"]>;
+  readonly content: NonNullable<ContainerCommand["input"]>;
 }
 
 export class Restic {
@@ -85,7 +85,7 @@ export class Restic {
   }
 
   /** @returns the size of the file @throws unless all of the content has arrived */
-  async writeFile(path: string, content: NonNullable<HelperCommand["input"]>): Promise<number> {
+  async writeFile(path: string, content: NonNullable<ContainerCommand["input"]>): Promise<number> {
     let bytes = 0;
     async function* input(): AsyncIterable<Uint8Array> {
       for await (const chunk of content) {
@@ -95,7 +95,7 @@ export class Restic {
     }
     const command = ["sh", "-c", 'umask 077 && cat > "$0" && wc -c < "$0"', path];
     const write = { title: `writing ${path}`, command, input: input() };
-    const written = Number(await run(this.#work, this.#helper.container, write));
+    const written = Number(await runCommand(this.#work, this.#helper.container, write));
     if (written === bytes) return bytes;
     throw new FailedPreconditionError(`only ${written} of ${bytes} bytes have arrived in ${path}`);
   }
@@ -179,7 +179,7 @@ export class Restic {
   /** One file of a snapshot. It takes no lock, so the repository may be read-only. */
   dump(id: string, path: string): AsyncIterable<Uint8Array> {
     const dump = this.#command(["dump", "--no-lock", id, path]);
-    return stream(this.#work, this.#helper.container, dump);
+    return streamCommand(this.#work, this.#helper.container, dump);
   }
 
   /**
@@ -208,13 +208,13 @@ export class Restic {
     this.#work.onStep(`reading ${describeSnapshot(snapshot)}`);
     const dump = this.#command(["dump", "--no-lock", snapshot.id, CONTENT_PATHS.dump]);
     const command = ["sh", "-c", 'exec "$@" >/dev/null', "sh", ...dump.command];
-    await run(this.#work, this.#helper.container, { ...dump, command });
+    await runCommand(this.#work, this.#helper.container, { ...dump, command });
   }
 
   /** What the snapshot takes in the repository, where it is compressed and has each block once. */
   async storedBytes({ id }: Snapshot): Promise<number> {
     const stats = this.#command(["stats", "--no-lock", "--json", "--mode=raw-data", id]);
-    const output = await run(this.#work, this.#helper.container, stats);
+    const output = await runCommand(this.#work, this.#helper.container, stats);
     return Number(/"total_size": ?(\d+)/.exec(output)?.[1] ?? 0);
   }
 
@@ -255,30 +255,33 @@ export class Restic {
   /** Writes the file systems of these paths to their disks. */
   async sync(paths: readonly string[]): Promise<void> {
     const sync = { title: "syncing the disk", command: ["sync", "-f", ...paths] };
-    await run(this.#work, this.#helper.container, sync);
+    await runCommand(this.#work, this.#helper.container, sync);
   }
 
   /** The lines of the helper's `/proc/self/mountinfo`. */
   mounts(): Promise<string> {
     const read = { title: "reading the mounts", command: ["cat", "/proc/self/mountinfo"] };
-    return run(this.#work, this.#helper.container, read);
+    return runCommand(this.#work, this.#helper.container, read);
   }
 
   async hasFiles(path: string): Promise<boolean> {
     const command = ["sh", "-c", 'find "$0" -type f | head -n 1', path];
     return (
-      (await run(this.#work, this.#helper.container, { title: `reading ${path}`, command })) !== ""
+      (await runCommand(this.#work, this.#helper.container, {
+        title: `reading ${path}`,
+        command,
+      })) !== ""
     );
   }
 
-  #backupCommand(upload: Upload, source: string): HelperCommand {
+  #backupCommand(upload: Upload, source: string): ContainerCommand {
     const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
     const flags = ["--retry-lock=10s", `--host=${upload.key}`, timeFlag(upload.atMs), ...tags];
     return this.#command(["backup", ...flags, source]);
   }
 
   /** Repeats a backup for as long as the repository is locked. */
-  async #store(backup: () => HelperCommand): Promise<Uploaded> {
+  async #store(backup: () => ContainerCommand): Promise<Uploaded> {
     for (;;) {
       try {
         return { id: savedId(await this.#run(backup())) };
@@ -310,7 +313,7 @@ export class Restic {
 
   #open(args: readonly string[], password?: string): Promise<string> {
     return within(this.#work, OPEN_LIMIT_MS, "opening the repository", (limited) =>
-      run(limited, this.#helper.container, this.#command(args, password)).catch(
+      runCommand(limited, this.#helper.container, this.#command(args, password)).catch(
         (error: unknown) => {
           const isLate = limited.signal.aborted && !this.#work.signal.aborted;
           throw isLate && error instanceof ClusterError ? new RepositoryError(error) : error;
@@ -319,9 +322,9 @@ export class Restic {
     );
   }
 
-  async #run(command: HelperCommand): Promise<string> {
+  async #run(command: ContainerCommand): Promise<string> {
     this.#helper.mayHaveLock = true;
-    const output = await run(this.#work, this.#helper.container, command).catch(
+    const output = await runCommand(this.#work, this.#helper.container, command).catch(
       (error: unknown) => {
         if (error instanceof CommandFailedError)
           this.#helper.mayHaveLock = error.exitCode >= KILLED;
@@ -333,11 +336,11 @@ export class Restic {
   }
 
   /** As `#run`, for a command whose output is read as it comes. An earlier one may have lost its reader. */
-  async *#stream(command: HelperCommand): AsyncIterable<Uint8Array> {
+  async *#stream(command: ContainerCommand): AsyncIterable<Uint8Array> {
     const hadLock = this.#helper.mayHaveLock;
     this.#helper.mayHaveLock = true;
     try {
-      yield* stream(this.#work, this.#helper.container, command);
+      yield* streamCommand(this.#work, this.#helper.container, command);
     } catch (error) {
       if (error instanceof CommandFailedError)
         this.#helper.mayHaveLock = hadLock || error.exitCode >= KILLED;
@@ -346,7 +349,7 @@ export class Restic {
     this.#helper.mayHaveLock = hadLock;
   }
 
-  #command(args: readonly string[], password = this.repository.nodeKey): HelperCommand {
+  #command(args: readonly string[], password = this.repository.nodeKey): ContainerCommand {
     const { caCerts, env, nodeKey, settings } = this.repository;
     // Other kinds of storage ignore the option.
     const command = ["restic", `--option=sftp.args=${SSH_ARGS}`, ...args];

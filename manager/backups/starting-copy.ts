@@ -4,15 +4,21 @@ import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { newId } from "../../shared/model/ids.js";
 import { READY } from "../../shared/model/settings/table/ready.js";
-import { callEngine, type TaskContainer } from "../node-access/tunnels/task-exec.js";
+import {
+  CommandFailedError,
+  type ContainerCommand,
+  runCommand,
+  streamCommand,
+} from "../node-access/tunnels/container-commands.js";
+import { callEngine } from "../node-access/tunnels/task-exec.js";
+import type { TaskContainer } from "../own-services/core/helper-state.js";
 import {
   afterPortOpens,
   countingUnreadInput,
   type PortExpected,
   portExpected,
 } from "./core/server-start.js";
-import { CommandFailedError, type HelperCommand, run, stream } from "./helper-commands.js";
-import type { Work } from "./work.js";
+import type { Work } from "./job-context.js";
 
 /** Enough to initialize an empty volume on a slow disk. A server that never opens its port costs this time. */
 const PORT_LIMIT_MS = 5 * MINUTE_MS;
@@ -56,12 +62,15 @@ export class StartingCopy {
   }
 
   /** @throws CommandFailedError */
-  async check(check: HelperCommand): Promise<void> {
-    await run(this.#work, this.#container, { ...check, command: this.#afterPort(check.command) });
+  async check(check: ContainerCommand): Promise<void> {
+    await runCommand(this.#work, this.#container, {
+      ...check,
+      command: this.#afterPort(check.command),
+    });
   }
 
   /** A load is repeated only if it has read no byte of the dump, so none meets half-loaded data. @throws CommandFailedError */
-  async load(load: HelperCommand, dump: () => AsyncIterable<Uint8Array>): Promise<void> {
+  async load(load: ContainerCommand, dump: () => AsyncIterable<Uint8Array>): Promise<void> {
     const { clock, onStep, signal } = this.#work;
     let lastTryMs = Infinity;
     for (let tries = 1; ; tries++) {
@@ -83,7 +92,7 @@ export class StartingCopy {
 
   /** @returns the failure of a load that has not read its input @throws CommandFailedError any other failure */
   async #tryLoad(
-    load: HelperCommand,
+    load: ContainerCommand,
     dump: AsyncIterable<Uint8Array>,
   ): Promise<CommandFailedError | undefined> {
     const mark = newId(this.#work.random);
@@ -100,7 +109,7 @@ export class StartingCopy {
     const command = countingUnreadInput(this.#afterPort(load.command), mark);
     const request = { ...load, command, input: untilFailure() };
     try {
-      for await (const chunk of stream(this.#work, this.#container, request))
+      for await (const chunk of streamCommand(this.#work, this.#container, request))
         output = (output + Buffer.from(chunk).toString()).slice(-OUTPUT_LENGTH_MAX);
       return undefined;
     } catch (error) {

@@ -21,8 +21,8 @@ import type { StoreView } from "../store/core/view.js";
 import type { Upload, Uploaded } from "./backup-storage.js";
 import { CONTENT_PATHS, describeSnapshot } from "./core/snapshots.js";
 import { checkingSink, downloadImages, uploadImages } from "./image-snapshots.js";
+import type { Work } from "./job-context.js";
 import type { Restic } from "./restic.js";
-import type { Work } from "./work.js";
 
 /** @throws FailedPreconditionError also if the state was stored, but one of its images was not */
 export async function uploadState(work: Work, restic: Restic, upload: Upload): Promise<Uploaded> {

@@ -10,11 +10,11 @@ import {
   ROUTER_SERVICE,
 } from "../../shared/model/router.js";
 import { type RouterSettings, routerSettings } from "../../shared/model/settings/table/router.js";
+import { planOwnService } from "../own-services/own-service.js";
 import type { Change } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
 import { isMovingRoutes, routerService } from "./core/claimed-routes.js";
 import { routerImage } from "./core/router-image.js";
-import { planOwnService } from "./own-service.js";
 
 /** @param newId for the service, if it is created @returns undefined if nothing has to change */
 export function planRouter(view: StoreView, newId: ServiceId, atMs: number): Change | undefined {

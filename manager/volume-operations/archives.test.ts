@@ -8,9 +8,9 @@ import { N1, type OperationWorld } from "../../test/backups/operation-world.js";
 import { emptyDisks, promote, start } from "../../test/backups/replicated-world.js";
 import { sampleService } from "../../test/samples/objects.js";
 import { showBackups } from "../api/backups/core/show-backups.js";
-import { predictDrain } from "../drains/core/predict-drain.js";
 import { findRestoredCopy } from "../backups/core/restored-copy.js";
-import { allHelpers } from "../backups/helper-services.js";
+import { allHelpers } from "../backups/operation-helpers.js";
+import { predictDrain } from "../drains/core/predict-drain.js";
 import { findArchiveProblems } from "../problems/core/rules/archives.js";
 
 const KEY = "a@replicated";

@@ -3,7 +3,7 @@ import { isBackupOperation, NO_REPOSITORY } from "../../shared/model/backup.js";
 import { newId } from "../../shared/model/ids.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";
-import { allHelpers } from "../backups/helper-services.js";
+import { allHelpers } from "../backups/operation-helpers.js";
 import { removeRepository } from "../backups/repository.js";
 import { fail } from "../operations/core/step.js";
 import type { Transaction } from "../store/store-access.js";

@@ -9,8 +9,6 @@ import type { ContainerCreateOptions, HostConfig, MountSettings } from "dockerod
 
 import { abortable } from "../../shared/async/signals.js";
 import { logFrames } from "../../shared/docker-api/stream-frame.js";
-import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
-import { type EngineClient, EngineResponseError } from "../../shared/engine/engine-client.js";
 import type { ScriptResult } from "./core/rsync.js";
 import type { VolumeEngine } from "./volume-engine.js";
 
@@ -38,21 +36,19 @@ export async function runScript(
   script: HostScript,
   signal: AbortSignal,
 ): Promise<ScriptResult> {
-  const id = await engine.createHelper(configOf(script), signal);
-  const container = dockerodeOf(engine.client, signal).getContainer(id);
+  const helper = await engine.createHelper(configOf(script), signal);
   let socket: Duplex | undefined;
   try {
-    socket = await attach(engine.client, id, signal);
-    await engine.client.request({ method: "POST", path: `/containers/${id}/start` }, signal);
+    socket = await helper.attach(signal);
+    await helper.start(signal);
     const output = readOutput(socket, script).catch((cause: unknown) => {
       throw engine.client.unreachableError(cause);
     });
     const errors = await abortable(output, signal);
-    const { StatusCode: status } = (await container.wait()) as { StatusCode: number };
-    return { status, errors };
+    return { status: await helper.wait(signal), errors };
   } finally {
     socket?.destroy();
-    await engine.removeContainer(id);
+    await helper.remove();
   }
 }
 
@@ -78,29 +74,6 @@ function configOf({ access, args, text }: HostScript): ContainerCreateOptions {
       SecurityOpt: ["label=disable", "no-new-privileges"],
     },
   };
-}
-
-function attach(client: EngineClient, id: string, signal: AbortSignal): Promise<Duplex> {
-  const path = `/containers/${id}/attach?stream=1&stdin=1&stdout=1&stderr=1`;
-  const headers = { host: "docker", connection: "Upgrade", upgrade: "tcp" };
-  return new Promise((resolve, reject) => {
-    client
-      .open({ method: "POST", path, headers, signal })
-      .on("upgrade", (_response, socket) => resolve(socket.on("error", () => undefined)))
-      .on("response", (response) => {
-        response.destroy();
-        reject(
-          new EngineResponseError(
-            "the engine did not attach to a helper container",
-            response.statusCode ?? 500,
-          ),
-        );
-      })
-      .on("error", (cause) =>
-        reject(signal.aborted ? (signal.reason as Error) : client.unreachableError(cause)),
-      )
-      .end();
-  });
 }
 
 /** @returns the error output */

@@ -89,12 +89,12 @@ export class VolumeContent {
     if (!(await this.#exists(name, signal))) throw new NotFoundError("volume", name);
     if (use === "unused") await this.#idleContainers(name, signal);
     const HostConfig = { Mounts: [volumeMount(name, FOLDER, "read")] };
-    const container = await this.#engine.createHelper({ Cmd: NEVER_STARTED, HostConfig }, signal);
+    const helper = await this.#engine.createHelper({ Cmd: NEVER_STARTED, HostConfig }, signal);
     try {
-      const source = dockerodeOf(this.#engine.client, signal).getContainer(container);
+      const source = dockerodeOf(this.#engine.client, signal).getContainer(helper.id);
       yield* (await source.getArchive({ path: FOLDER })) as AsyncIterable<Buffer>;
     } finally {
-      await this.#engine.removeContainer(container);
+      await helper.remove();
     }
   }
 
@@ -182,14 +182,14 @@ export class VolumeContent {
       Labels: { [UNFINISHED_VOLUME_LABEL]: name },
       HostConfig: { Mounts: [volumeMount(name, FOLDER, "write", labels)] },
     };
-    const container = await this.#engine.createHelper(config, signal);
+    const helper = await this.#engine.createHelper(config, signal);
     try {
-      await fill(container);
+      await fill(helper.id);
     } catch (error) {
-      await this.#removeUnfinished(container, name);
+      await this.#removeUnfinished(helper.id, name);
       throw error;
     }
-    await this.#engine.removeContainer(container);
+    await helper.remove();
     await this.#options.list.refresh(signal);
   }
 

@@ -3,7 +3,8 @@ import type { ContainerCreateOptions, MountSettings } from "dockerode";
 
 import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../shared/engine/engine-client.js";
-import { isConflict, isMissing, undefinedIfMissing } from "../../shared/engine/response-status.js";
+import { HelperContainer, removeContainer } from "../../shared/engine/helper-container.js";
+import { isConflict, undefinedIfMissing } from "../../shared/engine/response-status.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { tracksAnonymousVolumes } from "../../shared/model/anonymous-volumes.js";
 import type { NodeId } from "../../shared/model/ids.js";
@@ -78,27 +79,20 @@ export class VolumeEngine {
     return this.#containers({ label: [`${HELPER_LABEL}=${this.#nodeId}`] }, signal);
   }
 
-  /** @returns the id of a container without files and without a network */
-  async createHelper(config: ContainerCreateOptions, signal: AbortSignal): Promise<string> {
-    const body = {
-      ...config,
+  /** The container has no files of its own and no network. Its label lets the next `skepd` remove it. */
+  createHelper(options: ContainerCreateOptions, signal: AbortSignal): Promise<HelperContainer> {
+    const config = {
+      ...options,
       Image: EMPTY_IMAGE,
-      Labels: { ...config.Labels, [HELPER_LABEL]: this.#nodeId },
+      Labels: { ...options.Labels, [HELPER_LABEL]: this.#nodeId },
       HostConfig: {
-        ...config.HostConfig,
+        ...options.HostConfig,
         NetworkMode: "none",
         CgroupParent: this.#confiner?.cgroupParent,
       },
     };
-    const create = async (): Promise<string> =>
-      (await dockerodeOf(this.client, signal).createContainer(body)).id;
-    try {
-      return await create();
-    } catch (error) {
-      if (!isMissing(error)) throw error;
-      await this.#createImage(signal);
-      return await create();
-    }
+    const provideImage = (): Promise<void> => this.#createImage(signal);
+    return HelperContainer.create(this.client, { config, provideImage }, signal);
   }
 
   /**
@@ -106,15 +100,9 @@ export class VolumeEngine {
    * @param labels of a task's container, whose anonymous volumes may have to outlast it
    */
   async removeContainer(id: string, labels?: EngineContainer["Labels"]): Promise<void> {
-    const container = dockerodeOf(this.client, uncancelled()).getContainer(id);
     await this.#keepLog?.(labels);
-    const keepsVolumes = tracksAnonymousVolumes(labels ?? {});
-    try {
-      await container.remove({ force: true, v: !keepsVolumes }).catch(undefinedIfMissing);
-    } catch (error) {
-      if (!isConflict(error)) throw error;
-      await container.wait({ condition: "removed" }).catch(undefinedIfMissing);
-    }
+    const anonymousVolumes = tracksAnonymousVolumes(labels ?? {}) ? "keep" : "remove";
+    await removeContainer(this.client, id, { anonymousVolumes });
   }
 
   #containers(

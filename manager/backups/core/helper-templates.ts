@@ -95,14 +95,14 @@ export function resticTemplate(
       Mounts,
     },
     Networks: [{ Target: "host" }],
-    ...once(nodeId),
+    Placement: onlyOn(nodeId),
   };
 }
 
 /** Where servers put their sockets. Through a bind mount of one, a load would reach the real server. */
 const SOCKET_FOLDER = /^(?:\/tmp|(?:\/var)?\/run(?:\/(?!secrets)[\w-]+)?)\/?$/;
 
-export interface StandInCopy {
+export interface RestoredVolume {
   /** As the service's mount has it. */
   readonly source: string;
   readonly name: string;
@@ -115,10 +115,10 @@ export interface StandInCopy {
  * it cannot act on the real data. It reserves nothing, because it runs beside the real one. Its node
  * removes it when a disk runs short.
  */
-export function standInTemplate(
+export function serviceCopyTemplate(
   { ContainerSpec = {}, Resources }: TaskSpec,
   nodeId: NodeId,
-  copies: readonly StandInCopy[],
+  copies: readonly RestoredVolume[],
 ): TaskSpec {
   const Mounts = (ContainerSpec.Mounts ?? []).flatMap((mount): Mount | [] => {
     // A socket, such as the engine's, takes orders even if it is mounted read-only.
@@ -141,7 +141,7 @@ export function standInTemplate(
     ContainerSpec: { ...ContainerSpec, Labels, Mounts },
     ...(Resources?.Limits && { Resources: { Limits: Resources.Limits } }),
     Networks: [{ Target: "none" }],
-    ...once(nodeId),
+    Placement: onlyOn(nodeId),
   };
 }
 
@@ -163,9 +163,6 @@ export function forVerification(template: TaskSpec): TaskSpec {
   };
 }
 
-function once(nodeId: NodeId): TaskSpec {
-  return {
-    Placement: { Constraints: [`node.id==${nodeId}`] },
-    RestartPolicy: { Condition: "none" },
-  };
+function onlyOn(nodeId: NodeId): NonNullable<TaskSpec["Placement"]> {
+  return { Constraints: [`node.id==${nodeId}`] };
 }

@@ -9,7 +9,7 @@ import {
 } from "../../../test/backups/policies.js";
 import { change, newStore } from "../../../test/store/writes.js";
 import type { Store } from "../../store/store.js";
-import { planStandIns, type StandIn } from "./policy-commands.js";
+import { type CopyPlan, planServiceCopies } from "./policy-commands.js";
 
 let store: Store;
 beforeEach(async () => {
@@ -20,13 +20,13 @@ beforeEach(async () => {
 function plan(
   purpose: "restore" | "verify",
   contents: Record<string, Snapshot["content"]>,
-): readonly StandIn[] {
+): readonly CopyPlan[] {
   const copies = Object.entries(contents).map(([key, content]) => ({
     key,
     into: `${key}.scratch`,
     snapshot: { id: "0123abcd", atMs: 0, bytes: 1, content },
   }));
-  return planStandIns(store.committed, NODE, copies, purpose);
+  return planServiceCopies(store.committed, NODE, copies, purpose);
 }
 
 test("the copy of a service has the restored volumes, and reaches nothing that the real one uses", async () => {

@@ -8,7 +8,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { mountedName, sourcesOf } from "../../volumes/core/mounts.js";
 import { findDistributed, findVolume, policyOf } from "../../volumes/core/read-volumes.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
-import { forVerification, standInTemplate, withOwnSocketFolders } from "./helper-templates.js";
+import { forVerification, serviceCopyTemplate, withOwnSocketFolders } from "./helper-templates.js";
 import { describeSnapshot } from "./snapshots.js";
 import type { Download } from "./transfers.js";
 
@@ -31,30 +31,30 @@ export function commandsOf(
   return { ...backupPolicyOf(service.frame.Labels, source), service };
 }
 
-export interface StandInCommand {
+export interface CopyCommand {
   readonly kind: "check" | "load";
   readonly key: string;
   readonly line: string;
 }
 
 /** One start of a copy of a service. */
-export interface StandIn {
+export interface CopyPlan {
   readonly service: Service;
   readonly template: TaskSpec;
-  readonly commands: [StandInCommand, ...StandInCommand[]];
+  readonly commands: [CopyCommand, ...CopyCommand[]];
 }
 
 /**
  * All dumps are loaded before the first check, which may read any volume of its service.
  * @throws FailedPreconditionError
  */
-export function planStandIns(
+export function planServiceCopies(
   view: StoreView,
   nodeId: NodeId,
   copies: readonly Download[],
   purpose: "beside" | "restore" | "verify",
-): readonly StandIn[] {
-  const loads: (StandInCommand & { readonly service: Service })[] = [];
+): readonly CopyPlan[] {
+  const loads: (CopyCommand & { readonly service: Service })[] = [];
   const checks: typeof loads = [];
   for (const { key, snapshot } of copies) {
     const { check, load, service } = commandsOf(view, key, nodeId) ?? {};
@@ -68,7 +68,7 @@ export function planStandIns(
     loads.push({ kind: "load", key, line: load, service });
   }
   const all = [...loads, ...checks];
-  const standIns: StandIn[] = [];
+  const standIns: CopyPlan[] = [];
   for (const { service, ...command } of all) {
     // A check can join the last copy that loads, or any after it.
     const lastLoad = standIns.findLastIndex(({ commands }) => commands[0].kind === "load");
@@ -83,7 +83,7 @@ export function planStandIns(
       const hasCommand = all.some((one) => one.key === key && one.service.id === service.id);
       return source === undefined || name === "" ? [] : { source, name, hasCommand };
     });
-    const copy = standInTemplate(templateOf(view, service), nodeId, mounted);
+    const copy = serviceCopyTemplate(templateOf(view, service), nodeId, mounted);
     const template = findDistributed(view, command.key) ? withOwnSocketFolders(copy) : copy;
     standIns.push({
       service,

@@ -10,6 +10,7 @@ import { logFrames } from "../../../shared/docker-api/stream-frame.js";
 import { ClusterError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
+import type { TaskContainer } from "../../own-services/core/helper-state.js";
 import type { Tunnels } from "./tunnels.js";
 
 /** The engine may end the output a moment before it knows the exit status. */
@@ -17,11 +18,6 @@ const EXIT_POLLS = 100;
 const EXIT_POLL_MS = 100;
 /** The end of the error output says why a command failed. */
 const ERRORS_LENGTH_MAX = 4_096;
-
-export interface TaskContainer {
-  readonly nodeId: NodeId;
-  readonly containerId: string;
-}
 
 export interface ExecRequest {
   readonly command: readonly string[];

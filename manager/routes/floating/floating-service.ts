@@ -13,10 +13,10 @@ import {
   type RouterSettings,
   routerSettings,
 } from "../../../shared/model/settings/table/router.js";
+import { planOwnService } from "../../own-services/own-service.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { routerService } from "../core/claimed-routes.js";
-import { planOwnService } from "../own-service.js";
 import { floatingConstraints, floatingService } from "./core/floating-groups.js";
 
 const CONFIG = `--use-file=${KEEPALIVED_FOLDER}/${KEEPALIVED_CONFIG}`;

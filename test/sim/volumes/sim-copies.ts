@@ -2,13 +2,13 @@
 import type { StorageJob } from "../../../manager/backups/backup-storage.js";
 import { restoredCopyName } from "../../../manager/backups/core/restored-copy.js";
 import type { Member, Restored } from "../../../manager/backups/core/transfers.js";
+import type { Work } from "../../../manager/backups/job-context.js";
 import {
   allHelpers,
   createHelper,
   removeHelpers,
   untilRunning,
-} from "../../../manager/backups/helper-services.js";
-import type { Work } from "../../../manager/backups/work.js";
+} from "../../../manager/backups/operation-helpers.js";
 import { policyOf } from "../../../manager/volumes/core/read-volumes.js";
 import type { Archive } from "../../../shared/records/backups.js";
 import type { Term } from "../cluster/sim-manager.js";
@@ -30,7 +30,6 @@ export async function startCopy(
   const template = {
     ContainerSpec: { Image: "server" },
     Placement: { Constraints: [`node.id==${job.nodeId}`] },
-    RestartPolicy: { Condition: "none" as const },
   };
   const { service } = policyOf(term.store.committed, key) ?? {};
   const name = purpose === "keep" && service && { name: restoredCopyName(service) };

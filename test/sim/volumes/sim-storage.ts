@@ -14,7 +14,7 @@ import type {
   Overwrite,
   Restored,
 } from "../../../manager/backups/core/transfers.js";
-import { allHelpers } from "../../../manager/backups/helper-services.js";
+import { allHelpers } from "../../../manager/backups/operation-helpers.js";
 import { putRepository, readRepository } from "../../../manager/backups/repository.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { newId } from "../../../shared/model/ids.js";

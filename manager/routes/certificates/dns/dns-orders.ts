@@ -4,13 +4,14 @@
  */
 import { createServerRequest } from "../../../../shared/certificate-request.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
-import { newId, type NodeId, type ServiceId } from "../../../../shared/model/ids.js";
+import { newId, type ServiceId } from "../../../../shared/model/ids.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
+import type { TaskContainer } from "../../../own-services/core/helper-state.js";
+import { createHelperService, removeHelperService } from "../../../own-services/helper-service.js";
 import { privateText } from "../../../records/private-text.js";
 import { createRecord, removeRecord } from "../../../records/write-records.js";
 import type { Transaction } from "../../../store/store-access.js";
-import { planOwnService } from "../../own-service.js";
 import type { AcmeFailure } from "../acme-program.js";
 import type { KeyPair } from "../key-pair.js";
 import { acmeState } from "../name-state.js";
@@ -36,7 +37,7 @@ export interface DnsOrdersOptions extends OrderOptions {
   readonly random: Random;
   /** @returns the command's output @throws ClusterError, also after `LEGO_COMMAND_LIMIT_MS` */
   readonly runInTask: (
-    container: { readonly nodeId: NodeId; readonly containerId: string },
+    container: TaskContainer,
     command: TaskCommand,
     signal: AbortSignal,
   ) => Promise<string>;
@@ -73,9 +74,7 @@ export class DnsOrders {
         };
       const variables = readDnsCredentials(tx.view, acmeDnsCredentials);
       if (typeof variables === "string") return { kind: "refused", problem: variables };
-      const spec = legoService({ host, id, image }, tx.view.nodes());
-      const creation = planOwnService(tx.view, undefined, spec, { atMs: tx.atMs, newId: id });
-      if (creation) tx.apply(creation);
+      createHelperService(tx, id, legoService({ host, id, image }, tx.view.nodes()));
       const facts = { serviceId: id, directory, account: account.uid, settings, csrPem };
       createRecord(tx, { kind: "dns-order", key: host, facts, privateText: keyPem });
       return undefined;
@@ -104,7 +103,7 @@ export class DnsOrders {
 
     const read = readDnsCredentials(store.committed, acme.settings.acmeDnsCredentials);
     const variables = typeof read === "string" || isOutdated(order, state) ? undefined : read;
-    const report = await runInTask(plan, { command: REPORT_COMMAND }, signal);
+    const report = await runInTask(plan.container, { command: REPORT_COMMAND }, signal);
     const [, progress, text = ""] = /^(\w+)\n(.*)/s.exec(report) ?? [];
     if (progress === "issued") {
       const pem = text + privateText(order);
@@ -117,7 +116,11 @@ export class DnsOrders {
         return;
       }
       const script = Buffer.from(legoScript(order, state, acme.settings, variables));
-      await runInTask(plan, { command: submitCommand(script.length), input: [script] }, signal);
+      await runInTask(
+        plan.container,
+        { command: submitCommand(script.length), input: [script] },
+        signal,
+      );
     }
   }
 
@@ -139,7 +142,6 @@ export class DnsOrders {
 }
 
 function remove(tx: Transaction, { facts, key }: Order): void {
-  const serviceId = facts.serviceId as ServiceId;
-  if (tx.view.service(serviceId) !== undefined) tx.apply({ kind: "remove-service", serviceId });
+  removeHelperService(tx, facts.serviceId as ServiceId);
   removeRecord(tx, "dns-order", key);
 }

@@ -1,5 +1,5 @@
 /** What distinguishes a cluster from one in which everything runs and nothing is left over. */
-import { allHelpers } from "../../../../manager/backups/helper-services.js";
+import { allHelpers } from "../../../../manager/backups/operation-helpers.js";
 import { describeAbsence } from "../../../../manager/orchestration/orchestrator/core/volume-node.js";
 import { allOperations, allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";

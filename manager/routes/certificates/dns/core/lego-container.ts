@@ -63,7 +63,6 @@ export function legoService(
       },
       Networks: [{ Target: "host" }],
       Placement: { Constraints: hasManager ? ["node.role==manager"] : [] },
-      RestartPolicy: { Condition: "none" },
     },
   };
 }

@@ -1,9 +1,8 @@
 /** When an order with lego may begin, and what the leader does about an open one. */
 import { HOUR_MS, MINUTE_MS } from "../../../../../shared/core/time.js";
-import type { NodeId, ServiceId } from "../../../../../shared/model/ids.js";
-import { isTerminal } from "../../../../../shared/model/task-state.js";
+import type { ServiceId } from "../../../../../shared/model/ids.js";
 import type { StoredRecord } from "../../../../../shared/records/record.js";
-import { isOnDownNode } from "../../../../orchestration/orchestrator/core/node-eligibility.js";
+import { helperState, type TaskContainer } from "../../../../own-services/core/helper-state.js";
 import { findRecord, listRecords } from "../../../../records/core/read-records.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { NameState } from "../../core/attempts.js";
@@ -42,7 +41,7 @@ export type OrderPlan =
   | { readonly kind: "wait" }
   | { readonly kind: "discard" }
   | { readonly kind: "fail"; readonly problem: string }
-  | { readonly kind: "ask"; readonly nodeId: NodeId; readonly containerId: string };
+  | { readonly kind: "ask"; readonly container: TaskContainer };
 
 /** A container that runs is asked even if the order is outdated: only lego can remove its TXT record. */
 export function planOrder(
@@ -52,19 +51,22 @@ export function planOrder(
   nowMs: number,
 ): OrderPlan {
   const fail = (problem: string): OrderPlan => ({ kind: "fail", problem });
-  const serviceId = order.facts.serviceId as ServiceId;
   const ageMs = Math.abs(nowMs - order.createdAtMs);
-  if (view.service(serviceId) === undefined) return fail("the service with lego was removed");
-  const tasks = view.tasksOfService(serviceId);
-  if (tasks.some((task) => isOnDownNode(view, task))) return fail("the node with lego is down");
-  const ended = tasks.find(({ status }) => isTerminal(status.state))?.status;
-  if (ended) return fail(`the task with lego has ended: ${ended.error ?? ended.message}`);
-  const { nodeId, status } = tasks[0] ?? {};
-  if (status?.state === "running" && status.container && nodeId !== undefined)
-    return ageMs < RUN_LIMIT_MS
-      ? { kind: "ask", nodeId, containerId: status.container.containerId }
-      : fail("lego did not finish within two hours");
-  if (isOutdated(order, state)) return { kind: "discard" };
-  if (ageMs < START_LIMIT_MS) return { kind: "wait" };
-  return fail(`lego did not start: ${status?.error ?? status?.message ?? "it has no task"}`);
+  const helper = helperState(view, order.facts.serviceId as ServiceId);
+  const reason = helper.status?.error ?? helper.status?.message ?? "it has no task";
+  switch (helper.kind) {
+    case "removed":
+      return fail("the service with lego was removed");
+    case "node-down":
+      return fail("the node with lego is down");
+    case "ended":
+      return fail(`the task with lego has ended: ${reason}`);
+    case "running":
+      if (ageMs >= RUN_LIMIT_MS) return fail("lego did not finish within two hours");
+      return { kind: "ask", container: helper.container };
+    case "starting":
+      if (isOutdated(order, state)) return { kind: "discard" };
+      if (ageMs < START_LIMIT_MS) return { kind: "wait" };
+      return fail(`lego did not start: ${reason}`);
+  }
 }

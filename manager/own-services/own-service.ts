@@ -1,4 +1,4 @@
-/** The change that gives a service of the cluster itself the spec that its settings define. */
+/** Plans the changes of the services that Skep runs for itself. Their specs do not pass the checks of the API. */
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../shared/model/ids.js";
@@ -8,36 +8,42 @@ import { nextRevision } from "../orchestration/orchestrator/core/updater/restore
 import type { Change } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
 
-/** @returns undefined if nothing has to change, or a user's service has the name */
+/**
+ * Creates or updates a service that runs for as long as its settings ask for it, such as the router.
+ * @returns undefined if nothing has to change, or a user's service has the name
+ */
 export function planOwnService(
   view: StoreView,
   present: Service | undefined,
   spec: ServiceSpec,
   { atMs, newId }: { readonly newId: ServiceId; readonly atMs: number },
 ): Change | undefined {
-  const { TaskTemplate: template, ...frame } = completeServiceSpec(spec);
-  const stored = { createdAtMs: atMs, template, hash: revisionHash(template) };
   if (present === undefined) {
-    if (view.serviceByName(spec.Name ?? "") !== undefined) return undefined;
-    const service = {
-      id: newId,
-      version: 0,
-      createdAtMs: atMs,
-      updatedAtMs: atMs,
-      frame,
-      revision: 1,
-    };
-    return {
-      kind: "create-service",
-      service,
-      revision: { ...stored, serviceId: newId, number: 1 },
-    };
+    const isNameTaken = view.serviceByName(spec.Name ?? "") !== undefined;
+    return isNameTaken ? undefined : planOwnServiceCreation(newId, spec, atMs);
   }
+  const { TaskTemplate: template, ...frame } = completeServiceSpec(spec);
   const { id: serviceId } = present;
   const number = nextRevision(view, serviceId, present.revision);
-  const newRevision = { ...stored, serviceId, number };
+  const newRevision = {
+    serviceId,
+    number,
+    createdAtMs: atMs,
+    template,
+    hash: revisionHash(template),
+  };
   if (compareRevisions(view.revision(serviceId, present.revision), newRevision) === "none")
     return undefined;
   const previous = { frame: present.frame, revision: present.revision };
   return { kind: "update-service", serviceId, frame, revision: number, newRevision, previous };
+}
+
+export function planOwnServiceCreation(id: ServiceId, spec: ServiceSpec, atMs: number): Change {
+  const { TaskTemplate: template, ...frame } = completeServiceSpec(spec);
+  const hash = revisionHash(template);
+  return {
+    kind: "create-service",
+    service: { id, version: 0, createdAtMs: atMs, updatedAtMs: atMs, frame, revision: 1 },
+    revision: { serviceId: id, number: 1, createdAtMs: atMs, template, hash },
+  };
 }

@@ -1,36 +1,28 @@
-/** Commands in the containers of helpers and tasks, and what their failures say. */
-import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
-import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { maskVariables } from "../../shared/model/mask-variables.js";
-import { printable } from "../../shared/printable-text.js";
-import { containerValuesToMask } from "../../shared/secrets-to-mask.js";
-import {
-  execInTask,
-  type ExecOptions,
-  type ExecRequest,
-  type ExecResult,
-  type TaskContainer,
-} from "../node-access/tunnels/task-exec.js";
-import type { Work } from "./work.js";
+/** Runs commands in the containers of tasks, and turns a failure into an error that quotes no credentials. */
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { maskVariables } from "../../../shared/model/mask-variables.js";
+import { printable } from "../../../shared/printable-text.js";
+import type { TaskContainer } from "../../own-services/core/helper-state.js";
+import { execInTask, type ExecOptions, type ExecRequest, type ExecResult } from "./task-exec.js";
 
-/** A list of some 50,000 snapshots. */
+/** The longest output is restic's list of snapshots, and this has room for some 50,000 of them. */
 const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
 const CAUSE_LENGTH_MAX = 400;
-/** More than is shown, so that a password at the start of the cause is still whole when it is masked. */
+/** More is masked than is shown, so that a password at the start of the cause is still whole when it is masked. */
 const MASKED_LENGTH_MAX = 4_096;
 
-export interface HelperCommand extends ExecRequest {
-  /** What messages call it. */
+export interface ContainerCommand extends ExecRequest {
+  /** The name of the command in messages, such as `the dump`. */
   readonly title: string;
-  /** These are removed from its error output, which viewers and chats get. */
+  /** These values are masked in the error output, which viewers and chats can read. */
   readonly credentials?: readonly string[];
-  /** From `valuesToMask`, for a command in the task of a user. No failure quotes their values. */
+  /** The variables and secrets of a user's task, as `NAME=VALUE`. No error quotes their values. */
   readonly variables?: readonly string[];
-  /** `run` reports this line as soon as it arrives, and leaves it out of the output. */
+  /** `runCommand` reports this line as soon as it arrives, and leaves it out of the output. */
   readonly awaitedLine?: AwaitedLine;
 }
 
-/** A line by which a command says how far it is. */
+/** A line of output by which a command reports its progress. */
 export class AwaitedLine {
   /** It stays pending if the command prints no such line. */
   readonly found: Promise<string>;
@@ -66,13 +58,13 @@ export class CommandFailedError extends FailedPreconditionError {
     this.#hasCause = errors.trim() !== "";
   }
 
-  addOutput(output: string, command: HelperCommand): void {
+  addOutput(output: string, command: ContainerCommand): void {
     this.output = output;
     if (!this.#hasCause) this.message += causeOf(masked(output.slice(-MASKED_LENGTH_MAX), command));
   }
 }
 
-function masked(output: string, { credentials = [], variables }: HelperCommand): string {
+function masked(output: string, { credentials = [], variables }: ContainerCommand): string {
   const text = credentials.reduce((rest, credential) => rest.replaceAll(credential, "***"), output);
   return variables === undefined ? text : maskVariables(text, variables);
 }
@@ -83,11 +75,14 @@ function causeOf(errors: string): string {
   return `: ${text.length > CAUSE_LENGTH_MAX ? `…${text.slice(-CAUSE_LENGTH_MAX)}` : text}`;
 }
 
-/** The command's output. @throws CommandFailedError after the output, unless its status is 0 */
-export async function* stream(
+/**
+ * Yields the command's output as it arrives.
+ * @throws CommandFailedError after the output, unless the exit status is 0
+ */
+export async function* streamCommand(
   options: ExecOptions,
   container: TaskContainer,
-  command: HelperCommand,
+  command: ContainerCommand,
 ): AsyncGenerator<Uint8Array, void> {
   const result: ExecResult = { errors: "" };
   const errors = (): string => masked(result.errors, command);
@@ -95,7 +90,7 @@ export async function* stream(
     yield* execInTask(options, container, command, result);
   } catch (cause) {
     if (!options.signal.aborted || result.errors === "") throw cause;
-    // A command that runs out of time has often said what it waits for.
+    // A command that runs out of time has often printed what it is waiting for.
     throw new FailedPreconditionError((cause as Error).message + causeOf(errors()), { cause });
   }
   if (result.exitCode !== 0)
@@ -103,10 +98,10 @@ export async function* stream(
 }
 
 /** @returns the end of the command's output @throws CommandFailedError */
-export async function run(
+export async function runCommand(
   options: ExecOptions,
   container: TaskContainer,
-  command: HelperCommand,
+  command: ContainerCommand,
 ): Promise<string> {
   const { awaitedLine } = command;
   const chunks: Uint8Array[] = [];
@@ -116,7 +111,7 @@ export async function run(
   };
   let bytes = 0;
   try {
-    for await (const chunk of stream(options, container, command)) {
+    for await (const chunk of streamCommand(options, container, command)) {
       awaitedLine?.read(chunk);
       bytes += chunk.length;
       chunks.push(chunk);
@@ -127,13 +122,4 @@ export async function run(
     throw error;
   }
   return output();
-}
-
-/** The secrets and variables of a user's task, and the passwords in a command that runs there. */
-export function valuesToMask(
-  { store }: { readonly store: Pick<Work["store"], "committed"> },
-  { ContainerSpec }: TaskSpec,
-  command: string,
-): string[] {
-  return containerValuesToMask(store.committed, ContainerSpec, [command]);
 }
