@@ -1,6 +1,6 @@
 /**
- * The newest notifications. Every manager derives them from its events, so a new leader has those that
- * the former one did not deliver, without a queue in the replicated state.
+ * The newest notifications. Every manager derives them from its events, so a new leader has those
+ * that the former one did not deliver, without a queue in the replicated state.
  */
 import type { ServiceId } from "../../shared/model/ids.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
@@ -12,7 +12,9 @@ import { type Notification, notificationOf } from "./core/notification.js";
 import { CHECK_PERIOD_MS, CHECKED_FOR_MS, stalledDeployment } from "./core/stalled-deployment.js";
 import { PrimaryAlarms } from "./primary-alarms.js";
 
-/** The limit of this log, and of the queue of each webhook. It also limits the size of a request. */
+/**
+ * The limit of this log, and of the queue of each webhook. It also limits the size of a request.
+ */
 export const NOTIFICATIONS_MAX = 1_000;
 
 export type LoggedNotification = Notification & Required<Cursor>;
@@ -20,11 +22,11 @@ export type LoggedNotification = Notification & Required<Cursor>;
 export class NotificationLog {
   readonly #store: StoreReader;
   readonly #clock: Clock;
-  /** By id, oldest first. */
+  /** The notifications by their ids, oldest first. */
   readonly #entries = new Map<string, LoggedNotification>();
   readonly #checks = new Map<ServiceId, Timer>();
   readonly #primaries: PrimaryAlarms;
-  /** Set while this manager leads. */
+  /** The notifier sets this callback while this manager leads. */
   onAdded: ((entry: LoggedNotification) => void) | undefined;
 
   constructor(events: EventSource, store: StoreReader, clock: Clock) {
@@ -41,8 +43,9 @@ export class NotificationLog {
   }
 
   /**
-   * The id decides where this manager has it: the sequence numbers of managers differ for what they
-   * learn from a timer or a snapshot.
+   * The notifications that follow the cursor. If this manager has the cursor's id, the id takes
+   * precedence over the sequence number, because managers assign different sequence numbers to
+   * notifications that come from a timer or a snapshot.
    */
   after(cursor: Cursor): LoggedNotification[] {
     const entries = [...this.#entries.values()];

@@ -13,12 +13,12 @@ interface RunningSender {
   readonly ended: Promise<void>;
 }
 
-/** Unlike the other loops it outlives a term, because followers keep the log, too. */
+/** Unlike the other loops, the notifier outlives a term, because followers keep the log, too. */
 export class Notifier implements LeaderLoop {
   readonly name = "notifier";
   readonly #options: SenderOptions;
   readonly #log: NotificationLog;
-  /** By the `uid` of the webhook. */
+  /** The senders, by the `uid` of their webhook. */
   readonly #running = new Map<string, RunningSender>();
 
   constructor(events: EventSource, options: SenderOptions) {

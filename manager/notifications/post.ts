@@ -8,7 +8,7 @@ import type { StoredRecord } from "../../shared/records/record.js";
 import { privateText } from "../records/private-text.js";
 import { type Outcome, outcomeOf } from "./core/delivery.js";
 
-/** It is shorter than the time for which a follower waits for the leader's result of a test. */
+/** This is shorter than a follower waits for the leader's result of a webhook's test. */
 const TIMEOUT_MS = 10 * SECOND_MS;
 
 const PROBLEMS: Readonly<Record<string, string>> = {
@@ -58,7 +58,7 @@ function openRequest(
   return (url.protocol === "https:" ? https : http).request(url, options);
 }
 
-/** @param outcomesByBody these take precedence over the status */
+/** @param outcomesByBody the outcomes of known response bodies, which override the status */
 function waitForOutcome(
   request: http.ClientRequest,
   clock: Clock,

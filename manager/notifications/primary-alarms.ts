@@ -44,21 +44,20 @@ export class PrimaryAlarms {
     if (type === "node" && attributes["state.new"] !== undefined)
       return view
         .tasksOfNode(id as NodeId)
-        .flatMap((task) => (task.status.role ? task.serviceId : []));
+        .filter((task) => task.status.role !== undefined)
+        .map((task) => task.serviceId);
     const task = type === "task" ? view.task(id as TaskId) : undefined;
     return task === undefined ? [] : [task.serviceId];
   }
 
   #report(id: ServiceId, sinceMs: number): void {
     const problem = this.#problem(id);
-    if (problem === undefined) this.#timers.delete(id);
-    else
-      this.#notify(
-        notification({ event: "primary.failed", ...problem, atMs: this.#clock.wallMs() }, [
-          id,
-          sinceMs,
-        ]),
-      );
+    if (problem === undefined) {
+      this.#timers.delete(id);
+      return;
+    }
+    const atMs = this.#clock.wallMs();
+    this.#notify(notification({ event: "primary.failed", ...problem, atMs }, [id, sinceMs]));
   }
 
   #problem(id: ServiceId): Pick<Notification, "message" | "name"> | undefined {

@@ -55,9 +55,9 @@ export class WebhookSender {
     const { clock, logger } = this.#options;
     const { result } = this.#webhook.facts;
     if (result?.State === "retrying" && this.#queue.length === 0) {
-      const Message = `${result.Message}; the next leader did not have the notifications`;
+      const message = `${result.Message}; the next leader did not have the notifications`;
       this.#count("webhookFailures", 1);
-      await this.#record({ result: { ...result, State: "failed", Message } }, signal);
+      await this.#record({ result: { ...result, State: "failed", Message: message } }, signal);
     }
     let sentAtMs: number[] = [];
     while (!signal.aborted) {
@@ -89,23 +89,24 @@ export class WebhookSender {
     const { clock, logger, random, store } = this.#options;
     const body = payload(this.#webhook, store.committed.cluster()?.id ?? "", batch);
     const { id, sequence } = batch.at(-1) as LoggedNotification;
-    let [attempts, retryAfterMs] = [0, 0];
+    let attempts = 0;
+    let retryAfterMs = 0;
     const attempt = async (): Promise<void> => {
       attempts++;
       const outcome = await post(this.#webhook, body, clock, signal);
       signal.throwIfAborted();
-      const State = stateAfter(outcome, attempts);
+      const state = stateAfter(outcome, attempts);
       const result = {
         At: new Date(clock.wallMs()).toISOString(),
-        State,
+        State: state,
         Message: outcome.message,
       };
-      if (State !== "delivered") {
+      if (state !== "delivered") {
         this.#count("webhookFailures", 1);
-        logger.warn({ problem: outcome.message, attempts, state: State }, "a webhook failed");
+        logger.warn({ problem: outcome.message, attempts, state }, "a webhook failed");
       }
-      if (State === "failed") this.#count("webhookDrops", batch.length);
-      if (State !== "retrying") return this.#record({ result, cursor: { id, sequence } }, signal);
+      if (state === "failed") this.#count("webhookDrops", batch.length);
+      if (state !== "retrying") return this.#record({ result, cursor: { id, sequence } }, signal);
       await this.#record({ result }, signal);
       retryAfterMs = outcome.retryAfterMs ?? 0;
       throw new UnavailableError(outcome.message);
@@ -118,7 +119,10 @@ export class WebhookSender {
     await retry(attempt, { ...RETRY, clock, random, onFailure, wait }, signal);
   }
 
-  /** A failure does not stop the notifications. The next leader may then repeat some of them. */
+  /**
+   * Stores the progress. If that write fails, sending goes on, and the next leader may repeat some
+   * notifications.
+   */
   async #record(progress: ChangedFacts<"webhook">, signal: AbortSignal): Promise<void> {
     const { logger, store } = this.#options;
     const written = store.update((tx) => updateRecord(tx, this.#webhook, progress));

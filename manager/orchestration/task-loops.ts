@@ -1,10 +1,10 @@
 /**
- * The loops that turn services into placed tasks, for one term: orchestrator, allocator and scheduler.
- * The volume keeper stores the records by which they are placed.
+ * The loops that turn services into placed tasks, for one term: orchestrator, allocator and
+ * scheduler. The volume keeper stores the records by which they are placed.
  *
  * Usually each waits for the commit of the one before it. For the tasks of lost nodes they run back
- * to back on the speculative head, so that their commands share one round through the log. The loops
- * repeat whatever fails or is left out here.
+ * to back on the speculative head, so that their commands share one round through the log. The
+ * loops repeat whatever fails or is left out here.
  */
 import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
@@ -45,7 +45,10 @@ export class TaskLoops {
     return [this.orchestrator, this.#allocator, this.scheduler, this.#volumes];
   }
 
-  /** Proposes all commands before it returns. @param nodeIds down on the head, not committed yet */
+  /**
+   * Replaces the tasks of lost nodes, and proposes all commands before it returns.
+   * @param nodeIds nodes that are down on the speculative head, which is not committed yet
+   */
   replaceTasksOf(nodeIds: readonly NodeId[]): void {
     if (nodeIds.length > NODES_MAX) return;
     const lost = nodeIds.flatMap((id) => this.#options.store.committed.tasksOfNode(id));

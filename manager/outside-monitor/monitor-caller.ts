@@ -1,4 +1,6 @@
-/** The leader's loop that calls the outside monitor every minute, unless a critical problem is open. */
+/**
+ * The leader's loop that calls the outside monitor every minute, unless a critical problem is open.
+ */
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { MONITOR_KEY } from "../../shared/records/monitor.js";
@@ -32,7 +34,9 @@ export class MonitorCaller implements LeaderLoop {
   readonly name = "outside monitor";
   readonly #options: MonitorCallerOptions;
   readonly #loop: ControlLoop<typeof MONITOR_KEY>;
-  /** Another URL has another `uid`, and is called at once. */
+  /**
+   * When the monitor with this `uid` is due. A new URL gets a new `uid`, so it is called at once.
+   */
   #nextCall: { readonly uid: string; readonly dueMs: number } | undefined;
 
   constructor(options: MonitorCallerOptions) {
@@ -91,8 +95,8 @@ export class MonitorCaller implements LeaderLoop {
     const outcome = await ping(monitor, clock, signal);
     if (signal.aborted) return;
     this.#nextCall = { uid: monitor.uid, dueMs: beganMs + intervalAfterMs(outcome) };
-    const State = outcome.kind === "delivered" ? "delivered" : "failed";
-    await this.#record(monitor, { State, Message: outcome.message });
+    const state = outcome.kind === "delivered" ? "delivered" : "failed";
+    await this.#record(monitor, { State: state, Message: outcome.message });
   }
 
   async #record(monitor: Monitor, result: CallResult): Promise<void> {

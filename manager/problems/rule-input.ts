@@ -7,7 +7,7 @@ import type { RuleInput } from "./core/finding.js";
 import { readCertificates } from "./read-certificates.js";
 
 export interface ManagerStatuses {
-  /** Undefined for a worker. */
+  /** Returns undefined for a worker. */
   managerStatus(nodeId: NodeId): ManagerReachability | undefined;
 }
 

@@ -1,4 +1,6 @@
-/** Reads the secret and the config that a route names, and checks what the grammar of routes cannot. */
+/**
+ * Reads the secret and the config that a route names, and checks what the grammar of routes cannot.
+ */
 import { domainToASCII, domainToUnicode } from "node:url";
 
 import { KIB } from "../../shared/core/bytes.js";
@@ -9,7 +11,7 @@ import type { Config, Secret } from "../../shared/model/secret.js";
 import type { StoreView } from "../store/core/view.js";
 import { parseAccounts } from "./core/accounts.js";
 
-/** Each route has its own copy in the table. */
+/** The files are small, because each route has its own copy of them in the route table. */
 const FILE_BYTES_MAX = 16 * KIB;
 
 /** @throws InvalidArgumentError */
@@ -25,7 +27,7 @@ export function readRouteFiles(
   };
 }
 
-/** Caddy refuses a whole configuration for one such name. */
+/** Caddy refuses its whole configuration if one host name is invalid Punycode. */
 export function isInvalidPunycode({ host }: Route): boolean {
   const labels = host.split(".").filter((label) => label.startsWith("xn--"));
   return labels.some(

@@ -15,12 +15,17 @@ export function switchRoutes(
   storeOwners(tx, stack, [...new Map([...chosenOwners(tx.view, stack), ...chosen])]);
 }
 
-/** After a failed deployment, two services still have the route, and the same one goes on serving it. */
+/**
+ * Forgets the owners of routes that only one service has. After a failed deployment, two services
+ * still have a route, and the same service goes on serving it.
+ */
 export function forgetFinishedMoves(tx: RecordWriter, stack: string): void {
   if (findRecord(tx.view, "route-owners", stack) === undefined) return;
+  const contested = claimedRoutes(tx.view).filter(({ owner }) => owner !== undefined);
+  const services = tx.view.services().filter((service) => stackOf(service) === stack);
   const shared = new Set([
-    ...claimedRoutes(tx.view).flatMap(({ address, owner }) => (owner ? address : [])),
-    ...tx.view.services().flatMap((one) => (stackOf(one) === stack ? returningRoutes(one) : [])),
+    ...contested.map(({ address }) => address),
+    ...services.flatMap(returningRoutes),
   ]);
   storeOwners(
     tx,
@@ -29,7 +34,10 @@ export function forgetFinishedMoves(tx: RecordWriter, stack: string): void {
   );
 }
 
-/** The rollback of an unfinished update, or an abort of its canaries, gives the service these addresses. */
+/**
+ * The rollback of an unfinished update, or an abort of its canaries, gives the service these
+ * addresses.
+ */
 function returningRoutes({ previous, revision, update }: Service): string[] {
   // An update has no state until the orchestrator has begun it.
   const isUnfinished = update

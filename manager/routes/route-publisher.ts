@@ -1,6 +1,6 @@
 /**
- * Sends the route table to the nodes that have a task of the router, during one term, and keeps their
- * reports. No other node gets it, because it has the keys of the certificates.
+ * Sends the route table to the nodes that have a task of the router, during one term, and keeps
+ * their reports. No other node gets it, because it has the keys of the certificates.
  */
 import { MIB } from "../../shared/core/bytes.js";
 import type { NodeId } from "../../shared/model/ids.js";
@@ -27,16 +27,18 @@ import { RecentTraffic } from "./traffic/recent-traffic.js";
 const BATCH_DELAY_MS = 50;
 /** Each table costs a reload, so a new route waits this long for its local certificate. */
 const CERTIFICATE_WAIT_MS = 1_000;
-/** Below the limit of a message. */
+/** The table must stay below the size limit of a message. */
 const TABLE_BYTES_MAX = 24 * MIB;
 
 /** What only the leader knows of the routers. */
 export interface RouterObservations {
-  /** Those of the current table. */
+  /** The routes of the current table. */
   readonly routes: readonly ServedRoute[];
   readonly traffic: RecentTraffic;
   reportOf(nodeId: NodeId): RouterReport | undefined;
-  /** The sequence number of the first table that has the route as it is now; `Infinity` if none has. */
+  /**
+   * The sequence number of the first table that has the route as it is now; `Infinity` if none has.
+   */
   publishedAt(address: string): number;
 }
 
@@ -69,8 +71,10 @@ export class RoutePublisher implements RouterObservations {
       const router = routerService(options.store.committed);
       if (events.some(changesTable)) this.#isOutdated = true;
       if (router === undefined) return;
-      this.#isOutdated ||= events.some((one) => changesFormerPorts(options.store.committed, one));
-      this.#isOutdated ||= events.some((one) => changesMembers(options.store.committed, one));
+      this.#isOutdated ||= events.some((event) =>
+        changesFormerPorts(options.store.committed, event),
+      );
+      this.#isOutdated ||= events.some((event) => changesMembers(options.store.committed, event));
       this.#isOutdated ||= changesWithdrawals(options.store.committed, events);
       const isOfRouter = ({ after, type }: StoreEvent): boolean =>
         type === "task" && after?.serviceId === router.id;
@@ -134,7 +138,8 @@ export class RoutePublisher implements RouterObservations {
 
   #hasRouter(nodeId: NodeId): boolean {
     const view = this.#options.store.committed;
-    const [node, router] = [view.node(nodeId), routerService(view)];
+    const node = view.node(nodeId);
+    const router = routerService(view);
     if (node === undefined || router === undefined || !canRunRouter(node)) return false;
     return view
       .tasksOfNode(nodeId)
@@ -164,7 +169,8 @@ export class RoutePublisher implements RouterObservations {
     const former = this.#published;
     this.#published = new Map(
       table.routes.map((route) => {
-        const [address, json] = [routeAddress(route), JSON.stringify(route)];
+        const address = routeAddress(route);
+        const json = JSON.stringify(route);
         const known = former.get(address);
         return [address, known?.json === json ? known : { json, sequence }];
       }),

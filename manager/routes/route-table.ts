@@ -28,11 +28,13 @@ export function routeTable(
   const certificates = new Map<string, ServedCertificate>();
   const claimed = claimedRoutes(view);
   const services = new Set(claimed.map(({ service }) => service));
-  const former = new Map([...services].map((one) => [one.id, formerPorts(view, one)]));
+  const former = new Map([...services].map((service) => [service.id, formerPorts(view, service)]));
   const maintenances = maintenancesByRoute(view);
   const shown = new Set<MaintenanceRecord>();
-  const routes = claimed.flatMap(({ owner, route, service }): ServedRoute[] => {
-    if (owner !== undefined || isInvalidPunycode(route)) return [];
+  const servable = claimed.filter(
+    ({ owner, route }) => owner === undefined && !isInvalidPunycode(route),
+  );
+  const routes = servable.map(({ route, service }): ServedRoute => {
     const { host, path, target, tls } = route;
     const { chainPem = "", id, keyPem = "" } = available.of(route).served ?? {};
     if (id !== undefined) certificates.set(id, { id, chainPem, keyPem });
@@ -50,27 +52,28 @@ export function routeTable(
       ...(maintenance && { maintenanceId: maintenance.uid }),
     } as const;
     try {
-      return [{ ...served, target, ...readRouteFiles(view, route), ...canaryOf(service) }];
+      return { ...served, target, ...readRouteFiles(view, route), ...canaryOf(service) };
     } catch (cause) {
       if (!(cause instanceof InvalidArgumentError)) throw cause;
-      return [{ ...served, target: { kind: "closed" } }];
+      return { ...served, target: { kind: "closed" } };
     }
   });
   const withdrawn = withdrawnRouters(view);
+  const settings = routerSettings(view.cluster()?.spec);
   return {
     lacksLocalCertificate: claimed.some(
       ({ route }) => route.tls.kind === "local" && available.of(route).served === undefined,
     ),
     sequence: view.sequence,
-    hasAccessLog: routerSettings(view.cluster()?.spec).accessLog === "on",
+    hasAccessLog: settings.accessLog === "on",
     routes,
     certificates: [...certificates.values()],
     ...(shown.size > 0 && { maintenances: [...shown].map(servedMaintenance) }),
-    floating: floatingGroups(view, routerSettings(view.cluster()?.spec)),
+    floating: floatingGroups(view, settings),
     challengeSuffix: available.challengeSuffix,
     // The visitors of a single host have nowhere else to go.
-    drainDelayMs: view.nodes().length > 1 ? routerSettings(view.cluster()?.spec).drainDelay : 0,
-    trustedProxies: routerSettings(view.cluster()?.spec).trustedProxies,
+    drainDelayMs: view.nodes().length > 1 ? settings.drainDelay : 0,
+    trustedProxies: settings.trustedProxies,
     ...(withdrawn.length > 0 && { withdrawnRouters: withdrawn }),
   };
 }

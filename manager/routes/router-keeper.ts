@@ -1,4 +1,7 @@
-/** The leader's loop that keeps the services of the router and of floating addresses: from the first route to the last. */
+/**
+ * The leader's loop that maintains the services of the router and of the floating addresses. They
+ * exist as long as any service has a route.
+ */
 import { newId, type ServiceId } from "../../shared/model/ids.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/router.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -58,7 +61,9 @@ export class RouterKeeper implements LeaderLoop {
   }
 }
 
-/** The record keeps the default while the router is updated, has another image, or does not exist. */
+/**
+ * The record keeps the default while the router is updated, has another image, or does not exist.
+ */
 function storeDefaultImage(tx: Transaction, image: string): void {
   const { key, kind } = IMAGE_RECORD;
   if (tx.view.cluster()?.hasRouted !== true || !isReadableByManagers(tx.view, RECORDS_FORMAT))

@@ -1,4 +1,6 @@
-/** The service of the router as the cluster's settings define it, and the change that makes it so. */
+/**
+ * The service of the router as the cluster's settings define it, and the change that makes it so.
+ */
 import { SECOND_NS } from "../../shared/core/time.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../shared/model/ids.js";
@@ -16,21 +18,23 @@ import type { StoreView } from "../store/core/view.js";
 import { isMovingRoutes, routerService } from "./core/claimed-routes.js";
 import { routerImage } from "./core/router-image.js";
 
-/** @param newId for the service, if it is created @returns undefined if nothing has to change */
+/**
+ * @param newId the id of the service, if it is created
+ * @returns undefined if nothing has to change
+ */
 export function planRouter(view: StoreView, newId: ServiceId, atMs: number): Change | undefined {
   const present = routerService(view);
-  if (
-    !view.services().some(({ frame }) => routesOf(frame).length > 0) &&
-    !(present && isMovingRoutes(view))
-  )
-    return present && { kind: "remove-service", serviceId: present.id };
+  const hasRoutes = view.services().some(({ frame }) => routesOf(frame).length > 0);
+  const isNeeded = hasRoutes || (present !== undefined && isMovingRoutes(view));
+  if (!isNeeded) return present && { kind: "remove-service", serviceId: present.id };
   const spec = routerSpec(routerImage(view), routerSettings(view.cluster()?.spec));
   return planOwnService(view, present, spec, { newId, atMs });
 }
 
 /**
- * On the host's network, Caddy sees the addresses of clients and reaches tasks through the host's gateways.
- * Two of them can share the ports, so an update starts the new one first; one that fails pauses it.
+ * On the host's network, Caddy sees the addresses of clients and reaches tasks through the host's
+ * gateways. Two routers can share the ports, so an update starts the new router first. If that
+ * router fails, the update pauses.
  */
 function routerSpec(image: string, { constraints }: RouterSettings): ServiceSpec {
   return {

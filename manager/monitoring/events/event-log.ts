@@ -20,35 +20,42 @@ import { describeChange } from "./core/describe-change.js";
 import { leaderEvents } from "./core/object-events.js";
 import { accessEvent } from "./core/task-events.js";
 
-/** The failure of a host with a thousand tasks is some 4,000 events. Some 6 MB in all. */
+/**
+ * The failure of a host with a thousand tasks causes about 4,000 events. A full log takes about 6
+ * MB.
+ */
 export const EVENTS_KEPT = 10_000;
-/** Dropped at once, because removing from the front of a list moves all others. */
+/**
+ * Old events are dropped in batches, because removing from the front of a list moves all others.
+ */
 const DROPPED_AT_ONCE = 1_000;
 
 export interface EventListener {
-  /** All events of one command. */
+  /** Receives all events of one command. */
   onEvents(events: readonly ClusterEvent[]): void;
   /** This host is no manager any more, or is stopping. */
   onEnd(): void;
 }
 
-/** The part that the API uses. */
+/** The part of the event log that the API uses. */
 export interface EventSource {
   /** The newest events, oldest first. */
   past(): readonly ClusterEvent[];
-  /** @returns a function that ends it */
+  /** @returns a function that removes the listener */
   follow(listener: EventListener): () => void;
 }
 
 export interface AccessLog {
-  /** A user of this manager did something to the task's container. Other managers do not know it. */
+  /**
+   * A user of this manager did something to the task's container. Other managers do not know it.
+   */
   taskAccessed(task: Task, action: string, attributes: Attributes): void;
 }
 
 export interface EventLogOptions {
   readonly store: StoreReader & StoreWatcher;
   readonly clock: Clock;
-  /** Raft member id; undefined if it is not known. */
+  /** The leader's Raft member id, if it is known. */
   readonly leader?: string | undefined;
 }
 

@@ -1,28 +1,31 @@
 /** Backups and kept copies as metrics. Only the leader reports them. */
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { gauge, type Metric } from "../../../shared/metrics/core/metric.js";
+import { gauge, type Metric, type Sample } from "../../../shared/metrics/core/metric.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import type { BackupLog } from "../../../shared/records/backups.js";
 import type { StoreView } from "../../store/core/view.js";
 import { lastFailure } from "../../volume-operations/core/failures.js";
 import { isOverdue, policyInEffect } from "../../volume-operations/core/schedule.js";
-import { allVolumes, backupLogOf } from "../../volumes/core/read-volumes.js";
+import { allVolumes, backupLogOf, type OwnedPolicy } from "../../volumes/core/read-volumes.js";
 
 /** @param view undefined unless this manager leads: the metrics then have no samples */
 export function backupMetrics(view: StoreView | undefined, wallMs: number): readonly Metric[] {
   const all = view ? allVolumes(view) : [];
-  const volumes = [CLUSTER_BACKUP, ...all.map(({ key }) => key)].flatMap((key) => {
-    const owned = view && policyInEffect(view, key);
-    return owned
-      ? [{ labels: { volume: key }, policy: owned.policy, log: backupLogOf(view, key) }]
-      : [];
-  });
+  const volumes = view
+    ? backupSources(
+        view,
+        all.map(({ key }) => key),
+      )
+    : [];
+  const ages: Sample[] = [];
+  for (const { labels, log } of volumes)
+    if (log.lastGoodMs !== undefined)
+      ages.push({ labels, value: (wallMs - log.lastGoodMs) / SECOND_MS });
   return [
     gauge(
       "skep_backup_age_seconds",
       "The age of the last good backup of a volume, or of the cluster's state (`@cluster`).",
-      volumes.flatMap(({ labels, log: { lastGoodMs } }) =>
-        lastGoodMs === undefined ? [] : { labels, value: (wallMs - lastGoodMs) / SECOND_MS },
-      ),
+      ages,
     ),
     gauge(
       "skep_backup_overdue",
@@ -49,4 +52,21 @@ export function backupMetrics(view: StoreView | undefined, wallMs: number): read
       })),
     ),
   ];
+}
+
+interface BackupSource {
+  readonly labels: { readonly volume: string };
+  readonly policy: OwnedPolicy["policy"];
+  readonly log: BackupLog;
+}
+
+/** The cluster's state and the volumes, as far as they have a backup policy. */
+function backupSources(view: StoreView, volumeKeys: readonly string[]): BackupSource[] {
+  const sources: BackupSource[] = [];
+  for (const key of [CLUSTER_BACKUP, ...volumeKeys]) {
+    const owned = policyInEffect(view, key);
+    if (owned === undefined) continue;
+    sources.push({ labels: { volume: key }, policy: owned.policy, log: backupLogOf(view, key) });
+  }
+  return sources;
 }

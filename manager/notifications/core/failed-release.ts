@@ -1,4 +1,7 @@
-/** A failed release is one notification, however many of its services fail, and whether or not it is undone. */
+/**
+ * A failed release is one notification, however many of its services fail, and whether or not it is
+ * undone.
+ */
 import type { Release } from "../../../shared/docker-api/release.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
@@ -11,7 +14,10 @@ import { servicesOf } from "../../releases/core/stack-content.js";
 import { runningWatch } from "../../releases/watch/core/watched-services.js";
 import type { StoreView } from "../../store/core/view.js";
 
-/** A stack that is removed and deployed again repeats its numbers. */
+/**
+ * Identifies a release. That needs its start time, because a stack that is removed and deployed
+ * again repeats its numbers.
+ */
 export function releaseOccurrence(release: Release): unknown {
   return [release.Stack, release.Number, release.StartedAt];
 }
@@ -44,7 +50,10 @@ export function describeFailedRelease(view: StoreView, release: Release): string
   return `Release ${release.Number} of ${release.Stack} failed, and ${undo}: ${cause}`;
 }
 
-/** Receivers may select by the name of the service whose update has failed. Other failures have the stack's name. */
+/**
+ * Receivers may select by the name of the service whose update has failed. Other failures have the
+ * stack's name.
+ */
 export function failedName(view: StoreView, release: Release): string {
   return serviceWithFailedUpdate(view, release)?.frame.Name ?? release.Stack;
 }

@@ -33,7 +33,7 @@ export interface Notification {
   readonly message: string;
   /** Wall clock, ms. */
   readonly atMs: number;
-  /** Only the events of problems have it. */
+  /** Only the events of problems have this field. */
   readonly problem?: Problem;
 }
 
@@ -42,7 +42,10 @@ const TOO_LONG = /^(.{499}).{2,}$/u;
 
 const HEADINGS = { critical: "Critical", warning: "Warning" };
 
-/** @param occurrence what distinguishes it from others of its event; equal ones are sent once */
+/**
+ * @param occurrence what distinguishes this notification from others of the same event.
+ * Notifications with equal occurrences are sent once.
+ */
 export function notification(content: Omit<Notification, "id">, occurrence: unknown): Notification {
   const message = content.message.replace(/[\s\p{Cc}]+/gu, " ").replace(TOO_LONG, "$1…");
   return { ...content, id: formatHash(stableHash([content.event, occurrence])), message };
@@ -53,64 +56,64 @@ export function notificationOf(source: ClusterEvent, view: StoreView): Notificat
   const { action, atMs, attributes, id, type } = source;
   const { name = "", message: reason } = attributes;
   const because = reason === undefined ? "" : `: ${reason}`;
-  const of = (event: WebhookEvent, message: string): Notification =>
+  const create = (event: WebhookEvent, message: string): Notification =>
     notification({ event, name, message, atMs }, [id, attributes, atMs]);
   switch (`${type} ${action}`) {
     case "problem opened":
     case "problem silence-expired":
-      return ofProblem("problem.opened", source, view);
+      return problemNotification("problem.opened", source, view);
     case "problem escalated":
-      return ofProblem("problem.escalated", source, view);
+      return problemNotification("problem.escalated", source, view);
     case "problem closed":
-      return ofProblem("problem.closed", source, view);
+      return problemNotification("problem.closed", source, view);
     case "node update":
       if (attributes["state.new"] === "down")
-        return of("node.down", `Node ${name} is down${because}`);
-      if (attributes["state.old"] === "down") return of("node.up", `Node ${name} is up again`);
+        return create("node.down", `Node ${name} is down${because}`);
+      if (attributes["state.old"] === "down") return create("node.up", `Node ${name} is up again`);
       return undefined;
     case "service update":
       return attributes["updatestate.new"] !== undefined && hasFailedAlone(view, id as ServiceId)
-        ? of("deployment.failed", `The deployment of ${name} failed${because}`)
+        ? create("deployment.failed", `The deployment of ${name} failed${because}`)
         : undefined;
     case "release failed":
     case "release interrupted":
       return failedRelease(source, view);
     case "route failed":
-      return of("route.failed", `${routesOf(source)} failed${because}`);
+      return create("route.failed", `${routesOf(source)} failed${because}`);
     case "route recovered":
-      return of("route.recovered", `${routesOf(source)} recovered`);
+      return create("route.recovered", `${routesOf(source)} recovered`);
     case "task primary": {
       const { node = "", service = "" } = attributes;
       return {
-        ...of("primary.changed", `The primary of ${service} is now on ${node}`),
+        ...create("primary.changed", `The primary of ${service} is now on ${node}`),
         name: service,
       };
     }
     case "task failed":
       return lastAttemptOfJob(view.task(id as TaskId), view);
     case "job failed": {
-      const failure = of("job.failed", `Job ${name} failed${because}`);
+      const failure = create("job.failed", `Job ${name} failed${because}`);
       // An address job is retried without end, so each cause counts once until a run completes.
       const facts = findRecord(view, "address-job", id)?.facts;
       return facts ? notification(failure, [id, reason, facts.applied?.run ?? 0]) : failure;
     }
     case "backup failed": {
       const { operation = "backup" } = attributes;
-      return of("backup.failed", `The ${operationNoun(operation)} of ${name} failed${because}`);
+      return create("backup.failed", `The ${operationNoun(operation)} of ${name} failed${because}`);
     }
     case "volume moved":
     case "volume reverted":
-      return of("volume.changed", `Volume ${name} was ${action}${because}`);
+      return create("volume.changed", `Volume ${name} was ${action}${because}`);
     case "volume kept":
-      return of(
+      return create(
         "volume.changed",
         `A copy of volume ${name} on ${attributes["node"] ?? ""} is not the current one, and is kept`,
       );
     case "volume policy-removed":
-      return of("volume.changed", `Volume ${name} has no backup policy any more`);
+      return create("volume.changed", `Volume ${name} has no backup policy any more`);
     case "certificate expiring": {
       const { expires = "" } = attributes;
-      return of("certificate.expiring", `The certificate of ${name} expires at ${expires}`);
+      return create("certificate.expiring", `The certificate of ${name} expires at ${expires}`);
     }
     default:
       return undefined;
@@ -121,7 +124,7 @@ export function errorOf({ status }: Task): string {
   return status.error ?? status.message;
 }
 
-function ofProblem(
+function problemNotification(
   event: WebhookEvent,
   { action, atMs, id }: ClusterEvent,
   view: StoreView,

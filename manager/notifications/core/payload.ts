@@ -4,14 +4,17 @@ import type { StoredRecord } from "../../../shared/records/record.js";
 import { isUrgent } from "./delivery.js";
 import type { Notification } from "./notification.js";
 
-/** Discord takes 2,000 characters, and the others more. The rest is for the last line. */
+/**
+ * Discord takes 2,000 characters, and the other chats more. The remainder is for the last line,
+ * which counts what was left out.
+ */
 const TEXT_LENGTH_MAX = 1_700;
 const LINES_MAX = 10;
 /** `skep status` shows all effects and last lines of a problem. */
 const DETAILS_MAX = 3;
 /** Node.js, Java and .NET print these lines after the error itself. */
 const STACK_FRAME = /^\s+at /;
-/** Words, names and times that are markup in no chat, up to the cause or the end. */
+/** Matches the start of a message up to its cause, if no chat reads any of that text as markup. */
 const PLAIN_SUBJECT = /^(?:[a-z\d ,.-]|(?<=[a-z\d])_(?=[a-z\d])|(?<=\d):(?=\d))+(?:: |$)/i;
 /** A command may name `alice@laptop` or `@cluster`, which are no mentions. */
 const BROKEN_NAME = /(?<=\w)@\u200b(?!everyone|here|channel|all)|@\u200b(?=cluster\b)/g;
@@ -23,7 +26,7 @@ export function payload(
 ): object {
   switch (facts.type) {
     case "json":
-      return { cluster: clusterId, webhook: name, notifications: notifications.map(shown) };
+      return { cluster: clusterId, webhook: name, notifications: notifications.map(toJson) };
     case "chat": // Google Chat refuses fields that it does not know
       return { text: chatText(name, notifications) };
     case "discord":
@@ -40,7 +43,7 @@ export function defaultType({
   return ["hooks.slack.com", "chat.googleapis.com"].includes(hostname) ? "chat" : "json";
 }
 
-function shown({ atMs, event, id, message, name, problem }: Notification): object {
+function toJson({ atMs, event, id, message, name, problem }: Notification): object {
   return {
     id,
     event,
@@ -55,7 +58,8 @@ function chatText(webhook: string, inOrder: readonly Notification[]): string {
   const whole = inOrder.map((notification) => chatEntry(webhook, notification)).join("\n");
   if (inOrder.length <= LINES_MAX && whole.length <= TEXT_LENGTH_MAX) return whole;
 
-  // What does not fit is only counted, so new problems come first, and only the worst has its details.
+  // What does not fit is only counted, so new problems come first, and only the worst has its
+  // details.
   const urgent = inOrder.filter(isUrgent);
   const critical = urgent.filter(({ problem }) => problem?.Severity === "critical");
   const notifications = [...new Set([...critical, ...urgent, ...inOrder])];
@@ -71,7 +75,8 @@ function chatText(webhook: string, inOrder: readonly Notification[]): string {
   for (const { event } of notifications.slice(lines.length))
     counts.set(event, (counts.get(event) ?? 0) + 1);
   const rest = [...counts].map(([event, count]) => `${count} more ${event}`).join(", ");
-  return [...lines, ...(rest === "" ? [] : [`[${webhook}] … and ${rest}`])].join("\n");
+  if (rest !== "") lines.push(`[${webhook}] … and ${rest}`);
+  return lines.join("\n");
 }
 
 /** A problem also has lines for its remedy, its first effects, and the last output of its task. */
@@ -92,9 +97,9 @@ function chatEntry(webhook: string, { message, problem }: Notification): string 
 }
 
 /**
- * The cause of a failure may be any output of a task. Chats have no escape character in common, but none
- * reads markup in a code span. Some still read mentions and links there: those in angle brackets, and those
- * with `@`, which a space of zero width breaks.
+ * The cause of a failure may be any output of a task. Chats have no escape character in common, but
+ * none reads markup in a code span. Some still read mentions and links there: those in angle
+ * brackets, and those with `@`, which a space of zero width breaks.
  */
 function asText(message: string): string {
   const [subject = ""] = PLAIN_SUBJECT.exec(message) ?? [];

@@ -1,6 +1,6 @@
 /**
- * Finds the failed deployments that no update reports: a new service has no update, the failure action
- * `continue` ignores failures, and an update waits for ever for a task that no node accepts.
+ * Finds the failed deployments that no update reports: a new service has no update, the failure
+ * action `continue` ignores failures, and an update waits for ever for a task that no node accepts.
  */
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
@@ -23,7 +23,10 @@ import { errorOf, type Notification, notification } from "./notification.js";
 export const CHECK_PERIOD_MS = 2 * MINUTE_MS;
 /** After this time since its last change, a service that fails is no longer a failed deployment. */
 export const CHECKED_FOR_MS = 10 * MINUTE_MS;
-/** A task that keeps crashing may be running at the moment of the check. */
+/**
+ * A slot counts as recovered only this long after its last failure, because a task that keeps
+ * crashing may be running at the moment of the check.
+ */
 const RECOVERED_AFTER_MS = MINUTE_MS;
 
 export function stalledDeployment(
@@ -38,7 +41,8 @@ export function stalledDeployment(
     isDnsChallenge(service.frame)
   )
     return undefined;
-  // The services of a stack are checked at the same moment, and reading all of their tasks would block the manager.
+  // The services of a stack are checked at the same moment, and reading all of their tasks would
+  // block the manager.
   const { all, running } = view.countTasksOfService(service.id);
   if (running === all) return undefined;
   const isStalled = (task: Task): boolean =>
@@ -73,7 +77,7 @@ function keepsFailing(task: Task, service: Service, view: StoreView, wallMs: num
   const latest = latestTask(slotOf(key, tasksOfSlot(view, service.id, key)));
   if (latest === undefined || latest.status.state === "complete") return false;
   // A job without further attempts has a notification of its own.
-  const isOfJob = isJob(service.frame) || task.run !== undefined;
-  if (isOfJob && !shouldRun(latest.desired)) return false;
+  const belongsToJob = isJob(service.frame) || task.run !== undefined;
+  if (belongsToJob && !shouldRun(latest.desired)) return false;
   return latest.status.state !== "running" || agoMs < RECOVERED_AFTER_MS;
 }

@@ -3,10 +3,10 @@
  * its own address on every network that it serves. Runs on the leader only, and is the only writer
  * of these fields.
  *
- * The pools are computed from the store (`core/allocated-resources.ts`) at the beginning of each term, and
- * follow its events from then on. A released address or port is not reused for a minute, even if
- * another manager was leader when it was released. If an allocation fails, the reason is stored on
- * the task and the allocation is retried.
+ * The pools are computed from the store (`core/allocated-resources.ts`) at the beginning of each
+ * term, and follow its events from then on. A released address or port is not reused for a minute,
+ * even if another manager was leader when it was released. If an allocation fails, the reason is
+ * stored on the task and the allocation is retried.
  */
 import type { Steps } from "../../../shared/core/steps.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -31,7 +31,7 @@ export interface AllocatorOptions {
   readonly store: StoreAccess;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Tracked by this manager since it started, whether it is leader or not. */
+  /** Every manager tracks these from its start, whether it leads or not. */
   readonly recentlyReleased: RecentlyReleased;
 }
 
@@ -69,8 +69,8 @@ export class Allocator implements LeaderLoop {
   }
 
   /**
-   * Proposes one command before it returns. The objects need not be committed yet. While the pools are
-   * loaded it does nothing, and leaves them to the loop.
+   * Allocates for these objects, which need not be committed yet, and proposes the command before
+   * it returns. While the pools are still loading, it leaves the objects to the loop.
    */
   allocate(keys: readonly AllocationKey[]): Promise<void> {
     return this.#write(keys).finally(() => this.#enqueueWork());

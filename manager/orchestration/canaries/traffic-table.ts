@@ -1,14 +1,16 @@
 /**
  * The requests that the routers have counted for services whose update holds at canaries. Only the
- * leader has them, in memory: the counts are cumulative, so the routers' next reports fill the table
- * of a new leader.
+ * leader has them, in memory: the counts are cumulative, so the routers' next reports fill the
+ * table of a new leader.
  */
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import type { RevisionTraffic } from "../../../shared/model/traffic.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { type Reports, type ServiceTraffic, sumTraffic } from "./core/sum-traffic.js";
 
-/** Errors that begin late in a long hold would vanish in the total, so this period is judged too. */
+/**
+ * Errors that begin late in a long hold would vanish in the total, so this period is judged too.
+ */
 const RECENT_MS = 60_000;
 const SAMPLE_PERIOD_MS = 10_000;
 
@@ -39,7 +41,7 @@ export class TrafficTable {
   /** Drops the counts of a hold that has ended. A router that is down would never replace them. */
   forget(serviceId: ServiceId): void {
     for (const [nodeId, traffic] of this.#reports) {
-      const others = traffic.filter((one) => one.serviceId !== serviceId);
+      const others = traffic.filter((counted) => counted.serviceId !== serviceId);
       this.#reports.set(nodeId, others);
     }
   }

@@ -1,13 +1,13 @@
 /**
- * Notices when the wall clock is set, or the machine was suspended. Timers count on the monotonic clock,
- * so those that wait for a time of day are then wrong.
+ * Notices when the wall clock is set, or the machine was suspended. Timers count on the monotonic
+ * clock, so those that wait for a time of day are then wrong.
  */
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 
-/** After a jump, a run is this late at most. */
+/** After a jump, a scheduled run is at most this late. */
 const CHECK_EVERY_MS = MINUTE_MS;
-/** Schedules count in seconds. */
+/** Smaller jumps do not matter, because schedules count in seconds. */
 const JUMP_MIN_MS = SECOND_MS / 2;
 
 export class ClockJumps {

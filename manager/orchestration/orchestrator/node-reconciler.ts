@@ -22,7 +22,10 @@ import { ACTIONS_PER_COMMAND, executeAction } from "./execute-action.js";
  * committed after it. Placing takes a fraction of this.
  */
 const RECHECK_MS = 2_000;
-/** Nodes that are lost together share their services, which would be planned again for each. */
+/**
+ * Many nodes are reconciled at once, because nodes that are lost together share their services,
+ * which would otherwise be planned again for each node.
+ */
 const NODES_AT_ONCE = 256;
 
 export class NodeReconciler {
@@ -43,7 +46,10 @@ export class NodeReconciler {
     });
   }
 
-  /** At the start of a term, when all services are reconciled anyway. */
+  /**
+   * Enqueues a node without its services. At the start of a term, all services are reconciled
+   * anyway.
+   */
   enqueueUnchanged(nodeId: NodeId): void {
     this.#loop.enqueue(nodeId);
   }
@@ -110,8 +116,8 @@ export interface NodeReconcilerOptions {
 }
 
 /**
- * Services with tasks on the node, global services, those that its volumes concern, and with automatic
- * rebalancing all services, which could move tasks there.
+ * Services with tasks on the node, global services, those that its volumes concern, and with
+ * automatic rebalancing all services, which could move tasks there.
  */
 function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceId> {
   const spreads = rebalanceSettings(view).when === "on-return";
@@ -123,7 +129,10 @@ function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceI
   ]);
 }
 
-/** Services that may use the node's volumes. One that has a task without a place may wait for any volume. */
+/**
+ * The services that may use the node's volumes. While any task has no node, all users of volumes
+ * count, because that task may wait for any volume.
+ */
 function usersOfVolumes(view: StoreView, nodeId: NodeId): readonly ServiceId[] {
   const index = view.index(VolumeIndex);
   const node = view.node(nodeId);

@@ -39,7 +39,10 @@ export interface OrchestratorOptions {
 
 /** Services reconciled concurrently: their commands share disk syncs. */
 const SERVICES_AT_ONCE = 64;
-/** Plans of several commands that are written concurrently. Users' writes wait behind them in the log. */
+/**
+ * Plans of several commands that are written concurrently. Users' writes wait behind them in the
+ * log.
+ */
 const LARGE_PLANS_AT_ONCE = 2;
 
 /**
@@ -48,7 +51,7 @@ const LARGE_PLANS_AT_ONCE = 2;
  * most a quarter of the event loop.
  */
 const COOLDOWN_FACTOR = 3;
-/** Below this, batching gains less than the delay costs. */
+/** Faster plans get no cooldown, because batching would gain less than the delay costs. */
 const FAST_PLAN_MS = 5;
 
 /** A timer of Node.js cannot wait for more than 24 days. */

@@ -15,8 +15,9 @@ import { ControlLoop } from "../../loops/control-loop.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
-import { ClusterState, type Decisions, isWaiting } from "./core/cluster-state.js";
+import { ClusterState, type Decisions } from "./core/cluster-state.js";
 import { countWaiting, type WaitingReason } from "./core/count-waiting.js";
+import { isWaiting } from "./core/event-effects.js";
 import { observeCommand, observeInSteps } from "./core/observe.js";
 import { placeReplacements } from "./core/place-replacements.js";
 import { assignmentOf, type Placement } from "./core/place-tasks.js";
@@ -27,7 +28,7 @@ const PLACEMENTS_PER_PASS = 4_000;
 /** Changes per command: 500 assignments are about 40 kB in the log. */
 const CHANGES_PER_COMMAND = 500;
 
-/** Stays empty. */
+/** The state while the scheduler does not run. It stays empty. */
 const NOT_RUNNING = new ClusterState();
 
 /** A single queue key: each pass covers all waiting tasks. */
@@ -134,7 +135,9 @@ export class Scheduler implements LeaderLoop {
       state.abandon(taskId, this.#store.committed.task(taskId));
     };
     try {
-      const refused = await this.#store.update((tx) => batch.filter((p) => !assignTask(tx, p)));
+      const refused = await this.#store.update((tx) =>
+        batch.filter((placement) => !assignTask(tx, placement)),
+      );
       refused.forEach(abandon);
     } catch (error) {
       batch.forEach(abandon);

@@ -5,12 +5,15 @@ import type { Problem } from "../../../shared/docker-api/problem.js";
 import type { Outcome } from "../../notifications/core/delivery.js";
 
 const PERIOD_MS = MINUTE_MS;
-/** One lost request must raise no alarm. Healthchecks takes five calls a minute. */
+/**
+ * A failed call is repeated early, so that one lost request raises no alarm. Healthchecks takes
+ * five calls a minute.
+ */
 const RETRY_MS = 15 * SECOND_MS;
 
 /**
- * A new leader needs this long to open a problem. If it called sooner, a cluster that keeps electing
- * leaders would look healthy to the monitor, whatever else is wrong with it.
+ * A new leader needs this long to open a problem. If it called sooner, a cluster that keeps
+ * electing leaders would look healthy to the monitor, whatever else is wrong with it.
  */
 export const FIRST_CALL_MS = 45 * SECOND_MS;
 

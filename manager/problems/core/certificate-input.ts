@@ -5,7 +5,7 @@ import type { NameState } from "../../routes/certificates/core/attempts.js";
 export interface CertificateInput {
   readonly certificates: {
     readonly rootNotAfterMs?: number;
-    /** One for each host name, in their order. */
+    /** Each host name has one entry. They are sorted by host name. */
     readonly routes: readonly RouteCertificate[];
   };
 }
@@ -13,7 +13,7 @@ export interface CertificateInput {
 export interface RouteCertificate {
   readonly route: Route;
   readonly served?: { readonly notBeforeMs: number; readonly notAfterMs: number };
-  /** As `skep route ls` shows it. */
+  /** What is wrong with the certificate, as `skep route ls` shows it. */
   readonly problem?: string;
   /** Present if the certificate is ordered from an ACME directory. */
   readonly acme?: NameState;

@@ -8,7 +8,7 @@ import { type Finding, keyOf } from "./finding.js";
 import type { FindingGroup } from "./group-findings.js";
 import { problemKey } from "./read-problems.js";
 
-/** The restart of a task or a daemon is over sooner. */
+/** How long a condition must last by default. The restart of a task or a daemon takes less. */
 export const DAMPING_MS = 30 * SECOND_MS;
 /** When a cause ends, such as by the return of a host, its effects get this time to end too. */
 const RECOVERY_MS = 90 * SECOND_MS;
@@ -21,7 +21,7 @@ interface Observation {
    * changes: five minutes of a deployment must not use up the 30 s that apply afterwards.
    */
   readonly progress: number;
-  /** When it was last seen as the effect of another finding. */
+  /** When the condition was last seen as the effect of another finding. */
   readonly lastExplainedMs: number;
 }
 

@@ -1,4 +1,4 @@
-/** The one judgement of what is wrong in a cluster. */
+/** Runs all rules. Nothing else decides what counts as a problem of the cluster. */
 import type { CertificateInput } from "./certificate-input.js";
 import type { Finding, RuleInput } from "./finding.js";
 import { findArchiveProblems } from "./rules/archives.js";

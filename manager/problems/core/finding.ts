@@ -1,6 +1,6 @@
 /**
- * A finding is a condition that holds at this moment. Rules derive findings from the state, and know
- * nothing of damping, history or notifications.
+ * A finding is a condition that holds at this moment. Rules derive findings from the state, and
+ * know nothing of damping, history or notifications.
  */
 import type { Problem, Severity } from "../../../shared/docker-api/problem.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
@@ -37,8 +37,8 @@ export interface Finding {
   readonly subject: Problem["Subject"];
   readonly severity: Severity;
   /**
-   * A sentence that names the subject, without a final period. It has no figure that changes all the
-   * time, because each change is a write.
+   * A sentence that names the subject, without a final period. It has no figure that changes all
+   * the time, because each change is a write.
    */
   readonly cause: string;
   /** Whole sentences. Each command is between backticks, and works as printed. */
@@ -48,7 +48,10 @@ export interface Finding {
   readonly opensAfterMs?: number;
   /** How long the condition must be absent before it closes. Default: 30 s. */
   readonly closesAfterMs?: number;
-  /** Keys of `findingKey`. If such a finding exists, this one is listed as an effect of the first. */
+  /**
+   * The keys (`findingKey`) of the findings that could explain this one. If any of them exists,
+   * this finding is listed as an effect of the first that does.
+   */
   readonly causedBy?: readonly string[];
   /** The finding is a stored verdict that ends only some time after its cause. */
   readonly outlastsCause?: boolean;

@@ -3,7 +3,7 @@ import type { Problem } from "../../../shared/docker-api/problem.js";
 import type { ProblemFacts } from "../../../shared/records/problem.js";
 import { type Finding, keyOf } from "./finding.js";
 
-/** The error of a task has no limit of length. */
+/** A cause is cut to 600 characters, because it may quote a task's error, which has no limit. */
 const TOO_LONG = /^(.{599}).{2,}$/u;
 const EFFECTS_MAX = 10;
 
@@ -47,7 +47,11 @@ export function groupFindings(
   return groups;
 }
 
-/** A silence covers only the outages that its user knew of. A silenced warning needs no such rule, because it escalates. */
+/**
+ * Whether grouping the finding under a silenced problem would hide a new outage. A silence covers
+ * only the outages that its user knew of. A silenced warning hides nothing, because its silence
+ * ends when it becomes critical.
+ */
 function wouldHide(cause: ProblemFacts | undefined, finding: Finding): boolean {
   if (cause?.problem.SilencedUntil === undefined || !cause.hasBeenCritical) return false;
   return isCritical(finding) && !cause.effectKeys.includes(keyOf(finding));

@@ -18,13 +18,15 @@ import {
 } from "./read-problems.js";
 
 const HISTORY_MS = 30 * DAY_MS;
-/** Every manager has the history in its memory. */
+/** The number of closed problems is limited, because every manager has them in memory. */
 const CLOSED_MAX = 1_000;
-/** It bounds the size of one command. Further problems follow in the next rounds. */
+/** This limits the size of one command. Further changes follow in the next rounds. */
 const CHANGES_MAX = 50;
-/** A problem that keeps returning stays open for up to this time, so that it is reported less often. */
+/**
+ * A problem that keeps returning stays open for up to this time, so that it is reported less often.
+ */
 const FLAPPING_LIMIT_MS = 15 * MINUTE_MS;
-/** Texts may change with every restart of a task, and each change is a write. */
+/** New texts are stored at most this often: they may change with every restart of a task. */
 const REWORDED_AFTER_MS = MINUTE_MS;
 const ID_LENGTH = 12;
 
@@ -96,12 +98,12 @@ function planOpening(
     ...describeGroup(group),
   };
   const { closesAfterMs: firstMs = DAMPING_MS, failedTaskId } = group.root;
-  const returns = earlier.filter((facts) => nowMs - closedAtMs(facts.problem) < HOUR_MS).length;
+  const recurrences = earlier.filter((facts) => nowMs - closedAtMs(facts.problem) < HOUR_MS).length;
   const limitMs = Math.max(firstMs, FLAPPING_LIMIT_MS);
   const facts = {
     problem: earlier[0] === undefined ? problem : withSilenceOf(earlier[0], problem, nowMs),
     effectKeys: group.effects.map(keyOf),
-    closesAfterMs: backOffMs({ firstMs, limitMs }, returns + 1),
+    closesAfterMs: backOffMs({ firstMs, limitMs }, recurrences + 1),
     hasBeenCritical: problem.Severity === "critical",
   };
   return { kind: "open", facts, failedTaskId };

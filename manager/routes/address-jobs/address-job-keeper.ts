@@ -27,7 +27,10 @@ export interface AddressJobKeeperOptions {
   readonly logger: Logger;
 }
 
-/** While there is a job. Neither the routers' reports nor the ends of delays are events of the store. */
+/**
+ * The keeper polls while there is a job, because neither the routers' reports nor the ends of
+ * delays are events of the store.
+ */
 const CHECK_PERIOD_MS = 500;
 
 export class AddressJobKeeper implements LeaderLoop {
@@ -82,7 +85,8 @@ export class AddressJobKeeper implements LeaderLoop {
     const nowMs = this.#options.clock.nowMs();
     const routers = routersHealth(view, this.#options.reportOf)
       .filter(({ unhealthy }) => unhealthy === undefined)
-      .flatMap(({ node }) => publicRouter(node) ?? []);
+      .map(({ node }) => publicRouter(node))
+      .filter((router) => router !== undefined);
     const sinceMs = (nodeId: string): number => this.#healthySinceMs.get(nodeId) ?? nowMs;
     this.#healthySinceMs = new Map(routers.map(({ nodeId }) => [nodeId, sinceMs(nodeId)]));
     return routers.map((router) => ({ router, healthyForMs: nowMs - sinceMs(router.nodeId) }));

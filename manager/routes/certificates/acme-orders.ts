@@ -1,7 +1,7 @@
 /**
- * Gets and renews the certificates of an ACME directory. Each pass for a name checks the name, takes one
- * step and stores its result, so the next leader continues where this one stopped. The key of an order
- * is stored before the order exists.
+ * Gets and renews the certificates of an ACME directory. Each pass for a name checks the name,
+ * takes one step and stores its result, so the next leader continues where this one stopped. The
+ * key of an order is stored before the order exists.
  */
 import { generateKeyPairSync } from "node:crypto";
 import { setMaxListeners } from "node:events";
@@ -36,7 +36,10 @@ import { RenewalPoller } from "./renewal-poller.js";
 
 export type AcmeOrdersOptions = NameCheckOptions & DnsOrdersOptions;
 
-/** Checks mostly wait. Each program is a process of Node. */
+/**
+ * Many names are handled at once, because their checks mostly wait. Few ACME clients run at once,
+ * because each is a Node.js process.
+ */
 const NAMES_AT_ONCE = 16;
 const PROGRAMS_AT_ONCE = 3;
 
@@ -80,7 +83,7 @@ export class AcmeOrders {
         if (!this.#hosts.has(host)) return;
         const delayMs = await this.#advance(host, signal);
         if (delayMs === 0) this.#loop.enqueue(host);
-        // Timers do not follow the wall clock.
+        // The delay is limited, because timers do not follow the wall clock.
         else this.#loop.enqueueAfter(host, Math.min(delayMs, HOUR_MS));
       },
     });
@@ -96,7 +99,10 @@ export class AcmeOrders {
     ]);
   }
 
-  /** Sets the names. Known ones keep their schedule, unless the settings have changed. */
+  /**
+   * Sets the host names that need certificates. Known names keep their schedule, unless the
+   * settings have changed.
+   */
   keep(hosts: readonly string[]): void {
     const view = this.#options.store.committed;
     const { version } = acmeState(view);
@@ -109,7 +115,9 @@ export class AcmeOrders {
     this.#renewals.keep(hosts);
   }
 
-  /** Ends the pause of a name, or that of all names for the key of a directory. */
+  /**
+   * Ends the pause of a host name. If the key is a directory's, it ends the pauses of all names.
+   */
   wake(key: string): void {
     for (const host of this.#hosts.has(key) ? [key] : this.#hosts) this.#loop.enqueue(host);
   }
@@ -181,7 +189,7 @@ export class AcmeOrders {
       createRecord(tx, { kind: "acme-account", key, facts, privateText: keyPem });
       noteStatus(tx, "acme-directory", key, { failure: undefined });
     });
-    // They may be waiting because an earlier registration failed.
+    // Other names may be waiting because an earlier registration failed.
     for (const host of this.#hosts) this.#loop.enqueue(host);
     return undefined;
   }

@@ -1,6 +1,6 @@
 /**
- * Runs one request of `acme-main.ts`. A process of its own can be killed at any moment, can trust other
- * roots, and leaves neither its library nor `fetch` in the manager's memory.
+ * Runs one request of `acme-main.ts`. A process of its own can be killed at any moment, can trust
+ * other roots, and leaves neither its library nor `fetch` in the manager's memory.
  */
 import { execFile } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -44,7 +44,10 @@ export interface AcmeResults {
   readonly contact: { readonly email: string };
   readonly order: { readonly url: string };
   readonly complete: { readonly chainPem: string };
-  /** In the order of the ids; none if the directory has no renewal information. */
+  /**
+   * The answers are in the order of the ids. There are none if the directory has no renewal
+   * information.
+   */
   readonly renewal: { readonly answers: readonly RenewalAnswer[] };
 }
 

@@ -43,7 +43,7 @@ export class AcmeTransport {
     return { config, data, headers, status, statusText };
   };
 
-  /** @param url of a page that has been requested */
+  /** @param url the URL of a page that has been requested */
   pageAfter(url: string): string | undefined {
     return this.#nextPages.get(url);
   }

@@ -20,7 +20,10 @@ export function certificateId(record: StoredRecord<"acme-certificate">): string 
   );
 }
 
-/** The certificate that an order replaces. Authorities accept only one of the same account. */
+/**
+ * The id of the certificate that an order replaces. Authorities accept only a certificate of the
+ * same account.
+ */
 export function replacedId({ account, certificate, directory }: NameState): string | undefined {
   if (account === undefined || certificate?.facts.directory !== directory) return undefined;
   return account.createdAtMs <= certificate.createdAtMs ? certificateId(certificate) : undefined;

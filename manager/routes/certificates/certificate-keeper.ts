@@ -1,7 +1,7 @@
 /**
- * The leader's loop that keeps a certificate for every route: it issues those of the local authority,
- * has `AcmeOrders` get the public ones, records which ones are expiring, and removes unused records.
- * Without routes and records it has no timer, and it reads nothing but the events.
+ * The leader's loop that keeps a certificate for every route: it issues those of the local
+ * authority, has `AcmeOrders` get the public ones, records which ones are expiring, and removes
+ * unused records. Without routes and records it has no timer, and it reads nothing but the events.
  */
 import { runConcurrently } from "../../../shared/async/run-concurrently.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
@@ -25,6 +25,7 @@ import { routeCertificates } from "./route-certificates.js";
 
 /** Commands stay small, so that other writes do not wait long. */
 const CHANGES_PER_PASS = 100;
+const CERTIFICATES_PER_PASS = 10;
 
 export class CertificateKeeper implements LeaderLoop {
   readonly name = "certificate keeper";
@@ -82,20 +83,21 @@ export class CertificateKeeper implements LeaderLoop {
     );
     if (routes.size === 0 && records.length === 0) return;
     const { issue, remove } = planHousekeeping(routes, records, clock.wallMs());
-    // Timers do not follow the wall clock, and an hour is little of a local certificate's lifetime.
+    // The loop runs every hour, because timers do not follow the wall clock. An hour is a small
+    // part of a local certificate's lifetime.
     this.#loop.enqueueAfter("all", HOUR_MS);
-    if (issue.length > 0) await this.#issue(issue.slice(0, CHANGES_PER_PASS / 10));
+    if (issue.length > 0) await this.#issue(issue.slice(0, CERTIFICATES_PER_PASS));
     else if (remove.length > 0) await this.#remove(remove.slice(0, CHANGES_PER_PASS));
     else await this.#recordExpiring();
   }
 
-  /** All in one command, so that routers load their configuration once. */
+  /** Stores all certificates in one command, so that routers load their configuration once. */
   async #issue(groups: readonly (readonly string[])[]): Promise<void> {
     const { clock, random, store } = this.#options;
     const root = keyPairOf(await this.#root());
     assert(typeof root !== "string", "the root of the local authority can be read");
     const issued: { hosts: string[]; pem: string; notAfterMs: number }[] = [];
-    // One after the other, so that the manager answers its peers in between.
+    // They are issued one after the other, so that the manager answers its peers in between.
     for (const hosts of groups)
       issued.push({ hosts: [...hosts], ...(await issueLocally(root, hosts, clock.wallMs())) });
     await store.update((tx) => {
@@ -131,7 +133,10 @@ export class CertificateKeeper implements LeaderLoop {
     this.#loop.enqueue("all");
   }
 
-  /** The change of the record is the event, so each certificate has one, whichever manager leads. */
+  /**
+   * Records which certificates are expiring. The change of the record causes the event, so each
+   * certificate has one event, whichever manager leads.
+   */
   async #recordExpiring(): Promise<void> {
     const { clock, store } = this.#options;
     const nowMs = clock.wallMs();

@@ -2,7 +2,9 @@
 import { X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 
-/** The id of the extension that public authorities add for Certificate Transparency (RFC 6962, 3.3). */
+/**
+ * The id of the extension that public authorities add for Certificate Transparency (RFC 6962, 3.3).
+ */
 const TRANSPARENCY_OID = Buffer.from("060a2b06010401d679020402", "hex");
 
 export interface Chain {
@@ -15,7 +17,7 @@ export interface Chain {
 let publicRoots: readonly X509Certificate[] | undefined;
 
 export function chainOf(leaf: X509Certificate, given: readonly X509Certificate[]): Chain {
-  const others = new Map(given.map((one) => [one.fingerprint256, one]));
+  const others = new Map(given.map((certificate) => [certificate.fingerprint256, certificate]));
   const path: X509Certificate[] = [];
   let next: X509Certificate | undefined = leaf;
   while (next !== undefined) {
@@ -36,16 +38,21 @@ export function issuerName(certificate: X509Certificate): string {
   return (issuer.match(/(?<=^(?:O|CN)=).*/gm) ?? []).join(" ");
 }
 
-/** Chains usually leave out their root, and that of a private authority is not known here. */
+/** Chains usually leave out their root, and the root of a private authority is not known here. */
 function isComplete(
   leaf: X509Certificate,
   path: readonly X509Certificate[],
   rest: readonly X509Certificate[],
 ): boolean {
-  if (path.some((one) => one.issuer === one.subject && one.verify(one.publicKey))) return true;
+  if (path.some(isSelfSigned)) return true;
+  // Without the extension, the leaf is from a private authority.
   if (!leaf.raw.includes(TRANSPARENCY_OID)) return path.length > 1 && !rest.some(({ ca }) => ca);
   const roots = (publicRoots ??= rootCertificates.map((pem) => new X509Certificate(pem)));
-  return path.some((one) => findIssuer(one, roots) !== undefined);
+  return path.some((certificate) => findIssuer(certificate, roots) !== undefined);
+}
+
+function isSelfSigned(certificate: X509Certificate): boolean {
+  return certificate.issuer === certificate.subject && certificate.verify(certificate.publicKey);
 }
 
 function findIssuer(
@@ -53,6 +60,6 @@ function findIssuer(
   candidates: readonly X509Certificate[],
 ): X509Certificate | undefined {
   return candidates.find(
-    (one) => certificate.checkIssued(one) && certificate.verify(one.publicKey),
+    (issuer) => certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey),
   );
 }

@@ -1,6 +1,6 @@
 /**
- * Reads a chain and its key from PEM. Caddy refuses its whole configuration for one pair that Go cannot
- * load, so the pair is written again in one form, and what only OpenSSL accepts is refused.
+ * Reads a chain and its key from PEM. Caddy refuses its whole configuration for one pair that Go
+ * cannot load, so the pair is written again in one form, and what only OpenSSL accepts is refused.
  */
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 
@@ -14,7 +14,7 @@ export interface KeyPair {
   readonly chainPem: string;
   readonly keyPem: string;
   readonly issuer: string;
-  /** See `Chain`. */
+  /** The name of an issuer whose certificate clients need, and which the chain lacks. */
   readonly missingIssuer: string | undefined;
   readonly names: readonly string[];
   readonly notBeforeMs: number;

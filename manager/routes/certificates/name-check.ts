@@ -1,6 +1,6 @@
 /**
- * Tests a name as an ACME server would, so that no order is spent on a name that does not lead to the
- * routers. Users choose the names, so nothing of an answer is shown but its status.
+ * Tests a name as an ACME server would, so that no order is spent on a name that does not lead to
+ * the routers. Users choose the names, so nothing of an answer is shown but its status.
  */
 import { randomBytes } from "node:crypto";
 import { lookup } from "node:dns/promises";
@@ -16,7 +16,7 @@ import { fetchChallenge, type Fetched } from "./fetch-challenge.js";
 
 export interface NameCheckOptions {
   readonly clock: Clock;
-  /** For tests. The defaults are the ports 80 and 443, and the system's resolver. */
+  /** Tests set these. The defaults are the ports 80 and 443, and the system's resolver. */
   readonly httpPort?: number;
   readonly httpsPort?: number;
   readonly resolve?: (host: string) => Promise<readonly string[]>;
@@ -27,17 +27,19 @@ interface Check extends Required<NameCheckOptions> {
   readonly signal: AbortSignal;
 }
 
-/** As for Let's Encrypt (https://letsencrypt.org/docs/challenge-types/). */
+/** Let's Encrypt follows as many (https://letsencrypt.org/docs/challenge-types/). */
 const REDIRECTS_MAX = 10;
 const ADDRESSES_MAX = 32;
 
-/** Clouds serve the credentials of a host on these. */
+/** Clouds serve the credentials of a host on these addresses. */
 const FORBIDDEN = new BlockList();
 FORBIDDEN.addSubnet("169.254.0.0", 16);
 FORBIDDEN.addSubnet("fe80::", 10, "ipv6");
 FORBIDDEN.addSubnet("fd00:ec2::", 32, "ipv6");
 
-/** A redirect chooses the path too, so it must not lead to what only the leader's host can reach. */
+/**
+ * A redirect chooses the path too, so it must not lead to what only the leader's host can reach.
+ */
 const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet("127.0.0.0", 8);
 LOOPBACK.addSubnet("0.0.0.0", 8);
@@ -51,7 +53,8 @@ export function isForbidden(address: string): boolean {
 }
 
 export function entersLoopback(from: string, to: string): boolean {
-  const isLoopback = (one: string): boolean => LOOPBACK.check(one, isIPv6(one) ? "ipv6" : "ipv4");
+  const isLoopback = (address: string): boolean =>
+    LOOPBACK.check(address, isIPv6(address) ? "ipv6" : "ipv4");
   return isLoopback(to) && !isLoopback(from);
 }
 
@@ -78,7 +81,9 @@ export async function checkName(
     return { problem: `${host} cannot be resolved (${addresses})` };
   const url = `http://${host}${CHALLENGE_PATH}${token}`;
   if (!URL.canParse(url)) return { problem: `${host} is not a valid host name`, isFinal: true };
-  const answers = await Promise.all(addresses.map((one) => follow(new URL(url), one, check)));
+  const answers = await Promise.all(
+    addresses.map((address) => follow(new URL(url), address, check)),
+  );
   signal.throwIfAborted();
   return judgeAnswers(host, httpPort, answers);
 }
@@ -102,7 +107,9 @@ async function resolveBySystem(host: string): Promise<string[]> {
   return (await lookup(host, { all: true })).map(({ address }) => address);
 }
 
-/** A redirect to the same name stays with the address, so that each address is tested to the end. */
+/**
+ * A redirect to the same name stays with the address, so that each address is tested to the end.
+ */
 async function follow(first: URL, address: string, check: Check): Promise<Answer> {
   const wrong = (detail: string): Answer => ({ address, kind: "wrong", detail });
   let fetched = await ask(first, address, check);
@@ -120,7 +127,10 @@ async function follow(first: URL, address: string, check: Check): Promise<Answer
   return { address, ...fetched };
 }
 
-/** What Let's Encrypt does not follow. */
+/**
+ * Describes a redirect's target that Let's Encrypt would not follow. Returns undefined for other
+ * targets.
+ */
 function refusalOf(url: URL, check: Check): string | undefined {
   if (!["http:", "https:"].includes(url.protocol)) return "neither HTTP nor HTTPS";
   if (![check.httpPort, check.httpsPort].includes(portOf(url, check)))

@@ -13,10 +13,10 @@ export interface AcmeState {
   readonly settings: RouterSettings;
   /** What routers append to the token of a challenge. */
   readonly suffix: string;
-  /** It changes with every setting that affects an order. */
+  /** The version changes with every setting that affects an order. */
   readonly version: string;
   usesDns(host: string): boolean;
-  /** Valid as long as the view is. */
+  /** The result is valid only as long as the view is. */
   of(host: string): NameState;
 }
 

@@ -18,13 +18,13 @@ export interface OrderOptions {
 }
 
 /** A name, with the settings that its order began with. */
-interface Ordered extends Pick<NameState, "directory" | "settings"> {
+interface OrderedName extends Pick<NameState, "directory" | "settings"> {
   readonly host: string;
 }
 
 /** @param pem the issued chain, and the order's key */
 export function checkIssued(
-  { directory, host }: Ordered,
+  { directory, host }: OrderedName,
   pem: string,
   nowMs: number,
 ): KeyPair | AcmeFailure {
@@ -36,7 +36,7 @@ export function checkIssued(
 
 export function storeCertificate(
   tx: Transaction,
-  { directory, host }: Ordered,
+  { directory, host }: OrderedName,
   { chainPem, keyPem, notAfterMs }: KeyPair,
 ): void {
   const facts = { directory, notAfterMs };
@@ -48,7 +48,7 @@ export function storeCertificate(
 /** @param accountUid undefined if the registration has failed, for which all names wait */
 export function storeFailure(
   tx: Transaction,
-  ordered: Ordered,
+  ordered: OrderedName,
   accountUid: string | undefined,
   failed: AcmeFailure,
 ): void {

@@ -15,7 +15,7 @@ import { askAtMs, nextRenewalInfo, type RenewalAnswer } from "./core/renewal-inf
 import { acmeState } from "./name-state.js";
 import type { OrderOptions } from "./order-results.js";
 
-/** One process asks for so many at once, and one command stores the answers. */
+/** One process asks about this many certificates at once, and one command stores the answers. */
 const CERTIFICATES_PER_PASS = 20;
 
 export class RenewalPoller {
@@ -39,7 +39,7 @@ export class RenewalPoller {
     return this.#loop.run({ signal });
   }
 
-  /** Sets the names. It must also be called when one has a new certificate. */
+  /** Sets the host names. It must also be called when a name has a new certificate. */
   keep(hosts: readonly string[]): void {
     this.#hosts = hosts;
     this.#loop.enqueue("all");
@@ -52,20 +52,26 @@ export class RenewalPoller {
     const { acmeDirectory } = acmeState(store.committed).settings;
     const nowMs = clock.wallMs();
     const all = this.#hosts
-      .flatMap((host) => findRecord(store.committed, "acme-certificate", host) ?? [])
+      .map((host) => findRecord(store.committed, "acme-certificate", host))
+      .filter((certificate) => certificate !== undefined)
       .filter(({ facts }) => facts.directory === acmeDirectory);
-    const due = all.filter((one) => askAtMs(one, nowMs) <= nowMs).slice(0, CERTIFICATES_PER_PASS);
+    const due = all
+      .filter((certificate) => askAtMs(certificate, nowMs) <= nowMs)
+      .slice(0, CERTIFICATES_PER_PASS);
     if (due.length === 0) {
-      const delayMs = Math.min(HOUR_MS, ...all.map((one) => askAtMs(one, nowMs) - nowMs));
+      const delayMs = Math.min(
+        HOUR_MS,
+        ...all.map((certificate) => askAtMs(certificate, nowMs) - nowMs),
+      );
       // Certificates that are due within a minute share a pass.
       this.#loop.enqueueAfter("all", Math.max(MINUTE_MS, delayMs));
       return;
     }
     const answers = await this.#ask(due, signal);
     await store.update((tx) => {
-      for (const [at, one] of due.entries()) {
-        const renewal = nextRenewalInfo(one.facts.renewal, answers[at] ?? {}, tx.atMs);
-        updateRecord(tx, one, { renewal });
+      for (const [at, certificate] of due.entries()) {
+        const renewal = nextRenewalInfo(certificate.facts.renewal, answers[at] ?? {}, tx.atMs);
+        updateRecord(tx, certificate, { renewal });
       }
     });
     for (const [at, { key: host }] of due.entries()) {

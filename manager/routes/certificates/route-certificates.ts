@@ -1,4 +1,7 @@
-/** The certificate of each route and what is wrong with it, for the routers and the API. It only reads. */
+/**
+ * The certificate of each route and what is wrong with it, for the routers and the API. It only
+ * reads.
+ */
 import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Route } from "../../../shared/model/route.js";
@@ -16,7 +19,7 @@ import { covers, keyPairOf } from "./key-pair.js";
 import { acmeState } from "./name-state.js";
 
 export interface ServedCertificate {
-  /** It changes with the certificate, and routes that share a certificate share it. */
+  /** The id changes with the certificate. Routes that share a certificate have the same id. */
   readonly id: string;
   readonly chainPem: string;
   readonly keyPem: string;
@@ -29,22 +32,22 @@ export interface CertificateStatus {
   /** An expired certificate is still served: a browser then names the cause. */
   readonly served?: ServedCertificate;
   readonly state: "ready" | "pending" | "failing";
-  /** That of a ready certificate is a warning. */
+  /** What is wrong. In the state `ready`, it is only a warning. */
   readonly problem?: string;
   readonly chainWarning?: string | undefined;
 }
 
 /** Why there is no new certificate yet. */
-export interface Obstacle {
+export interface OrderStatus {
   readonly state: "pending" | "failing";
   readonly problem: string;
 }
 
 export interface RouteCertificates {
-  /** Valid as long as the view is. A route with `tls=off` is ready. */
+  /** The result is valid only as long as the view is. A route with `tls=off` is ready. */
   of(route: Route): CertificateStatus;
-  /** Undefined unless the route needs a new certificate from the ACME directory. */
-  orderOf(route: Route): Obstacle | undefined;
+  /** Returns undefined unless the route needs a new certificate from the ACME directory. */
+  orderOf(route: Route): OrderStatus | undefined;
   /** Routers answer a challenge with `TOKEN.SUFFIX`. */
   readonly challengeSuffix: string;
   /** The root of the local authority as PEM, once a route has needed it. */
@@ -59,7 +62,7 @@ export function routeCertificates(view: StoreView, wallMs: number): RouteCertifi
     localRoot: servedOf(findRecord(view, "local-root", ""))?.chainPem,
     orderOf({ host, tls }) {
       const state = tls.kind === "acme" ? acme.of(host) : undefined;
-      return state && isDue(state, wallMs) ? obstacleOf(state, wallMs) : undefined;
+      return state && isDue(state, wallMs) ? orderStatusOf(state, wallMs) : undefined;
     },
     of({ host, tls }) {
       if (tls.kind === "own") return ownStatus(view, host, tls.secret, wallMs);
@@ -78,7 +81,10 @@ export function* parseCertificates(view: StoreView, wallMs: number): Steps<void>
   yield* mapInSteps(claimedRoutes(view), ({ route }) => certificates.of(route));
 }
 
-/** Accepts every route without `cert`. @throws InvalidArgumentError */
+/**
+ * Checks the certificate of a route that has `cert`, and accepts all other routes.
+ * @throws InvalidArgumentError
+ */
 export function checkOwnCertificate(view: StoreView, { host, tls }: Route, wallMs: number): void {
   if (tls.kind !== "own") return;
   const { state, problem = "" } = ownStatus(view, host, tls.secret, wallMs);
@@ -124,14 +130,14 @@ function ownStatus(view: StoreView, host: string, name: string, wallMs: number):
 }
 
 function acmeStatus(state: NameState, wallMs: number): CertificateStatus {
-  const obstacle = obstacleOf(state, wallMs);
+  const order = orderStatusOf(state, wallMs);
   const served = servedOf(state.certificate);
-  if (served === undefined) return obstacle;
+  if (served === undefined) return order;
   const status = statusOf(served, wallMs);
-  if (obstacle.state === "pending") return status;
+  if (order.state === "pending") return status;
   if (status.problem === undefined)
-    return { ...status, problem: `the certificate cannot be renewed: ${obstacle.problem}` };
-  return { served, state: "failing", problem: `${status.problem}: ${obstacle.problem}` };
+    return { ...status, problem: `the certificate cannot be renewed: ${order.problem}` };
+  return { served, state: "failing", problem: `${status.problem}: ${order.problem}` };
 }
 
 /** Whether the name would be ordered now, if nothing had failed and no limit applied. */
@@ -140,7 +146,7 @@ function isDue(state: NameState, wallMs: number): boolean {
   return nextStep(unhindered, wallMs).kind !== "wait";
 }
 
-function obstacleOf(state: NameState, wallMs: number): Obstacle {
+function orderStatusOf(state: NameState, wallMs: number): OrderStatus {
   const name = state.name?.facts;
   if (name?.check && !name.check.isRetried)
     return { state: name.check.isLasting ? "failing" : "pending", problem: name.check.problem };

@@ -2,10 +2,16 @@
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Account } from "../../../shared/model/route-table.js";
 
-/** A higher cost would let anyone keep a router's processors busy. It is that of `caddy hash-password`. */
+/**
+ * The bcrypt cost is at most 14, which `caddy hash-password` uses. A higher cost would let anyone
+ * keep a router's processors busy.
+ */
 const ACCOUNT = /^(?<user>[^:]+):(?<password>\$2[aby]\$(?:0[4-9]|1[0-4])\$[./A-Za-z0-9]{53})$/;
 
-/** @param text of the route's secret @throws InvalidArgumentError without any of the text */
+/**
+ * @param text the content of the route's secret
+ * @throws InvalidArgumentError, whose message quotes none of the text
+ */
 export function parseAccounts(name: string, text: string): Account[] {
   const accounts = new Map<string, Account>();
   for (const [at, line] of text.split(/\r\n?|\n/).entries()) {

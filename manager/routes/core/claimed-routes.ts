@@ -13,11 +13,14 @@ export interface ClaimedRoute {
   readonly address: string;
   readonly route: Route;
   readonly service: Service;
-  /** Another service that has the route too, and gets its requests. A move or a rollback can cause that. */
+  /**
+   * Another service that has the route too, and gets its requests. A move or a rollback can cause
+   * that.
+   */
   readonly owner?: Service;
 }
 
-/** Ordered by address. */
+/** The routes of all services, ordered by address. */
 export function claimedRoutes(view: StoreView): ClaimedRoute[] {
   const claims = view
     .services()
@@ -40,16 +43,24 @@ export function claimedRoutes(view: StoreView): ClaimedRoute[] {
       const other = served.get(claim.address) ?? claim;
       return other === claim ? claim : { ...claim, owner: other.service };
     })
-    .sort((a, b) => Number(a.address > b.address) - Number(a.address < b.address));
+    .sort(byAddress);
 }
 
-/** The addresses that move within the stack, each with the name of the service that gets its requests. */
+function byAddress(a: ClaimedRoute, b: ClaimedRoute): number {
+  if (a.address === b.address) return 0;
+  return a.address < b.address ? -1 : 1;
+}
+
+/**
+ * The addresses that move within the stack, each with the name of the service that gets its
+ * requests.
+ */
 export function chosenOwners(view: StoreView, stack: string): ReadonlyMap<string, string> {
   const { owners = [] } = findRecord(view, "route-owners", stack)?.facts ?? {};
   return new Map(owners.map(({ address, service }) => [address, service]));
 }
 
-/** A route may then be without a service for a moment. */
+/** Whether a deployment is moving routes. A route may then be without a service for a moment. */
 export function isMovingRoutes(view: StoreView): boolean {
   return listRecords(view, "route-owners").some(({ key }) => findRecord(view, "deployment", key));
 }
@@ -65,10 +76,13 @@ export function routerService(view: StoreView): Service | undefined {
 
 export function changesRoutes(event: StoreEvent): boolean {
   if (event.type !== "service") return recordChange(event)?.kind === "route-owners";
-  return [event.before, event.after].some((one) => routesOf(one?.frame).length > 0);
+  return [event.before, event.after].some((service) => routesOf(service?.frame).length > 0);
 }
 
-/** With `mode=host`, a service may have a port of the router on other nodes than those chosen for it. */
+/**
+ * A port of the routers that the service publishes, if any. With `mode=host` that is allowed if the
+ * routers are constrained, because the service can then run on other nodes.
+ */
 export function takenPort(view: StoreView, frame: ServiceFrame | undefined): number | undefined {
   return frame?.EndpointSpec?.Ports?.find(
     ({ Protocol = "tcp", PublishedPort, PublishMode }) =>

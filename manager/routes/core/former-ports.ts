@@ -1,4 +1,7 @@
-/** While a route's new port is rolled out, the tasks that have not been replaced serve the former one. */
+/**
+ * While a route's new port is rolled out, the tasks that have not been replaced serve the former
+ * one.
+ */
 import { routePortsOf } from "../../../shared/model/readiness.js";
 import { isRouted } from "../../../shared/model/route.js";
 import { distinctPorts } from "../../../shared/model/route-ports.js";
@@ -20,15 +23,21 @@ export function formerPorts(view: StoreView, service: Service): ReadonlyMap<stri
     view.revision(service.id, service.revision)?.earlierRoutePorts ?? Object.fromEntries(previous);
   for (const number of new Set(tasks.map(({ revision }) => revision))) {
     if (number === service.revision) continue;
-    // A revision of an earlier release has no ports, and no revision has the routes that came later.
+    // A revision of an earlier release has no ports, and no revision has the routes that came
+    // later.
     const { routePorts = earlier } = view.revision(service.id, number) ?? {};
     const own = new Set(Object.values(routePorts));
     const routes = Object.entries(routePortsOf(service.frame)).map(([address, port]) => {
-      const former = [previous.get(address), routePorts[address]].find((one) => own.has(one ?? 0));
+      const former = [previous.get(address), routePorts[address]].find(
+        (candidate) => candidate !== undefined && own.has(candidate),
+      );
       return { address, former, port };
     });
-    // On the new tasks, such a port has what another route may protect with a password.
-    const reassigned = new Set(routes.flatMap(({ former, port }) => (former === port ? [] : port)));
+    // A former port is not used if another route has moved to it: on the new tasks, it serves what
+    // that route may protect with a password.
+    const reassigned = new Set(
+      routes.filter(({ former, port }) => former !== port).map(({ port }) => port),
+    );
     for (const { address, former, port } of routes) {
       if (former === undefined || own.has(port) || reassigned.has(former)) continue;
       found.set(

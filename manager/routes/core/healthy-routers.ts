@@ -15,8 +15,9 @@ export interface RouterHealth {
 }
 
 /**
- * The nodes on which a router runs or should run, ordered by host name. A missing report does not count
- * against a router, because it serves on while its `skepd` restarts or looks for a new leader.
+ * The nodes on which a router runs or should run, ordered by host name. A missing report does not
+ * count against a router, because it serves on while its `skepd` restarts or looks for a new
+ * leader.
  */
 export function routersHealth(
   view: StoreView,
@@ -28,12 +29,14 @@ export function routersHealth(
   for (const task of view.tasksOfService(service.id).filter(isWantedOrRunning))
     byNode.set(task.nodeId, [...(byNode.get(task.nodeId) ?? []), task]);
   const nodes = view.nodes().toSorted((a, b) => (nodeHostname(a) < nodeHostname(b) ? -1 : 1));
-  return nodes.flatMap((node) => {
+  const routers: RouterHealth[] = [];
+  for (const node of nodes) {
     const tasks = byNode.get(node.id);
-    if (tasks === undefined) return [];
+    if (tasks === undefined) continue;
     const unhealthy = storedReason(node, tasks) ?? reportOf(node.id)?.unhealthy ?? "";
-    return [{ node, ...(unhealthy !== "" && { unhealthy }) }];
-  });
+    routers.push(unhealthy === "" ? { node } : { node, unhealthy });
+  }
+  return routers;
 }
 
 /** After its order to stop, a router serves on for the drain delay. */

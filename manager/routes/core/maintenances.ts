@@ -6,7 +6,10 @@ import type { StoreView } from "../../store/core/view.js";
 export const MAINTENANCE_KIND = "route-maintenance";
 export type MaintenanceRecord = StoredRecord<typeof MAINTENANCE_KIND>;
 
-/** By the address of the route. It also has the addresses whose routes have been removed since. */
+/**
+ * The maintenances by the address of the route, including addresses whose routes have been removed
+ * since.
+ */
 export function maintenancesByRoute(view: StoreView): ReadonlyMap<string, MaintenanceRecord> {
   return new Map(
     listRecords(view, MAINTENANCE_KIND).flatMap((record) =>

@@ -1,6 +1,7 @@
 /**
- * Which image the routers run. An upgrade of Skep must not take headers with underscores from an application,
- * so a cluster that has routed with the former default keeps it until an administrator updates the routers.
+ * Which image the routers run. An upgrade of Skep must not take headers with underscores from an
+ * application, so a cluster that has routed with the former default keeps it until an administrator
+ * updates the routers.
  */
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import { DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE } from "../../../shared/model/router.js";
@@ -40,7 +41,10 @@ export function routerImageWarnings(view: StoreView): string[] {
   return defaultRouterImage(view) === FORMER_ROUTER_IMAGE ? [FORMER_IMAGE_WARNING] : [];
 }
 
-/** Undefined without a router, and while its update may still fail and be undone. */
+/**
+ * The image that the routers run. It is undefined without a router, and while an update may still
+ * fail and be undone.
+ */
 function rolledOutImage(view: StoreView): string | undefined {
   const service = routerService(view);
   if (service === undefined) return undefined;

@@ -23,14 +23,18 @@ const CONFIG = `--use-file=${KEEPALIVED_FOLDER}/${KEEPALIVED_CONFIG}`;
 
 /**
  * keepalived ignores what it cannot use, such as a health check whose program is missing, so the
- * configuration is tested first. With `--all`, it also runs on a host that is in no address's subnet.
+ * configuration is tested first. With `--all`, it also runs on a host that is in no address's
+ * subnet.
  */
 const START = [
   `keepalived ${CONFIG} --config-test`,
   `exec keepalived ${CONFIG} --dont-fork --log-console --no-syslog --all --vrrp --pid=/run/main.pid --vrrp_pid=${VRRP_PID_FILE}`,
 ].join(" && ");
 
-/** @param newId for the service, if it is created @returns undefined if nothing has to change */
+/**
+ * @param newId the id of the service, if it is created
+ * @returns undefined if nothing has to change
+ */
 export function planFloating(view: StoreView, newId: ServiceId, atMs: number): Change | undefined {
   const present = floatingService(view);
   const settings = routerSettings(view.cluster()?.spec);
@@ -47,9 +51,9 @@ function floatingSpec(settings: RouterSettings): ServiceSpec {
     Mode: { Global: {} },
     UpdateConfig: {
       Parallelism: 1,
-      // Two on one host would remove each other's address.
+      // Two tasks on one host would remove each other's address.
       Order: "stop-first",
-      // The new one must be able to take an address before the next one stops.
+      // A new task must be able to take an address before the next task stops.
       Delay: 3 * SECOND_NS,
       FailureAction: "pause",
       Monitor: 5 * SECOND_NS,

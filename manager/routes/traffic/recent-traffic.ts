@@ -1,4 +1,6 @@
-/** The requests that all routers have reported for each route. Only the leader has them, in memory. */
+/**
+ * The requests that all routers have reported for each route. Only the leader has them, in memory.
+ */
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { RouteStatus } from "../../../shared/docker-api/routes.js";
 import {
@@ -22,7 +24,7 @@ interface Period {
 export class RecentTraffic {
   readonly #clock: Pick<Clock, "nowMs">;
   #current: Period;
-  /** Oldest first. */
+  /** The ended periods of the last minute, oldest first. */
   #earlier: readonly Period[] = [];
 
   /** The ended periods that had requests, without their latencies. Oldest first. */
@@ -38,9 +40,13 @@ export class RecentTraffic {
     routes.set(traffic.address, addTraffic(routes.get(traffic.address) ?? NO_TRAFFIC, traffic));
   }
 
-  /** Drops the periods that began over a minute ago. @returns the requests since the last call */
+  /**
+   * Ends the current period, and drops the periods that began over a minute ago.
+   * @returns the requests since the last call
+   */
   endPeriod(): ReadonlyMap<string, Traffic> {
-    const [ended, nowMs] = [this.#current, this.#clock.nowMs()];
+    const ended = this.#current;
+    const nowMs = this.#clock.nowMs();
     this.#earlier = [...this.#earlier, ended].filter(({ fromMs }) => nowMs - fromMs <= MINUTE_MS);
     this.#current = { fromMs: nowMs, routes: new Map() };
     this.#keepCounts(ended, nowMs);
@@ -53,11 +59,12 @@ export class RecentTraffic {
 
   of(address: string): NonNullable<RouteStatus["Traffic"]> {
     const { errors, latencies, requests } = [...this.#earlier, this.#current]
-      .flatMap(({ routes }) => routes.get(address) ?? [])
+      .map(({ routes }) => routes.get(address))
+      .filter((traffic) => traffic !== undefined)
       .reduce(addTraffic, NO_TRAFFIC);
     const { fromMs } = this.#earlier[0] ?? this.#current;
-    const Seconds = Math.max(1, Math.round((this.#clock.nowMs() - fromMs) / SECOND_MS));
-    return { Seconds, Requests: requests, Errors: errors, ...percentiles(latencies) };
+    const seconds = Math.max(1, Math.round((this.#clock.nowMs() - fromMs) / SECOND_MS));
+    return { Seconds: seconds, Requests: requests, Errors: errors, ...percentiles(latencies) };
   }
 
   #keepCounts(ended: Period, toMs: number): void {

@@ -1,6 +1,6 @@
 /**
- * Events of the certificates of routes. Each follows from one change of a record, so it occurs once,
- * whichever manager leads.
+ * Events of the certificates of routes. Each follows from one change of a record, so it occurs
+ * once, whichever manager leads.
  */
 import type { Facts, StoredRecord } from "../../../../shared/records/record.js";
 import type { RecordChange } from "../../../records/core/read-records.js";
@@ -25,7 +25,8 @@ function actionsOf(before: StoredRecord | undefined, after: StoredRecord): [stri
     return [["issued", { source, expires: new Date(after.facts.notAfterMs).toISOString() }]];
   }
   const actions: [string, Attributes][] = [];
-  const [earlier, { check, expiringMs, failure }] = [statusOf(before), statusOf(after)];
+  const earlier = statusOf(before);
+  const { check, expiringMs, failure } = statusOf(after);
   // An outage is one event, however many attempts it takes.
   if (failure && failure.atMs !== earlier.failure?.atMs && failure.outages <= 1)
     actions.push(["failed", { message: failure.problem }]);

@@ -44,13 +44,18 @@ export interface Change<T> {
 export interface EventContext {
   /** The state after the change. */
   readonly view: StoreView;
-  /** Wall clock, for removals: the store does not record their time. */
+  /**
+   * The wall clock. It is the time of a removal's event, because the store does not record that.
+   */
   readonly nowMs: number;
-  /** Also finds a removed service as long as it has tasks. */
+  /** Finds a service, also a removed one as long as it has tasks. */
   service(id: ServiceId): Service | undefined;
 }
 
-/** `state.old` and `state.new`, as in Docker; empty if there is no new value or no change. */
+/**
+ * Returns the attributes `NAME.old` and `NAME.new`, as in Docker, or none if there is no new value
+ * or no change.
+ */
 export function difference(
   name: string,
   before: string | undefined,
@@ -61,7 +66,7 @@ export function difference(
   return { ...old, [`${name}.new`]: after };
 }
 
-/** Who made a change, as an event of its own: the events of objects say what has changed. */
+/** An audit event says who made a change. The events of the objects say what has changed. */
 export function auditEvent(entry: AuditEntry): ClusterEvent {
   const { action, address, fields, objectId, objectName, objectType, outcome, role } = entry;
   return {

@@ -37,14 +37,14 @@ const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
 };
 
 export function describeChange(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
-  const ofRecord = recordChange(change);
-  if (ofRecord !== undefined)
+  const changedRecord = recordChange(change);
+  if (changedRecord !== undefined)
     return [
-      ...certificateEvents(ofRecord),
-      ...routeEvents(ofRecord, context),
-      ...problemEvents(ofRecord),
-      ...releaseEvents(ofRecord),
-      ...volumeEvents(ofRecord, context),
+      ...certificateEvents(changedRecord),
+      ...routeEvents(changedRecord, context),
+      ...problemEvents(changedRecord),
+      ...releaseEvents(changedRecord),
+      ...volumeEvents(changedRecord, context),
     ];
   // TypeScript does not relate the type of the change to that of the function.
   const describe = DESCRIBE[change.type] as Describe<ObjectType>;

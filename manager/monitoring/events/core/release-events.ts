@@ -4,11 +4,12 @@ import type { ClusterEvent } from "./cluster-event.js";
 
 export function releaseEvents({ after, before }: RecordChange): readonly ClusterEvent[] {
   if (after?.kind !== "release") return [];
-  const { By, Message, Number, Outcome, RollbackOf, Source, Stack } = after.facts.release;
+  const { release } = after.facts;
+  const { By, Message, Outcome, RollbackOf, Source, Stack } = release;
   if (before?.kind === "release" && before.facts.release.Outcome === Outcome) return [];
   const attributes = {
     name: Stack,
-    number: String(Number),
+    number: String(release.Number),
     ...(By && { by: By.User }),
     ...(Source?.Commit && { commit: Source.Commit }),
     ...(RollbackOf !== undefined && { "rollback-of": String(RollbackOf) }),

@@ -120,7 +120,8 @@ function volumeOutcomes(
   service: Service | undefined,
   view: StoreView,
 ): readonly Outcome[] {
-  if (!service || !after.nodeId || !isPlaced(after) || (before && isPlaced(before))) return [];
+  const isNewlyPlaced = isPlaced(after) && (before === undefined || !isPlaced(before));
+  if (!isNewlyPlaced || !service || !after.nodeId) return [];
   const node = view.node(after.nodeId);
   const reported = node?.description?.Volumes;
   const template = view.revision(service.id, after.revision)?.template;
@@ -168,13 +169,13 @@ function roleOutcomes(before: Task | undefined, after: Task, view: StoreView): r
   const action = claim === before?.status.role?.claim ? undefined : roleOf(view, after);
   if (action === undefined) return [];
   if (claim !== "primary") return [{ action, attributes: { reason: detail ?? "" } }];
-  const rivals = claimants(view, after.serviceId).flatMap((task) =>
-    task.id === after.id ? [] : taskName(view, task),
-  );
+  const rivals = claimants(view, after.serviceId)
+    .filter((task) => task.id !== after.id)
+    .map((task) => taskName(view, task));
   return [{ action, ...(rivals.length > 0 && { attributes: { rivals: rivals.join(",") } }) }];
 }
 
-/** Managers do not know the health checks of images. */
+/** Whether the service defines a health check. Managers do not know the health checks of images. */
 function hasHealthCheck({ serviceId, revision }: Task, view: StoreView): boolean {
   const template = view.revision(serviceId, revision)?.template;
   const [kind = "NONE"] = template?.ContainerSpec?.Healthcheck?.Test ?? [];

@@ -23,8 +23,10 @@ export function volumeEvents(
     ? historyOf(before)
     : historyOf(after).filter(({ endedAtMs }) => endedAtMs !== after.createdAtMs);
   const ended = newlyEnded(known, historyOf(after));
-  const ofOperations = ended.map((one) => operationEvent(after.key, one, after.updatedAtMs));
-  if (after.kind !== "volume" || before?.kind !== "volume") return ofOperations;
+  const operationEvents = ended.map((operation) =>
+    operationEvent(after.key, operation, after.updatedAtMs),
+  );
+  if (after.kind !== "volume" || before?.kind !== "volume") return operationEvents;
   const event = (action: string, attributes: Attributes): ClusterEvent => ({
     type: "volume",
     action,
@@ -36,7 +38,7 @@ export function volumeEvents(
   const isMoving = operationOf(context.view, after.key)?.operation === "move";
   const kept = isMoving ? [] : newlyKept(before.facts, after.facts, ended);
   return [
-    ...ofOperations,
+    ...operationEvents,
     ...kept.map(({ hostname, id }) => event("kept", { copy: id, node: hostname })),
     ...(before.facts.policy && !after.facts.policy ? [event("policy-removed", {})] : []),
   ];
@@ -50,8 +52,8 @@ export function earlierBackupEvents({
   if (after === undefined) return [];
   const { history, id, run, updatedAtMs } = after;
   const started = run && run.id !== before?.run?.id ? [run] : [];
-  return [...newlyEnded(before?.history ?? [], history), ...started].map((one) =>
-    operationEvent(id, one, updatedAtMs),
+  return [...newlyEnded(before?.history ?? [], history), ...started].map((operation) =>
+    operationEvent(id, operation, updatedAtMs),
   );
 }
 
@@ -75,8 +77,9 @@ function newlyKept(
   // The id of a copy changes when its agent is upgraded.
   const wasKept = ({ id, name, nodeId }: VolumeCopy): boolean =>
     before.copies.some(
-      (one) =>
-        one.role === "kept" && (one.id === id || (one.nodeId === nodeId && one.name === name)),
+      (earlier) =>
+        earlier.role === "kept" &&
+        (earlier.id === id || (earlier.nodeId === nodeId && earlier.name === name)),
     );
   return after.copies.filter(
     (copy) => copy.role === "kept" && (!wasKept(copy) || (copy.replacedAtMs ?? 0) >= movedSinceMs),

@@ -48,12 +48,12 @@ export function clusterMetrics(figures: LeaderFigures | undefined): readonly Met
     gauge(
       "skep_service_tasks_desired",
       "Tasks that a service should have; without jobs.",
-      (counts ?? []).map(({ service, DesiredTasks }) => ofService(service, DesiredTasks)),
+      (counts ?? []).map(({ service, DesiredTasks }) => serviceSample(service, DesiredTasks)),
     ),
     gauge(
       "skep_service_tasks_running",
       "Tasks of a service that run and are ready; without jobs.",
-      (counts ?? []).map(({ service, RunningTasks }) => ofService(service, RunningTasks)),
+      (counts ?? []).map(({ service, RunningTasks }) => serviceSample(service, RunningTasks)),
     ),
     gauge(
       "skep_service_tasks_not_ready",
@@ -63,17 +63,19 @@ export function clusterMetrics(figures: LeaderFigures | undefined): readonly Met
     gauge(
       "skep_service_update_state",
       "1 for the state of the service's last update or rollback.",
-      services.flatMap((service) =>
-        service.update === undefined ? [] : ofService(service, 1, { state: service.update.state }),
-      ),
+      services.map(updateSample).filter((sample) => sample !== undefined),
     ),
   ];
+}
+
+function updateSample(service: Service): Sample | undefined {
+  return service.update && serviceSample(service, 1, { state: service.update.state });
 }
 
 function nodeSamples(view: StoreView): readonly Sample[] {
   const states = view.nodes().map(({ status }) => status.state);
   return NODE_STATES.map((state) => ({
-    value: states.filter((one) => one === state).length,
+    value: states.filter((nodeState) => nodeState === state).length,
     labels: { state },
   }));
 }
@@ -100,10 +102,10 @@ function notReadySamples(view: StoreView, service: Service): readonly Sample[] {
     if (reason !== undefined && !isOnDownNode(view, task))
       counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }
-  return [...counts].map(([reason, count]) => ofService(service, count, { reason }));
+  return [...counts].map(([reason, count]) => serviceSample(service, count, { reason }));
 }
 
-function ofService(
+function serviceSample(
   { frame }: Service,
   value: number,
   labels: Readonly<Record<string, string>> = {},

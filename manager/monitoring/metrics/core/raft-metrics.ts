@@ -4,6 +4,7 @@ import {
   gauge,
   type Metric,
   oneSample,
+  type Sample,
   stateSamples,
 } from "../../../../shared/metrics/core/metric.js";
 
@@ -41,13 +42,18 @@ export function raftMetrics(report: RaftReport | undefined): readonly Metric[] {
     gauge(
       "skep_raft_follower_lag_entries",
       "Entries that the other manager does not have yet; reported by the leader.",
-      members.flatMap((member) =>
-        report === undefined || member.match === undefined || member.memberId === report.memberId
-          ? []
-          : { value: report.lastIndex - member.match, labels: labelsOf(member) },
-      ),
+      report === undefined ? [] : lagSamples(report),
     ),
   ];
+}
+
+function lagSamples({ lastIndex, memberId, members }: RaftReport): Sample[] {
+  const samples: Sample[] = [];
+  for (const member of members) {
+    if (member.match === undefined || member.memberId === memberId) continue;
+    samples.push({ value: lastIndex - member.match, labels: labelsOf(member) });
+  }
+  return samples;
 }
 
 /** The member id tells hosts of the same name apart. */

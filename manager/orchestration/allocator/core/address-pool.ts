@@ -22,7 +22,7 @@ export class AddressPool {
   readonly #allocated = new Set<number>();
   readonly #cooldowns = new Cooldowns<number>();
   readonly #reserved = new Set<number>();
-  /** Allocated outside of the range for automatic allocation, by explicit request. */
+  /** The addresses that users have requested outside of the range for automatic allocation. */
   readonly #outsideRange = new Set<number>();
   readonly #whole: Bounds;
   #next: number;
@@ -79,8 +79,8 @@ export class AddressPool {
   }
 
   /**
-   * Releases an address that was never committed, without a cooldown. @returns whether it was
-   * allocated from this pool
+   * Releases an address that was never committed, without a cooldown.
+   * @returns whether it was allocated from this pool
    */
   releaseImmediately(address: string): boolean {
     const offset = this.#offset(address);
@@ -90,7 +90,8 @@ export class AddressPool {
   }
 
   /**
-   * Starts the cooldown of an address that was released at `releasedMs`, unless it is allocated again.
+   * Starts the cooldown of an address that was released at `releasedMs`, unless it is allocated
+   * again.
    */
   startCooldownIfFree(address: string, releasedMs: number): void {
     const offset = this.#offset(address);

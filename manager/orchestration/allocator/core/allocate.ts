@@ -1,7 +1,7 @@
 /**
  * Decides allocations for services (virtual IPs and ports), tasks and attachments (addresses) and
- * nodes (one address on each network that they serve). Level-triggered: computed from the current view,
- * without a change if nothing is missing.
+ * nodes (one address on each network that they serve). Level-triggered: computed from the current
+ * view, without a change if nothing is missing.
  */
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import { isAllocated } from "../../../../shared/model/attachment.js";
@@ -69,10 +69,13 @@ export function decideAllocation(
   }
 }
 
-/** The list is the same until a network changes, and one pass may ask for a thousand tasks and nodes. */
+/**
+ * A cache by the store's list of networks, which stays the same object until a network changes. One
+ * pass may ask for a thousand tasks and nodes.
+ */
 const ingressByList = new WeakMap<readonly Network[], readonly Network[]>();
 
-/** A removed one stays until its tasks have ended. */
+/** The result includes a removed ingress network, which stays until its tasks have ended. */
 function ingressNetworks(view: StoreView): readonly Network[] {
   const all = view.networks();
   const ingress = ingressByList.get(all) ?? all.filter(isIngress);
@@ -92,7 +95,9 @@ function presentNetwork(view: StoreView, id: NetworkId): Network | undefined {
 /** The existing networks that tasks of the revision are connected to. */
 function networksOf(view: StoreView, revision: Revision): readonly Network[] {
   const ingress = revision.mesh === undefined ? undefined : ingressNetwork(view);
-  const named = overlayTargets(revision.template).flatMap((id) => presentNetwork(view, id) ?? []);
+  const named = overlayTargets(revision.template)
+    .map((id) => presentNetwork(view, id))
+    .filter((network) => network !== undefined);
   return ingress === undefined ? named : [ingress, ...named];
 }
 
@@ -129,7 +134,7 @@ function allocateTask(allocation: AllocationContext, id: TaskId): AllocationDeci
   for (const network of networksOf(view, revision)) {
     const result = allocation.resources.allocate(network, "task", allocation.nowMs);
     if (result.kind === "failed") {
-      for (const one of addresses) allocation.resources.releaseImmediately(one);
+      for (const allocated of addresses) allocation.resources.releaseImmediately(allocated);
       return fail(allocation, task, result.reason);
     }
     addresses.push({ networkId: network.id, addresses: result.addresses });
@@ -138,23 +143,29 @@ function allocateTask(allocation: AllocationContext, id: TaskId): AllocationDeci
   return { change: { kind: "allocate-task", taskId: id, addresses, message }, outcome: "settled" };
 }
 
-/** Nodes without overlay support serve no networks, and those without encryption no encrypted ones. */
+/**
+ * Nodes without overlay support serve no networks, and those without encryption no encrypted ones.
+ */
 function allocateNode(allocation: AllocationContext, id: NodeId): AllocationDecision {
   const { view, resources, nowMs } = allocation;
   const node = view.node(id);
   if (node === undefined) return SETTLED;
-  const present = new Map((node.gateways ?? []).map((one) => [one.networkId, one]));
+  const present = new Map((node.gateways ?? []).map((gateway) => [gateway.networkId, gateway]));
   let outcome: AllocationDecision["outcome"] = "settled";
-  const gateways = networksServedBy(view, node).flatMap((network) => {
+  const gateways: NetworkAddresses[] = [];
+  for (const network of networksServedBy(view, node)) {
     const own = present.get(network.id);
-    // Subnets are only ever added.
-    if (own?.addresses.length === network.subnets.length) return [own];
+    // Subnets are only ever added, so equal counts mean that no address is missing.
+    if (own?.addresses.length === network.subnets.length) {
+      gateways.push(own);
+      continue;
+    }
     const addresses = resources.allocateGateways(network, own?.addresses ?? [], nowMs);
     if (addresses.length < network.subnets.length) outcome = "blocked";
-    return addresses.length === 0 ? [] : [{ networkId: network.id, addresses }];
-  });
-  const isKept = (one: NetworkAddresses): boolean =>
-    isSameAddresses(one, present.get(one.networkId));
+    if (addresses.length > 0) gateways.push({ networkId: network.id, addresses });
+  }
+  const isKept = (gateway: NetworkAddresses): boolean =>
+    isSameAddresses(gateway, present.get(gateway.networkId));
   if (gateways.length === present.size && gateways.every(isKept)) return { outcome };
   return { change: { kind: "allocate-node", nodeId: id, gateways }, outcome };
 }
@@ -176,11 +187,15 @@ function networksServedBy(view: StoreView, node: Node): readonly Network[] {
   const canEncrypt = encryptionObstacle(node) === undefined;
   return [...ids]
     .sort()
-    .flatMap((id) => view.network(id) ?? [])
+    .map((id) => view.network(id))
+    .filter((network) => network !== undefined)
     .filter((network) => canEncrypt || !isEncrypted(network));
 }
 
-/** All stored revisions count, because tasks of any of them may run. */
+/**
+ * The networks on which the node's router reaches routed tasks. All stored revisions count, because
+ * tasks of any of them may run.
+ */
 function networksOfRouter(view: StoreView, node: Node): readonly NetworkId[] {
   const router = view.serviceByName(ROUTER_SERVICE);
   const isHere = ({ serviceId }: Task): boolean => serviceId === router?.id;
@@ -207,13 +222,13 @@ function allocateAttachment(
   const served = view.node(attachment.nodeId)?.gateways?.map((gateway) => gateway.networkId) ?? [];
   const fresh: NetworkAddresses[] = [];
   const block = (error: string): AllocationDecision => {
-    for (const one of fresh) resources.releaseImmediately(one);
+    for (const allocated of fresh) resources.releaseImmediately(allocated);
     if (error === attachment.error) return { outcome: "blocked" };
     const change = { kind, attachmentId, addresses: present, error };
     return { change, outcome: "blocked" };
   };
   for (const { networkId, wanted } of attachment.networks) {
-    if (present.some((one) => one.networkId === networkId)) continue;
+    if (present.some((allocated) => allocated.networkId === networkId)) continue;
     const network = view.network(networkId);
     if (network === undefined) return block(`network ${networkId} not found`);
     const result =
@@ -236,7 +251,9 @@ function fail({ atMs }: AllocationContext, task: Task, reason: string): Allocati
 function endpointOf(allocation: AllocationContext, service: Service): ServiceEndpoint | undefined {
   const { Mode: mode = "vip", Ports: requested = [] } = service.frame.EndpointSpec ?? {};
   const { view } = allocation;
-  const revisions = wantedRevisions(service).flatMap((one) => view.revision(service.id, one) ?? []);
+  const revisions = wantedRevisions(service)
+    .map((number) => view.revision(service.id, number))
+    .filter((revision) => revision !== undefined);
   const networks = [...new Set(revisions.flatMap((revision) => networksOf(view, revision)))];
   if (networks.length === 0 && !requested.some(isMeshPort)) return undefined;
   const ports = allocatePorts(allocation, service, requested);
@@ -250,12 +267,12 @@ function endpointOf(allocation: AllocationContext, service: Service): ServiceEnd
     alias?.kind === "additional" && canStore()
       ? networks.filter((network) => !isIngress(network))
       : [];
-  const ofAlias = allocateVips(allocation, named, service.endpoint?.primaryVips);
-  const error = ports.error ?? vips.error ?? ofAlias.error;
+  const aliasVips = allocateVips(allocation, named, service.endpoint?.primaryVips);
+  const error = ports.error ?? vips.error ?? aliasVips.error;
   return {
     ports: ports.allocated,
     vips: vips.allocated,
-    ...(ofAlias.allocated.length > 0 && { primaryVips: ofAlias.allocated }),
+    ...(aliasVips.allocated.length > 0 && { primaryVips: aliasVips.allocated }),
     ...(error !== undefined && { error }),
   };
 }
@@ -314,19 +331,23 @@ function allocatePorts(
   return { allocated };
 }
 
-/** The numbers that were chosen for the service and that it does not specify now, by target; last first. */
+/**
+ * The published ports that were chosen automatically for the service, and that it does not specify
+ * now. The keys are the target ports. Each list is reversed, so that `pop` returns the ports in
+ * their order.
+ */
 function chosenPorts(
   { endpoint }: Service,
   requested: readonly EndpointPortConfig[],
 ): ReadonlyMap<string, number[]> {
-  const specified = new Set(requested.map((one) => portKey(one.PublishedPort, one.Protocol)));
+  const specified = new Set(requested.map((port) => portKey(port.PublishedPort, port.Protocol)));
   const chosen = new Map<string, number[]>();
   for (const former of (endpoint?.ports ?? []).filter(isMeshPort).toReversed()) {
     const { PublishedPort: number = 0, Protocol, TargetPort } = former;
     const isDynamic = number >= DYNAMIC_PORT_MIN && number <= DYNAMIC_PORT_MAX;
     if (!isDynamic || specified.has(portKey(number, Protocol))) continue;
     const target = portKey(TargetPort, Protocol);
-    if (chosen.get(target)?.push(number) === undefined) chosen.set(target, [number]);
+    chosen.set(target, [...(chosen.get(target) ?? []), number]);
   }
   return chosen;
 }

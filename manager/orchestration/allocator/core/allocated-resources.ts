@@ -29,7 +29,8 @@ export type AllocationResult =
   | { readonly kind: "failed"; readonly reason: string };
 
 /**
- * `placed`: on a node that already has its own address on the network, so no second one is needed.
+ * Who needs an address. `placed` is an attachment whose node already has its own address on the
+ * network, so that none must be reserved for the node.
  */
 type Requester = "task" | "service" | "placed";
 
@@ -62,7 +63,8 @@ export class AllocatedResources {
       }
       case "node": {
         const { before, after } = event;
-        this.#nodes += (after === undefined ? 0 : 1) - (before === undefined ? 0 : 1);
+        if (before !== undefined) this.#nodes -= 1;
+        if (after !== undefined) this.#nodes += 1;
         this.#replace(before?.gateways, after?.gateways, nowMs);
         const id = (after ?? before)?.id;
         if (id !== undefined) this.#updateServedNetworks(id, before?.gateways, after?.gateways);
@@ -110,8 +112,8 @@ export class AllocatedResources {
   }
 
   /**
-   * After a failed command: its addresses may already be in use somewhere, so their cooldown
-   * starts.
+   * Starts the cooldown of everything that `former` had allocated and this state has not. A failed
+   * command's addresses may already be in use somewhere.
    */
   startCooldownOfAll(former: AllocatedResources, nowMs: number): void {
     this.ports.startCooldownOfAll(former.ports, nowMs);
@@ -141,15 +143,18 @@ export class AllocatedResources {
     const reserved = this.#reservedForNodes(network.id, requester);
     const chosen: AddressPool[] = [];
     for (const family of new Set(pools.map((pool) => pool.family))) {
-      const ofFamily = pools.filter((pool) => pool.family === family);
-      const open = ofFamily.filter((pool) => pool.freeCount(nowMs) > reserved);
+      const familyPools = pools.filter((pool) => pool.family === family);
+      const open = familyPools.filter((pool) => pool.freeCount(nowMs) > reserved);
       const [first] = open;
       if (first === undefined)
-        return { kind: "failed", reason: fullReason(network, ofFamily, nowMs) };
+        return { kind: "failed", reason: fullReason(network, familyPools, nowMs) };
       chosen.push(first);
     }
     if (requester !== "service") this.#countUncommitted(network.id, 1);
-    return { kind: "allocated", addresses: chosen.flatMap((pool) => pool.allocate(nowMs) ?? []) };
+    const addresses = chosen
+      .map((pool) => pool.allocate(nowMs))
+      .filter((address) => address !== undefined);
+    return { kind: "allocated", addresses };
   }
 
   /**
@@ -177,9 +182,9 @@ export class AllocatedResources {
     for (const address of allocated)
       for (const pool of pools) if (pool.contains(address)) families.delete(pool.family);
     for (const family of families) {
-      const ofFamily = pools.filter((pool) => pool.family === family);
-      const chosen = ofFamily.find((pool) => pool.freeCount(nowMs) > 0)?.allocate(nowMs);
-      if (chosen === undefined) return fail(fullReason(network, ofFamily, nowMs));
+      const familyPools = pools.filter((pool) => pool.family === family);
+      const chosen = familyPools.find((pool) => pool.freeCount(nowMs) > 0)?.allocate(nowMs);
+      if (chosen === undefined) return fail(fullReason(network, familyPools, nowMs));
       allocated.push(chosen);
     }
     this.#countUncommitted(network.id, 1);
@@ -197,17 +202,17 @@ export class AllocatedResources {
   allocateGateways(network: Network, present: readonly string[], nowMs: number): readonly string[] {
     this.addNetwork(network);
     const pools = this.#pools.get(network.id) ?? [];
-    return pools.flatMap((pool) => {
-      const own = present.find((address) => pool.contains(address));
-      return own ?? pool.allocate(nowMs) ?? [];
-    });
+    return pools
+      .map((pool) => present.find((address) => pool.contains(address)) ?? pool.allocate(nowMs))
+      .filter((address) => address !== undefined);
   }
 
+  /** How many addresses must stay free, because the nodes of tasks may still need their own. */
   #reservedForNodes(networkId: NetworkId, requester: Requester): number {
-    const without = this.#nodes - (this.#nodesWithGateway.get(networkId)?.size ?? 0);
+    const nodesWithoutAddress = this.#nodes - (this.#nodesWithGateway.get(networkId)?.size ?? 0);
     const awaiting =
       (this.#awaitingGateway.get(networkId)?.size ?? 0) + (this.#uncommitted.get(networkId) ?? 0);
-    return Math.max(0, Math.min(without, awaiting + (requester === "task" ? 1 : 0)));
+    return Math.max(0, Math.min(nodesWithoutAddress, awaiting + (requester === "task" ? 1 : 0)));
   }
 
   #countUncommitted(networkId: NetworkId, difference: 1 | -1): void {
@@ -284,7 +289,7 @@ export class AllocatedResources {
   }
 }
 
-/** Undefined for an ended task, which needs no addresses. */
+/** Returns undefined for an ended task, which needs no addresses. */
 function unlessEnded(task: Task | undefined): Holder | undefined {
   return task === undefined || isTerminal(task.status.state) ? undefined : task;
 }

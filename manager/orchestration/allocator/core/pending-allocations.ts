@@ -28,7 +28,7 @@ export type AllocationKey =
   | { readonly kind: "task"; readonly id: TaskId }
   | { readonly kind: "attachment"; readonly id: TaskId };
 
-interface Known {
+interface KnownReleases {
   /** The state before a command that failed. */
   readonly former?: PendingAllocations | undefined;
   /** Releases tracked by this manager before it became leader. */
@@ -45,13 +45,14 @@ export class PendingAllocations {
   #router: ServiceId | undefined;
 
   /**
-   * The result is as of the first step. If the view changes afterwards, it must observe these events.
+   * Builds the state from the store. The result reflects the view at the first step, so the caller
+   * must pass all later events to `observe`.
    * @param known releases that the store does not contain
    */
   static *load(
     view: StoreView,
     nowMs: number,
-    { former, recentlyReleased }: Known = {},
+    { former, recentlyReleased }: KnownReleases = {},
   ): Steps<PendingAllocations> {
     const loaded = new PendingAllocations();
     const { resources } = loaded;
@@ -92,7 +93,7 @@ export class PendingAllocations {
     return this.#blocked.size > 0;
   }
 
-  /** @param events of complete commands */
+  /** @param events the events of complete commands */
   observe(events: readonly StoreEvent[], nowMs: number): void {
     // Networks are added first and removed last: addresses can only be tracked while their network
     // exists.

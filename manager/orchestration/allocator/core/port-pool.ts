@@ -53,8 +53,9 @@ export class PortPool {
   }
 
   /**
-   * Chooses a free port number. @returns undefined if all are in use
+   * Chooses a free port number.
    * @param specified ports that users specify explicitly, allocated or not
+   * @returns undefined if all are in use
    */
   choose(
     port: EndpointPortConfig,

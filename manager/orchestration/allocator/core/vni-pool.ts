@@ -2,15 +2,16 @@
 import type { Network } from "../../../../shared/model/network.js";
 
 /**
- * Docker Swarm and Calico count from 4,096, and a kernel has each VNI only once per port. Networks of
- * release 0.1.0 have VNIs from there.
+ * Skep starts this high because Docker Swarm and Calico count from 4,096, and a kernel has each VNI
+ * only once per port. The networks of release 0.1.0 also have VNIs from 4,096.
  */
 const VNI_MIN = 1 << 20;
 /** RFC 7348 section 4: 24 bits. */
 const VNI_MAX = (1 << 24) - 1;
 
 /**
- * @param sequence of the store, used as the first candidate. It is unique per command, so a
+ * @param sequence the store's sequence number, which selects the first candidate. It is unique per
+ *   command, so a
  *   released VNI is not reused before sixteen million commands.
  * @returns undefined if all are in use
  */

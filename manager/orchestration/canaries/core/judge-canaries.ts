@@ -19,17 +19,18 @@ export interface Verdict {
   readonly isAboveLimit: boolean;
 }
 
-type Judged = Pick<Service, "frame" | "revision" | "update">;
+type JudgedService = Pick<Service, "frame" | "revision" | "update">;
 
 /** Percentages of errors, for the whole hold and for its last minute. */
 interface Limits {
   readonly whole: number;
   readonly recent: number;
+  /** Selects the requests that are compared with the limits. */
   readonly counted: (counts: Counts) => Counts;
 }
 
 /** Judges the service's current revision: earlier canaries of the same hold do not count. */
-export function judgeCanaries(service: Judged, traffic: ServiceTraffic): Verdict {
+export function judgeCanaries(service: JudgedService, traffic: ServiceTraffic): Verdict {
   const { revision } = service;
   const limits = limitsOf(service, traffic);
   if (limits === undefined)
@@ -59,7 +60,7 @@ export function judgeCanaries(service: Judged, traffic: ServiceTraffic): Verdict
     : verdict("passing", total);
 }
 
-function limitsOf({ frame, update }: Judged, traffic: ServiceTraffic): Limits | undefined {
+function limitsOf({ frame, update }: JudgedService, traffic: ServiceTraffic): Limits | undefined {
   const { maxErrors, promoteAfter } = canarySettings(frame);
   // A user's own limit counts every client, because one tester may be the canaries' only visitor.
   if (maxErrors !== undefined)

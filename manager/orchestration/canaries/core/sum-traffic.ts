@@ -17,11 +17,11 @@ import type { StoreView } from "../../../store/core/view.js";
 export type Reports = ReadonlyMap<NodeId, readonly RevisionTraffic[]>;
 
 export interface CountedRevision extends Traffic {
-  /** Of about the last minute. */
+  /** The counts of about the last minute. */
   readonly recent: Counts;
 }
 
-/** By the number of the revision. */
+/** The traffic of a service, by the number of the revision. */
 export type ServiceTraffic = ReadonlyMap<number, CountedRevision>;
 
 export const NO_REQUESTS: CountedRevision = { ...NO_COUNTS, latencies: [], recent: NO_COUNTS };
@@ -43,7 +43,8 @@ export function sumTraffic(id: ServiceId, reports: Reports, earlier: Reports): S
 /** Canaries keep their revision when only the placement changes, and count as the current one. */
 export function countedRevision(view: StoreView, service: Service, revision: number): number {
   if (!isCanary(service, { revision })) return revision;
-  const [own, current] = [revision, service.revision].map((one) => view.revision(service.id, one));
+  const own = view.revision(service.id, revision);
+  const current = view.revision(service.id, service.revision);
   return compareRevisions(own, current) === "container" ? revision : service.revision;
 }
 

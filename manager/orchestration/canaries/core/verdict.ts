@@ -1,19 +1,28 @@
-/** Decides whether a new version has too many errors or crashes. Canaries and watched releases share these rules. */
+/**
+ * Decides whether a new version has too many errors or crashes. Canaries and watched releases share
+ * these rules.
+ */
 import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import { type Counts, errorsOfGroup } from "../../../../shared/model/traffic.js";
 
-/** With fewer, the retries of a single request could decide. */
+/** With fewer requests than this, the retries of a single request could decide. */
 export const REQUESTS_MIN = 20;
-/** Standard deviations. The usual 1.96 is for one test, and this one is repeated every second. */
+/**
+ * The width of the confidence interval, in standard deviations. The usual 1.96 suits a single test,
+ * but this test is repeated every second.
+ */
 const Z = 3;
-/** The former version is measured only once. */
+/** The former version is measured only once, so the usual width applies to it. */
 const Z_OF_BASELINE = 1.96;
-/** On a busy site, even a harmless increase is more than chance. In percentage points. */
+/**
+ * The increase of errors that is tolerated, in percentage points. On a busy site, even a harmless
+ * increase is more than chance.
+ */
 const MARGIN = 2;
 
 /** Two crashes may be bad luck, or a user's `docker kill`. */
 const CRASHES_MIN = 3;
-/** For so long, tasks may crash because a service that they need is still starting. */
+/** Tasks may crash for this long because a service that they need is still starting. */
 export const CRASHING_MS = 20 * SECOND_MS;
 const CRASH_COUNTS_FOR_MS = 5 * MINUTE_MS;
 

@@ -93,7 +93,7 @@ export function describeTaskEnd({ status }: Task): string {
   return error === undefined || error === "" ? message : `${message}: ${error}`;
 }
 
-/** Undefined if the task may stay on its node. */
+/** Returns undefined if the task may stay on its node. */
 function evictionReason(task: Task, context: ServiceContext): string | undefined {
   if (task.nodeId === undefined) return undefined;
   const node = context.view.node(task.nodeId);
@@ -134,14 +134,13 @@ function stopReason(task: Task, context: ServiceContext): string {
 /** The end of a hold at canaries leaves a surplus, although the number of replicas is the same. */
 function surplusReason(task: Task, context: ServiceContext): string {
   const { service } = context;
-  const [now, before] = [service, service.previous].map(
-    (one) => one?.frame.Mode?.Replicated?.Replicas,
-  );
-  const followsHold = now === before && !context.stable() && !context.isCurrent(task);
+  const replicas = service.frame.Mode?.Replicated?.Replicas;
+  const formerReplicas = service.previous?.frame.Mode?.Replicated?.Replicas;
+  const followsHold = replicas === formerReplicas && !context.stable() && !context.isCurrent(task);
   return followsHold ? "outdated, and no longer needed" : "scaled down";
 }
 
-/** Two tasks in one slot: one replaces the other. */
+/** Why a task stops while its slot has two active tasks, of which one replaces the other. */
 function replacementReason(task: Task, newest: Task, context: ServiceContext): string {
   if (newest.id === task.id) return "superseded before it was running";
   if (newest.replaces === task.id && newest.status.state === "ready")

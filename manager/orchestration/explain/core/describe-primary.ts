@@ -11,7 +11,7 @@ interface PrimaryDescription {
   readonly text: string;
 }
 
-/** Undefined for a service without a primary check, or without tasks. */
+/** Returns undefined for a service without a primary check, or without tasks. */
 export function describePrimary(
   view: StoreView,
   { frame, id, revision }: Service,

@@ -24,13 +24,14 @@ import type { SimulatedState } from "./simulated-state.js";
 export interface DryRunResult {
   readonly steps: readonly PlannedStep[];
   readonly outlook: Outlook;
-  /** The update fails, because this successor has no node or not its volumes. */
+  /** Set if the update fails because this successor gets no node, or cannot get its volumes. */
   readonly blocked?: Succession;
 }
 
 /**
- * Tasks read in total, on what may be the leader's event loop, where 15,000 take about 40 ms. Each step
- * of a stop-first update needs three passes. A longer plan is truncated.
+ * Limits the tasks that all passes read together, because a dry run may block the leader's event
+ * loop: 15,000 reads take about 40 ms. Each step of a stop-first update needs three passes. A
+ * longer plan is truncated.
  */
 const TASK_READS_MAX = 22_500;
 /** Minimum cost of a pass. */

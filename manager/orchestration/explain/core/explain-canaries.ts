@@ -23,8 +23,8 @@ export function explainCanaries(
   const stable = stableRevision(service);
   if (stable === undefined) return undefined;
   const traffic = byCountedRevision(view, service, reported);
-  const ofTasks = running.map(({ revision }) => countedRevision(view, service, revision));
-  const numbers = new Set([stable, service.revision, ...ofTasks]);
+  const taskRevisions = running.map(({ revision }) => countedRevision(view, service, revision));
+  const numbers = new Set([stable, service.revision, ...taskRevisions]);
   const { kind, reason } = judgeCanaries(service, traffic);
   return {
     Verdict: kind,
@@ -36,7 +36,7 @@ export function explainCanaries(
         return {
           Revision: revision,
           Role: isCanary(service, { revision }) ? "canary" : "stable",
-          Running: ofTasks.filter((one) => one === revision).length,
+          Running: taskRevisions.filter((number) => number === revision).length,
           Requests: requests,
           Errors: errors,
           ...percentiles(latencies),

@@ -31,7 +31,7 @@ export interface FilterCount {
 export interface NodeRefusal {
   readonly nodeId: NodeId;
   readonly filters: readonly FilterName[];
-  /** Follows the node's name in a sentence. */
+  /** A phrase that follows the node's name in a sentence. */
   readonly reason: string;
 }
 

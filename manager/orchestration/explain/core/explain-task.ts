@@ -18,7 +18,7 @@ export interface TaskExplanation {
   readonly summary: string;
   /** Set if no node accepts the task. */
   readonly placement?: PlacementExplanation;
-  /** Limited to the task's slot. */
+  /** The steps that concern the task's slot. */
   readonly dryRun: DryRunResult;
   /** The task that replaces or replaced this one, if any. */
   readonly successor?: Task;
@@ -51,14 +51,14 @@ export function explainTask(
   };
   // The dry run changes `simulation`, so it comes last.
   const { steps, outlook } = dryRun(simulation, service.id, explainContext.observations);
-  const ofSlot = steps.map((step) => ({
+  const slotSteps = steps.map((step) => ({
     ...step,
     actions: step.actions.filter(({ slot }) => slot === key),
   }));
   return {
     ...explained,
     ...(placement !== undefined && placement.eligible.length === 0 ? { placement } : {}),
-    dryRun: { steps: ofSlot.filter(({ actions }) => actions.length > 0), outlook },
+    dryRun: { steps: slotSteps.filter(({ actions }) => actions.length > 0), outlook },
     ...(next === undefined ? {} : { successor: next }),
   };
 }

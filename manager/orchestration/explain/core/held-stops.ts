@@ -12,10 +12,14 @@ export function describeHeldStops(context: ServiceContext): string[] {
   const { availability, service, time, view } = context;
   if (availability === undefined) return [];
   const { held = [] } = reconcileService(view, service.id, time, NO_TIMERS);
-  return held.slice(0, SHOWN_MAX).flatMap((action) => {
+  const descriptions: string[] = [];
+  for (const action of held.slice(0, SHOWN_MAX)) {
     const task = stoppedTask(action, context);
-    if (task === undefined) return [];
+    if (task === undefined) continue;
     const reason = actionReason(action, context) || "an operation on its volumes";
-    return `${availability.describe()}, so ${taskName(view, task)} is not stopped yet (${reason})`;
-  });
+    descriptions.push(
+      `${availability.describe()}, so ${taskName(view, task)} is not stopped yet (${reason})`,
+    );
+  }
+  return descriptions;
 }

@@ -49,12 +49,15 @@ export function lastFailure(context: ServiceContext): Task | undefined {
   return latest(failed) ?? rollbackCause(context);
 }
 
-/** A rollback by a user keeps the spec that it left as the previous one. */
+/**
+ * Whether the last update was rolled back automatically. Only a user's rollback keeps the abandoned
+ * spec as the previous one.
+ */
 export function wasRolledBack({ previous, update }: Service): boolean {
   return isRollback(update) && previous === undefined;
 }
 
-/** Undefined if the history no longer has it. */
+/** The failed task that caused an automatic rollback, if the history still has it. */
 export function rollbackCause(context: ServiceContext): Task | undefined {
   const { service, view } = context;
   if (!wasRolledBack(service)) return undefined;

@@ -27,7 +27,10 @@ export function planObstacle(
   return succession && describeObstacle(view, before, succession);
 }
 
-/** Members that need each other, as those of a database do, may never become ready while one has no node. */
+/**
+ * Members that need each other, such as those of a database, may never become ready while one of
+ * them has no node.
+ */
 function describeNodeShortage(view: StoreView, service: Service): string | undefined {
   const template = view.revision(service.id, service.revision)?.template ?? {};
   const needsOwnNodes = commonMemberSources(service, template).length > 0;
@@ -41,7 +44,10 @@ function describeNodeShortage(view: StoreView, service: Service): string | undef
   return `it needs ${needed} nodes for its ${replicas} replicas, and the cluster has ${present}: add hosts with \`skep cluster add HOST\`, or use --detach if they are about to join`;
 }
 
-/** The update does not fail for this successor, because its order or its failure action lets it wait. */
+/**
+ * Finds a successor that would wait for ever. It does not fail the update, because the update's
+ * order or failure action lets it wait.
+ */
 function findWaiting(view: StoreView, service: Service): Succession | undefined {
   const room = new SuccessorRoom(view, service.id, service.revision);
   for (const { active, key } of groupBySlot(view.tasksOfService(service.id))) {

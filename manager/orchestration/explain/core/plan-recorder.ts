@@ -39,7 +39,7 @@ export class PlanRecorder {
   /** The successors of tasks that stop later: the entry of the replacement covers that stop. */
   readonly #successors = new Map<TaskId, TaskId>();
 
-  /** @param tasks of the service, at the start of the dry run */
+  /** @param tasks the service's tasks at the start of the dry run */
   constructor(tasks: readonly Task[]) {
     this.#current = { afterMs: 0, awaits: "nothing", entries: [] };
     for (const task of tasks.filter(waitsForNode)) {

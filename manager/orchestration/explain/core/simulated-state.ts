@@ -12,11 +12,8 @@ import type { StoreView } from "../../../store/core/view.js";
 import { decideAllocation } from "../../allocator/core/allocate.js";
 import { PendingAllocations } from "../../allocator/core/pending-allocations.js";
 import type { PlanTime } from "../../orchestrator/core/service-context.js";
-import {
-  ClusterState,
-  isWaiting,
-  type PlacementFacts,
-} from "../../scheduler/core/cluster-state.js";
+import { ClusterState, type PlacementFacts } from "../../scheduler/core/cluster-state.js";
+import { isWaiting } from "../../scheduler/core/event-effects.js";
 import { observeAll, observeCommand, observeInSteps } from "../../scheduler/core/observe.js";
 import { assignmentOf } from "../../scheduler/core/place-tasks.js";
 

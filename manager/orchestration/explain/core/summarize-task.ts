@@ -18,7 +18,7 @@ import { describeAbsence } from "../../orchestrator/core/volume-node.js";
 export function summarizeTask(
   task: Task,
   context: ServiceContext,
-  known: LeaderObservations,
+  observations: LeaderObservations,
 ): string {
   const { error = "", notReady, state: observed } = task.status;
   if (isTerminal(observed)) return summarizeEnded(task, context);
@@ -28,7 +28,7 @@ export function summarizeTask(
   const node = task.nodeId === undefined ? undefined : context.view.node(task.nodeId);
   if (!isPlaced(task)) return summarizeUnplaced(task);
   if (node === undefined) return "its node was removed from the cluster";
-  if (!shouldRun(task.desired)) return summarizeStopping(task, node, context, known);
+  if (!shouldRun(task.desired)) return summarizeStopping(task, node, context, observations);
   if (node.status.state === "disconnected") {
     return `${state}; ${nodeHostname(node)} is disconnected${statusMessage(node)}: no new tasks start there`;
   }
@@ -85,7 +85,7 @@ function summarizeEnded(task: Task, context: ServiceContext): string {
   return waitMs > 0 ? `${message}; retry in ${formatDuration(waitMs)}` : message;
 }
 
-/** @param task is prepared and has desired state `ready` */
+/** @param task a prepared task with the desired state `ready` */
 function startCondition(task: Task, context: ServiceContext): string {
   const policy = context.policyOf(task);
   const waitMs = startDelayMs(task, policy, context.backOff) - context.ageMs(task);
@@ -104,11 +104,11 @@ function summarizeStopping(
   task: Task,
   node: Node,
   context: ServiceContext,
-  known: LeaderObservations,
+  observations: LeaderObservations,
 ): string {
   const name = nodeHostname(node);
   if (node.status.state === "ready") return `${task.status.state}; stopping`;
-  const downMs = node.status.state === "down" ? known.downForMs(node.id) : undefined;
+  const downMs = node.status.state === "down" ? observations.downForMs(node.id) : undefined;
   const orphaned =
     downMs === undefined
       ? `marked orphaned after ${formatDuration(orphanedAfterMs(context.view))}`

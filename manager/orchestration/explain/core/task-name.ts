@@ -15,8 +15,8 @@ export function slotName(view: StoreView, serviceId: ServiceId, key: SlotKey): s
   const service = view.service(serviceId);
   const name = service === undefined ? serviceId : serviceName(service.frame);
   if (typeof key === "number") {
-    const first = service?.frame.Mode?.ReplicatedJob === undefined ? 1 : 0;
-    return `${name}.${key - 1 + first}`;
+    const number = service?.frame.Mode?.ReplicatedJob === undefined ? key : key - 1;
+    return `${name}.${number}`;
   }
   const node = view.node(key);
   return `${name}.${node === undefined ? key : nodeHostname(node)}`;

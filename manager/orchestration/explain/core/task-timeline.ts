@@ -116,9 +116,9 @@ function placementReason(task: Task, { view, service }: ServiceContext): string 
   if (typeof slotKey(task) === "string") return "the service has a task on each node";
   if (task.relieves !== undefined) return "fewer tasks of the service were there";
   const template = view.revision(service.id, task.revision)?.template;
-  const labels = (template?.Placement?.Preferences ?? []).flatMap(
-    (preference) => preference.Spread?.SpreadDescriptor ?? [],
-  );
+  const labels = (template?.Placement?.Preferences ?? [])
+    .map((preference) => preference.Spread?.SpreadDescriptor)
+    .filter((label) => label !== undefined);
   const spread = labels.length === 0 ? "" : `spread over ${labels.join(", ")}, then `;
   const packed = view.cluster()?.spec.Orchestration?.PlacementStrategy === "binpack";
   const rest = packed

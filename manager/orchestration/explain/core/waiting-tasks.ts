@@ -19,18 +19,22 @@ export function waitingTasks(
   serviceId: ServiceId,
 ): readonly WaitingTasks[] {
   const { view } = simulation;
-  const groups = new Map<string, { readonly first: Task; readonly names: string[] }>();
+  const groups = new Map<
+    string,
+    { readonly first: Task; readonly reason: string; readonly names: string[] }
+  >();
   for (const task of view.tasksOfService(serviceId)) {
     const reason = waitingReason(simulation, task);
     if (reason === undefined) continue;
     const key = `${task.revision}\n${reason}`;
     const group = groups.get(key);
-    if (group === undefined) groups.set(key, { first: task, names: [taskName(view, task)] });
+    if (group === undefined)
+      groups.set(key, { first: task, reason, names: [taskName(view, task)] });
     else group.names.push(taskName(view, task));
   }
-  return [...groups].map(([key, { first, names }]) => ({
+  return [...groups.values()].map(({ first, names, reason }) => ({
     names,
-    reason: key.slice(key.indexOf("\n") + 1),
+    reason,
     ...explainTaskPlacement(simulation, first),
   }));
 }

@@ -1,6 +1,7 @@
 /**
- * A node that returns is ready before its agent has reported what became of its tasks. If they counted
- * towards the minimum at once, whatever has waited would stop another member in place of a dead one.
+ * Tracks the ready tasks that do not count towards their service's minimum yet, because their node
+ * was away. A node that returns is ready before its agent has reported what became of its tasks. If
+ * those tasks counted at once, a waiting stop could take a working member in place of a dead one.
  */
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import { isAvailable, minAvailable } from "../../../../shared/model/availability.js";
@@ -17,7 +18,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
 
 const KIND = "absent-tasks";
-/** For the agent to inspect its containers, and to report them. */
+/** The agent gets this time to inspect its containers, and to report them. */
 const REPORT_MS = 10 * SECOND_MS;
 
 interface AbsencePlan {

@@ -186,7 +186,10 @@ function forget(task: Task | undefined): Change[] {
   return [{ kind: "remove-task", taskId: task.id }];
 }
 
-/** A start-first successor that has failed is replaced stop-first, while the slot's old task runs on. */
+/**
+ * Whether the successor starts while another task of its slot still runs. That also happens when a
+ * failed start-first successor is replaced stop-first, because the slot's old task runs on.
+ */
 function startsBesideOthers(
   view: StoreView,
   { order, successor }: Extract<Action, { kind: "replace-task" }>,

@@ -24,7 +24,10 @@ export interface NewTask {
   readonly restarts: RestartHistory;
   /** The task that serves until the new one is prepared. */
   readonly replaces?: TaskId;
-  /** Set when the action is executed, from the anonymous volumes that the slot has then. */
+  /**
+   * This field is set when the action is executed, from the anonymous volumes that the slot has
+   * then.
+   */
   readonly inheritedVolumes?: readonly string[];
   /** Set by the rebalancer: the new task is bound to the node `to`. */
   readonly move?: { readonly from: NodeId; readonly to: NodeId };
@@ -59,7 +62,9 @@ export type Action =
       readonly order: "stop-first" | "start-first";
       readonly successor: NewTask;
     }
-  /** Shuts the task down, and gives its node and resources to its successor, without the scheduler. */
+  /**
+   * Shuts the task down, and gives its node and resources to its successor, without the scheduler.
+   */
   | { readonly kind: "hand-over"; readonly taskId: TaskId; readonly successorId: TaskId }
   /** Starts a prepared task. */
   | { readonly kind: "start-task"; readonly taskId: TaskId; readonly goal: Goal }

@@ -6,7 +6,7 @@ import type { PublicRouter } from "../../../../shared/records/address-job.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** For a new task of a run. @returns undefined unless the service is an address job */
+/** The environment of a run's new task. Returns undefined unless the service is an address job. */
 export function addressEnvironment(
   view: StoreView,
   serviceId: ServiceId,
@@ -19,12 +19,15 @@ export function routerVariables(routers: readonly PublicRouter[]): string[] {
   const addresses = addressesOf(routers);
   return [
     `SKEP_ROUTER_NODES=${routers.map(({ name }) => name).join(" ")}`,
-    `SKEP_ROUTER_IPV4=${addresses.filter((one) => !isIpv6(one)).join(" ")}`,
+    `SKEP_ROUTER_IPV4=${addresses.filter((address) => !isIpv6(address)).join(" ")}`,
     `SKEP_ROUTER_IPV6=${addresses.filter(isIpv6).join(" ")}`,
   ];
 }
 
-/** Without duplicates, which nodes behind one NAT have and DNS providers refuse. */
+/**
+ * The routers' addresses, each once. Nodes behind one NAT share an address, and DNS providers
+ * refuse duplicates.
+ */
 export function addressesOf(routers: readonly PublicRouter[]): string[] {
   return [...new Set(routers.flatMap(({ addresses }) => addresses))];
 }

@@ -6,7 +6,7 @@ import type { ServiceContext } from "./service-context.js";
 
 export interface Admission {
   readonly actions: readonly Action[];
-  /** They are planned again when a task becomes ready. */
+  /** The actions that must wait. They are planned again when a task becomes ready. */
   readonly held: readonly Action[];
 }
 
@@ -36,7 +36,10 @@ export function stoppedTask(action: Action, { view }: ServiceContext): Task | un
   return view.task(action.successor.replaces ?? action.taskId);
 }
 
-/** The override of an update does not extend to a drain or a move that waits at the same time. */
+/**
+ * Whether the action belongs to an update that ignores the minimum. That permission does not extend
+ * to a drain or a move that waits at the same time.
+ */
 function isOverridden(action: Action, task: Task, context: ServiceContext): boolean {
   if (context.service.update?.ignoresMinimum !== true) return false;
   if (action.kind === "remove-task") return true;

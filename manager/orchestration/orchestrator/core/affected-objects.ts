@@ -7,6 +7,7 @@ import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import type { StoredRecord } from "../../../../shared/records/record.js";
 import { listRecords, recordChange } from "../../../records/core/read-records.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -27,7 +28,10 @@ export interface AffectedObjects {
 
 const NONE: AffectedObjects = { services: [], nodes: [] };
 
-/** @param followsReadiness whether an update, a rebalance, a minimum or a lost member may wait for tasks to be ready */
+/**
+ * @param followsReadiness whether an update, a rebalance, a minimum or a lost member may wait for
+ * tasks to be ready
+ */
 export function affectedBy(
   event: StoreEvent,
   view: StoreView,
@@ -68,7 +72,10 @@ export function allObjects(view: StoreView): AffectedObjects {
   };
 }
 
-/** Any update may wait for that of a database: see `awaited-database.ts`. */
+/**
+ * If a database has changed, returns all services with an update in progress, because each may be
+ * waiting for the database's update: see `awaited-database.ts`.
+ */
 function possibleClients(changed: Service | undefined, view: StoreView): ServiceId[] {
   if (changed === undefined || !isDatabase(view, changed)) return [];
   return view
@@ -87,19 +94,34 @@ function affectedByTask(
     // Deleting the last task of a removed service also deletes its revisions.
     return before === undefined ? NONE : { services: [before.serviceId], nodes: [] };
   }
-  const { state } = after.status;
-  const isRelevant =
-    before === undefined
-      ? after.desired === "ready" || isHeldBack(after) // starts its restart delay, or its wait
-      : before.desired !== after.desired ||
-        (isTerminal(state) && !isTerminal(before.status.state)) ||
-        (changesReadiness(before, after) &&
-          (followsReadiness(after.serviceId) || hasPredecessor(after, view))) ||
-        (after.replaces !== undefined && state === "ready") ||
-        wasRefused(before, after, view) ||
-        advancesStop(before, after, view) ||
-        placedOnUnavailable(before, after, view);
+  const isRelevant = mayChangePlan(before, after, view, followsReadiness);
   return isRelevant ? { services: [after.serviceId], nodes: [] } : NONE;
+}
+
+function mayChangePlan(
+  before: Task | undefined,
+  after: Task,
+  view: StoreView,
+  followsReadiness: (serviceId: ServiceId) => boolean,
+): boolean {
+  // A new task matters only if it begins its restart delay, or its wait for volumes.
+  if (before === undefined) return after.desired === "ready" || isHeldBack(after);
+  if (before.desired !== after.desired) return true;
+
+  const { state } = after.status;
+  const hasEnded = isTerminal(state) && !isTerminal(before.status.state);
+  const isPreparedSuccessor = after.replaces !== undefined && state === "ready";
+  if (hasEnded || isPreparedSuccessor) return true;
+  if (
+    changesReadiness(before, after) &&
+    (followsReadiness(after.serviceId) || hasPredecessor(after, view))
+  )
+    return true;
+  return (
+    wasRefused(before, after, view) ||
+    advancesStop(before, after, view) ||
+    placedOnUnavailable(before, after, view)
+  );
 }
 
 function changesReadiness(before: Task, after: Task): boolean {
@@ -121,13 +143,18 @@ function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
     return { services: [record.key as ServiceId], nodes: [] };
   const index = view.index(VolumeIndex);
   const onShares = [record?.before, record?.after]
-    .flatMap((one) => (one?.kind === "volume-operation" && one.facts.access ? one.facts : []))
-    .flatMap(({ stop }) => stop?.volumes ?? [])
+    .flatMap(stoppedShares)
     .flatMap((name) => servicesOnShare(view, name).map(({ id }) => id));
   const names = index.namesAffectedBy(event);
   // A lost member may wait until the record of its replicated data has other holders.
   const declarers = names.flatMap((name) => index.declarersOf(name)).map(({ id }) => id);
   return { services: [...index.possibleUsers(names), ...declarers, ...onShares], nodes: [] };
+}
+
+/** The shared volumes whose tasks the record's operation stops. */
+function stoppedShares(record: StoredRecord | undefined): readonly string[] {
+  if (record?.kind !== "volume-operation" || !record.facts.access) return [];
+  return record.facts.stop?.volumes ?? [];
 }
 
 /** The task replaces another start-first, which can now be stopped. */
@@ -145,7 +172,10 @@ function advancesStop(before: Task, after: Task, view: StoreView): boolean {
   return Mounts.length > 0 && holdsOfTasks(view, serviceId).has(id);
 }
 
-/** There is no room for the task of a rebalance, or of another replacement whose old task still runs. */
+/**
+ * There is no room for the task of a rebalance, or of another replacement whose old task still
+ * runs.
+ */
 function wasRefused(before: Task, after: Task, view: StoreView): boolean {
   if (after.status.error === before.status.error) return false;
   // The task gives up the node of its anonymous volumes.

@@ -1,6 +1,6 @@
 /**
  * Decides whether a service can spare ready tasks. Every voluntary stop is decided here, in the
- * transaction that writes it, so two acts cannot both take the last spare task.
+ * transaction that writes it, so two operations cannot both take the last spare task.
  */
 import {
   isAvailable,
@@ -23,10 +23,13 @@ export class Availability {
   readonly #name: string;
   /** The tasks that may be serving. All others can always be stopped. */
   readonly #protected = new Map<TaskId, SlotKey>();
-  /** Those that are known to serve, and that no update or operation on volumes is about to stop. A slot counts once. */
+  /**
+   * The tasks that count towards the minimum, by slot: they are known to serve, and no update or
+   * operation on volumes is about to stop them. A slot counts once.
+   */
   readonly #counted = new Map<SlotKey, readonly TaskId[]>();
 
-  /** Undefined for a service without a minimum. */
+  /** Returns undefined for a service without a minimum. */
   static of(view: StoreView, service: Service | undefined): Availability | undefined {
     return service && minAvailable(service.frame) > 0 ? new Availability(view, service) : undefined;
   }
@@ -59,7 +62,9 @@ export class Availability {
     return this.#counted.size;
   }
 
-  /** How many slots the minimum lacks even if all tasks that may be serving do. */
+  /**
+   * How many slots are missing for the minimum, even if every task that may be serving does serve.
+   */
   get lacking(): number {
     return this.minimum - new Set(this.#protected.values()).size;
   }
@@ -97,7 +102,8 @@ export class Availability {
 /** A sentence for each service that cannot spare its share of these tasks. */
 export function minimumObstacles(view: StoreView, tasks: readonly Task[]): string[] {
   return [...new Set(tasks.map(({ serviceId }) => serviceId))]
-    .flatMap((id) => Availability.of(view, view.service(id)) ?? [])
+    .map((id) => Availability.of(view, view.service(id)))
+    .filter((availability) => availability !== undefined)
     .filter((availability) => !availability.canSpare(tasks))
     .map((availability) => availability.describe())
     .sort();

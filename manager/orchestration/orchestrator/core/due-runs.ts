@@ -12,14 +12,17 @@ import {
 } from "../../../../shared/model/schedule.js";
 import type { Service } from "../../../../shared/model/service.js";
 
-/** Ended runs that keep their tasks, and with them their containers and logs. */
+/** This many ended runs keep their tasks, and with them their containers and logs. */
 const RUNS_KEPT = 10;
 /** Skipped runs are counted apart, so that they do not displace the logs of the others. */
 const SKIPS_KEPT = 3;
 /** With the overlap `allow`, runs that hang would otherwise fill the cluster. */
 const RUNNING_MAX = 10;
 
-/** The stored state; if the schedule has changed, with its first time after that change. */
+/**
+ * Returns the stored state. If the schedule has changed, the next time is the first one after that
+ * change.
+ */
 export function currentState(
   { schedule: stored, updatedAtMs }: Pick<Service, "schedule" | "updatedAtMs">,
   { cron, isSuspended }: Schedule,
@@ -30,7 +33,10 @@ export function currentState(
   return stateOf(basis, hasTimes ? nextTimeMs(cron, updatedAtMs) : undefined, stored?.runs ?? []);
 }
 
-/** All times that are due give one run at most, for the first of them that is not too late. */
+/**
+ * However many times are due, at most one run begins: the run for the first time that is not too
+ * late.
+ */
 export function withDueRun(state: ScheduleState, schedule: Schedule, atMs: number): ScheduleState {
   const { basis, nextAtMs: firstMs } = state;
   if (firstMs === undefined || firstMs > atMs) return state;
@@ -40,11 +46,11 @@ export function withDueRun(state: ScheduleState, schedule: Schedule, atMs: numbe
   let { runs } = state;
   if (isLate) runs = withSkip(runs, firstMs, atMs, "it could not start within its max delay");
   if (dueAtMs !== undefined && dueAtMs <= atMs) {
-    const obstacle = overlapObstacle(runs, schedule);
+    const refusal = overlapObstacle(runs, schedule);
     runs =
-      obstacle === undefined
+      refusal === undefined
         ? withStart(runs, schedule, { dueAtMs, startedAtMs: atMs })
-        : withSkip(runs, dueAtMs, atMs, obstacle);
+        : withSkip(runs, dueAtMs, atMs, refusal);
   }
   return stateOf(basis, nextTimeMs(cron, atMs), runs);
 }
@@ -57,7 +63,7 @@ export function overlapObstacle(runs: readonly Run[], { overlap }: Schedule): st
   return first && overlap === "skip" ? `run ${first.number} is still running` : undefined;
 }
 
-/** @param runs without an `overlapObstacle` */
+/** Adds a new run. The caller has checked `overlapObstacle`. */
 export function withStart(
   runs: readonly Run[],
   { overlap }: Schedule,

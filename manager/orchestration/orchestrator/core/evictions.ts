@@ -26,24 +26,26 @@ export interface EvictionPlan {
 
 export function planEvictions(view: StoreView, nodeId: NodeId, time: PlanTime): EvictionPlan {
   const excess = tasksBeyondCapacity(view, nodeId);
-  return {
-    evictions: [...new Set(excess.map(({ serviceId }) => serviceId))].flatMap((serviceId) => {
-      const service = view.service(serviceId);
-      if (service === undefined) return [];
-      const context = new ServiceContext(view, service, time, new Map());
-      const planned = excess
-        .filter((task) => task.serviceId === serviceId)
-        .flatMap((task) => evict(task, context));
-      return admitStops(planned, context).actions.map((action) => ({ serviceId, action }));
-    }),
-    outcome: excess.length === 0 ? "fits" : "retry",
-  };
+  const evictions: Eviction[] = [];
+  for (const serviceId of new Set(excess.map((task) => task.serviceId))) {
+    const service = view.service(serviceId);
+    if (service === undefined) continue;
+    const context = new ServiceContext(view, service, time, new Map());
+    const planned = excess
+      .filter((task) => task.serviceId === serviceId)
+      .flatMap((task) => evict(task, context));
+    for (const action of admitStops(planned, context).actions)
+      evictions.push({ serviceId, action });
+  }
+  return { evictions, outcome: excess.length === 0 ? "fits" : "retry" };
 }
 
 function evict(task: Task, context: ServiceContext): readonly Action[] {
   const { service, view } = context;
-  const ofRun = tasksOfSlot(view, service.id, slotKey(task)).filter(({ run }) => run === task.run);
-  const slot = slotOf(slotKey(task), ofRun);
+  const runTasks = tasksOfSlot(view, service.id, slotKey(task)).filter(
+    ({ run }) => run === task.run,
+  );
+  const slot = slotOf(slotKey(task), runTasks);
   const newest = slot.active.at(-1);
   const isBeingReplaced = newest !== undefined && newest.id !== task.id;
   return isBeingReplaced

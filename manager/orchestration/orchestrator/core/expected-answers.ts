@@ -1,6 +1,7 @@
 /**
- * Decides which answers a new task is compared with before it becomes ready. Only the tasks that bring a
- * new version are compared. A repair or an undo must also succeed while the service's database is down.
+ * Decides which answers a new task is compared with before it becomes ready. Only the tasks that
+ * bring a new version are compared. A repair or an undo must also succeed while the service's
+ * database is down.
  */
 import { compareRevisions } from "../../../../shared/model/revision.js";
 import { isRouted, routeAddress, routesOf } from "../../../../shared/model/route.js";
@@ -63,7 +64,9 @@ export function answerOfService(
     .find((answer) => answer.address === address);
 }
 
-/** A service that a deployment creates for the routes of another one is that service's next version. */
+/**
+ * A service that a deployment creates for the routes of another one is that service's next version.
+ */
 function answersOfMovingRoutes(view: StoreView, { frame }: Service, stack: string): Answers {
   const addresses = routesOf(frame).map(routeAddress);
   const { owners = [] } = findRecord(view, "route-owners", stack)?.facts ?? {};
@@ -74,7 +77,10 @@ function answersOfMovingRoutes(view: StoreView, { frame }: Service, stack: strin
   return answers.length > 0 ? answers : undefined;
 }
 
-/** With stop-first, the former tasks are gone, and only their successors know what they answered. */
+/**
+ * The answers that a task which has never run was expected to give. With stop-first, the former
+ * tasks are gone, and only their successors know what they answered.
+ */
 function unmetAnswers(task: Task): Answers {
   return task.ranAtMs === undefined ? task.expectedAnswers : undefined;
 }

@@ -28,7 +28,7 @@ export function planReplicatedJobSlots(
   const active = kept.filter((slot) => slot.active.length > 0).length;
   const missing = total - done.length - kept.length;
   // A task can complete just after a stop of its volumes has given it a successor.
-  const needless = done.flatMap((slot) => slot.active.filter(waitsForHold));
+  const needlessSuccessors = done.flatMap((slot) => slot.active.filter(waitsForHold));
   return {
     slots: run,
     vacant: vacantNumbers(held, Math.min(missing, concurrent - active)),
@@ -36,7 +36,7 @@ export function planReplicatedJobSlots(
     updatable: [],
     actions: [
       ...earlier.map(remove),
-      ...needless.map(remove),
+      ...needlessSuccessors.map(remove),
       ...open.slice(kept.length).flatMap(removeSlot),
     ],
   };

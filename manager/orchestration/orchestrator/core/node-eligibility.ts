@@ -54,7 +54,10 @@ export function waitsForNetwork({ addresses, status }: Task, node: Node | undefi
   return ["assigned", "accepted", "preparing"].includes(status.state);
 }
 
-/** Such a task does not count as running: its state is only the last one that was reported. */
+/**
+ * A task on a down node does not count as running: its state is only the last one that was
+ * reported.
+ */
 export function isOnDownNode(view: StoreView, task: Task): boolean {
   if (task.nodeId === undefined || !isPlaced(task) || isTerminal(task.status.state)) return false;
   return view.node(task.nodeId)?.status.state === "down";

@@ -1,4 +1,7 @@
-/** Decides whether the cluster ends the hold of an update at its canaries. All times follow from the stored state. */
+/**
+ * Decides whether the cluster ends the hold of an update at its canaries. All times follow from the
+ * stored state.
+ */
 import { formatDuration } from "../../../../shared/core/format-duration.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import { canaryCount, canarySettings } from "../../../../shared/model/canary.js";
@@ -28,7 +31,7 @@ export interface HoldInput {
   readonly traffic: ServiceTraffic;
   /** The wall clock. */
   readonly atMs: number;
-  /** For how long this manager has been the leader. */
+  /** How long this manager has been the leader. */
   readonly leadsForMs: number;
 }
 

@@ -46,13 +46,14 @@ function waitsForVolumes(task: Task): boolean {
 }
 
 /** @param runs all runs of the service */
-export function planRun(run: Run, runs: readonly Run[], ofService: ServiceContext): RunPlan {
-  const { service, time, view } = ofService;
+export function planRun(run: Run, runs: readonly Run[], serviceContext: ServiceContext): RunPlan {
+  const { service, time, view } = serviceContext;
   const all = view.tasksOfService(service.id);
   const tasks = all.filter((task) => task.run === run.number);
   // An update of the service takes effect with the next run.
-  const context = ofService.ofRun(tasks[0]?.revision ?? service.revision);
-  // A task waits for those of ended runs to stop, as for the earlier tasks of its slot.
+  const context = serviceContext.ofRun(tasks[0]?.revision ?? service.revision);
+  // A task waits until the tasks of ended runs have stopped, as it does for earlier tasks of its
+  // slot.
   const running = new Set(runs.filter(isRunning).map(({ number }) => number));
   const stopping = all.filter((task) => !running.has(task.run ?? 0) && !hasStopped(task));
   const slots = groupBySlot([
@@ -70,7 +71,7 @@ export function planRun(run: Run, runs: readonly Run[], ofService: ServiceContex
     { actions: [...plan.actions, ...fills] },
     ...plan.kept.map((slot) => repairSlot(slot, context)),
   ].filter(({ actions, wakeInMs }: Repair) => actions.length > 0 || wakeInMs !== undefined);
-  const latest = slots.flatMap((slot) => latestTask(slot) ?? []);
+  const latest = slots.map(latestTask).filter((task) => task !== undefined);
   if (repairs.length > 0 || isUnfinished(latest, context)) return { repairs };
   const message = failureOf(latest, context);
   const ended: Run =
@@ -80,7 +81,9 @@ export function planRun(run: Run, runs: readonly Run[], ofService: ServiceContex
   return { repairs, ended };
 }
 
-/** swarm-cronjob keeps a replicated service at 0 replicas, and has a label for the size of a run. */
+/**
+ * swarm-cronjob keeps a replicated service at 0 replicas, and has a label for the size of a run.
+ */
 function sizeOf({ frame: { Labels = {}, Mode } }: Service): ReplicatedJob {
   const replicas = Number(Labels[CRONJOB_LABELS.replicas]) || 1;
   return Mode?.ReplicatedJob ?? { MaxConcurrent: replicas, TotalCompletions: replicas };
@@ -100,7 +103,7 @@ function isUnfinished(latest: readonly Task[], context: ServiceContext): boolean
   );
 }
 
-/** The message of a task can be long, and a service keeps that of each run. */
+/** A task's message can be long, and the service stores a message for each run. */
 const MESSAGE_LENGTH_MAX = 300;
 
 function failureOf(latest: readonly Task[], { service, view }: ServiceContext): string | undefined {

@@ -1,6 +1,6 @@
 /**
- * Reconciles a scheduled job: ends the runs that are over, begins those that are due, keeps the tasks of
- * the running ones, and stops all others.
+ * Reconciles a scheduled job: ends the runs that are over, begins those that are due, keeps the
+ * tasks of the running ones, and stops all others.
  */
 import { goDuration, NS_PER_MS } from "../../../../shared/core/time.js";
 import {
@@ -19,7 +19,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
 import { currentState, failed, isRunning, withDueRun, withStart } from "./due-runs.js";
 import { endsWait, isRunStopped, planRun } from "./plan-run.js";
-import { historyLimit, reapSlot } from "./reap.js";
+import { historyLimit, NO_HISTORY_LIMIT, reapSlot } from "./reap.js";
 import { ServiceContext } from "./service-context.js";
 import { groupBySlot } from "./slot.js";
 import { removeSlot } from "./slot-plan.js";
@@ -27,7 +27,7 @@ import { removeSlot } from "./slot-plan.js";
 export interface SchedulePlan {
   readonly actions: readonly Action[];
   readonly wakeInMs?: number;
-  /** Wall clock of the next run or timeout. A dry run does not wait for it. */
+  /** The time of the next run or timeout, on the wall clock. A dry run does not wait for it. */
   readonly dueAtMs?: number;
 }
 
@@ -76,7 +76,10 @@ function planRuns(
 ): SchedulePlan {
   const running = state.runs.filter(isRunning);
   const repairs = running.toReversed().flatMap((run) => planRun(run, state.runs, context).repairs);
-  const wakeInMs = repairs.reduce((ms, one) => Math.min(ms, one.wakeInMs ?? Infinity), Infinity);
+  const wakeInMs = repairs.reduce(
+    (ms, repair) => Math.min(ms, repair.wakeInMs ?? Infinity),
+    Infinity,
+  );
   const deadlinesMs = running
     .filter((run) => !isRunStopped(run, context))
     .map(({ startedAtMs }) => startedAtMs + timeoutMs);
@@ -102,7 +105,7 @@ function withResult(
   const { atMs } = context.time;
   const plan = planRun(run, runs, context);
   if (plan.ended !== undefined) return plan.ended;
-  // The task begins anew, and so does its timeout.
+  // The task starts again, and so does its timeout.
   if (endsWait(plan, context)) return { ...run, startedAtMs: atMs };
   if (atMs < run.startedAtMs + timeoutMs || isRunStopped(run, context)) return run;
   return failed(run, `timed out after ${goDuration(timeoutMs * NS_PER_MS)}`, atMs);
@@ -128,6 +131,9 @@ function retire(runs: readonly Run[], { service, view }: ServiceContext): Action
   const others = groupBySlot(all.filter((task) => !runs.some(({ number }) => number === task.run)));
   return [
     ...listed,
-    ...others.flatMap((slot) => [...removeSlot(slot), ...reapSlot(slot, -1, () => false)]),
+    ...others.flatMap((slot) => [
+      ...removeSlot(slot),
+      ...reapSlot(slot, NO_HISTORY_LIMIT, () => false),
+    ]),
   ];
 }

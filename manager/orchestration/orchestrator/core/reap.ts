@@ -10,6 +10,8 @@ import { hasStopped, type Slot } from "./slot.js";
 /** Docker's default, used until the cluster object exists. */
 const DEFAULT_HISTORY_LIMIT = 5;
 
+export const NO_HISTORY_LIMIT = -1;
+
 /** Tasks to keep per slot, including active ones; negative: no limit. */
 export function historyLimit(view: StoreView): number {
   return view.cluster()?.spec.Orchestration?.TaskHistoryRetentionLimit ?? DEFAULT_HISTORY_LIMIT;

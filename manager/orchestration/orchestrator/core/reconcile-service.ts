@@ -34,7 +34,7 @@ export interface ServiceTimers {
   /** When a task was first seen waiting with desired state `ready`. */
   readonly readySince: ReadonlyMap<TaskId, number>;
   readonly settledTimes: SettledTimes;
-  /** Only a one-off task has one. */
+  /** Only a one-off task has a lease. */
   readonly lease?: Lease | undefined;
 }
 
@@ -44,7 +44,10 @@ export interface ServicePlan {
   readonly actions: readonly Action[];
   /** The actions that wait for the minimum of ready tasks. */
   readonly held?: readonly Action[];
-  /** The successor without a node or its volumes, for which these actions fail the update. */
+  /**
+   * Set if these actions fail the update because this successor gets no node, or cannot get its
+   * volumes.
+   */
   readonly blocked?: Succession;
   /** Reconcile again after this time (ms). */
   readonly wakeInMs?: number;
@@ -93,7 +96,9 @@ export function reconcileService(
       .map((slot) => repairSlot(slot, group.context))
       .filter((repair) => repair !== NO_REPAIR),
   );
-  const wakes = [absences, update, rebalance, ...repairs].flatMap(({ wakeInMs }) => wakeInMs ?? []);
+  const wakes = [absences, update, rebalance, ...repairs]
+    .map(({ wakeInMs }) => wakeInMs)
+    .filter((ms) => ms !== undefined);
   const planned = [
     ...absences.actions,
     ...groups.flatMap(({ plan }) => plan.actions),

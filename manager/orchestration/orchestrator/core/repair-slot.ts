@@ -33,9 +33,11 @@ export interface Repair {
 /** Nothing to do. */
 export const NO_REPAIR: Repair = { actions: [] };
 
-/** The placement of another service's task causes no event for this one. */
+/**
+ * A task that waits for the placement of another service's task polls, because it gets no event.
+ */
 const PEER_WAIT_MS = 100;
-/** The update of another service causes no event for a job either. */
+/** A job that waits for another service's update polls for the same reason. */
 const DEPENDENCY_WAIT_MS = 1_000;
 
 export function repairSlot(slot: Slot, context: ServiceContext): Repair {
@@ -83,7 +85,8 @@ function stopWhenPrepared(old: Task, next: Task, slot: Slot, context: ServiceCon
     const delayMs = remainingDelayMs(next, context);
     if (delayMs > 0) return { actions: [], wakeInMs: delayMs };
   }
-  // A slot that waited for the minimum would use up the turn of the member that has failed since.
+  // If the minimum forbids the stop, the successor is withdrawn. A slot that kept waiting would
+  // count against the parallelism, and hold up the repair of the member that has failed since.
   const { actions } = admitStops([stop(old)], context);
   return actions.length > 0 ? { actions } : withdrawal;
 }
@@ -126,7 +129,7 @@ function finishReplacement(
   if (!stillNeeded) return { actions: [stop(newest)] };
   if (older.some((old) => holdsUpDrain(old, newest, context))) return { actions: older.map(stop) };
   const deadlinesMs = older
-    .flatMap((old) => context.drainDeadlineInMs(old) ?? [])
+    .map((old) => context.drainDeadlineInMs(old) ?? 0)
     .filter((ms) => ms > 0);
   return withWakeUp(deadlinesMs, repairTask(newest, slot, context));
 }
@@ -148,9 +151,9 @@ function hasCompletedUnchecked(task: Task, context: ServiceContext): boolean {
 
 /** The drain deadline has passed. It does not apply to a task that its service cannot spare. */
 function isOverdue(task: Task, context: ServiceContext): boolean {
-  return (
-    (context.drainDeadlineInMs(task) ?? 1) <= 0 && context.availability?.canSpare([task]) !== false
-  );
+  const deadlineInMs = context.drainDeadlineInMs(task);
+  if (deadlineInMs === undefined || deadlineInMs > 0) return false;
+  return context.availability?.canSpare([task]) !== false;
 }
 
 function withWakeUp(deadlinesMs: readonly number[], repair: Repair): Repair {
@@ -200,8 +203,9 @@ function placeIfWaiting(task: Task, context: ServiceContext): VolumePlace | unde
 }
 
 /**
- * While the task waited, its volumes were created, moved or removed, or the service's label has
- * changed. Of two peers, the one that is on its way does not begin to wait for the other.
+ * Whether a waiting task no longer matches the place of its volumes, because they were created,
+ * moved or removed, or the service's label has changed. If two services share a volume, the task
+ * that is already on its way does not begin to wait for the other.
  */
 function isBoundWrongly(task: Task, { nodeId, wait }: VolumePlace): boolean {
   if (isHeldBack(task)) return wait?.reason !== task.status.error;

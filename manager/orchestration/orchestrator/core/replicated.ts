@@ -30,45 +30,85 @@ export function planReplicatedSlots(
   };
 }
 
+/** What decides whether a slot is kept when the service has too many. */
+interface RankedSlot {
+  readonly slot: Slot;
+  /** The revision of an aborted canary, and 0 for other slots. */
+  readonly abortedRevision: number;
+  readonly serves: boolean;
+  readonly isCurrent: boolean;
+  readonly hasPrimary: boolean;
+  /** 1 for the best slot on its node, 2 for the second best, and so on. */
+  positionOnNode: number;
+}
+
 /**
- * Orders slots by priority to keep: running slots first, then those that are up to date (so that
- * promoted canaries stay), then the primary, then those whose node has the fewest copies of the service (so that the
- * remaining tasks stay balanced), then low numbers. Aborted canaries come last, even if they run: they
- * must not take the place of a task that is restarting.
+ * Orders slots by priority to keep. Among slots of equal merit, those whose node has the fewest
+ * tasks of the service come first, so that the remaining tasks stay balanced, and then low numbers.
  */
 function byPriority(held: readonly Slot[], context: ServiceContext): Slot[] {
-  const { service, view } = context;
-  const { rollbackOf = Infinity } = view.revision(service.id, service.revision) ?? {};
-  // Only a rollback that ends a hold leaves a surplus without a change of the number of replicas.
-  const { frame, previous, revision: current } = service;
-  const endsHold =
-    previous?.revision !== current &&
-    previous?.frame.Mode?.Replicated?.Replicas === frame.Mode?.Replicated?.Replicas;
-  const restored = endsHold ? rollbackOf : Infinity;
-  const graded = held.map((slot) => {
+  const restored = revisionRestoredByAbort(context);
+  const ranked = held.map((slot): RankedSlot => {
     const outdated = isOutdated(slot, context);
     const { revision = 0 } = latestTask(slot) ?? {};
-    const takenBack = outdated && revision > restored ? revision : 0;
     const serves =
       (isRunning(slot) || isInterrupted(slot, context)) && !isLostMember(slot, context);
-    const grade = (serves ? 0 : 4) + (outdated ? 2 : 0) + Number(!context.hasPrimary(slot));
-    return { slot, takenBack, serves, grade, copy: 0 };
+    return {
+      slot,
+      abortedRevision: outdated && revision > restored ? revision : 0,
+      serves,
+      isCurrent: !outdated,
+      hasPrimary: context.hasPrimary(slot),
+      positionOnNode: 0,
+    };
   });
-  type Graded = (typeof graded)[number];
-  const byGrade = (a: Graded, b: Graded): number => a.takenBack - b.takenBack || a.grade - b.grade;
-  const copiesOn = new Map<NodeId, number>();
-  for (const one of graded.sort(byGrade)) {
-    const nodeId = latestTask(one.slot)?.nodeId;
-    const withoutNode = one.serves ? 1 : Number.MAX_SAFE_INTEGER;
-    one.copy = nodeId === undefined ? withoutNode : (copiesOn.get(nodeId) ?? 0) + 1;
-    if (nodeId !== undefined) copiesOn.set(nodeId, one.copy);
+
+  const slotsOnNode = new Map<NodeId, number>();
+  for (const entry of ranked.sort(byMerit)) {
+    const nodeId = latestTask(entry.slot)?.nodeId;
+    if (nodeId === undefined) {
+      entry.positionOnNode = entry.serves ? 1 : Number.MAX_SAFE_INTEGER;
+      continue;
+    }
+    entry.positionOnNode = (slotsOnNode.get(nodeId) ?? 0) + 1;
+    slotsOnNode.set(nodeId, entry.positionOnNode);
   }
-  return graded
-    .sort((a, b) => byGrade(a, b) || a.copy - b.copy || compareSlots(a.slot, b.slot))
+  return ranked
+    .sort(
+      (a, b) =>
+        byMerit(a, b) || a.positionOnNode - b.positionOnNode || compareSlots(a.slot, b.slot),
+    )
     .map(({ slot }) => slot);
 }
 
-/** If such a slot stayed, the removal of a ready one would wait for the minimum. */
+/**
+ * Serving slots come first, then those that are up to date, so that promoted canaries stay, and
+ * then the primary. Aborted canaries come last, even if they run: they must not take the place of a
+ * task that is restarting.
+ */
+function byMerit(a: RankedSlot, b: RankedSlot): number {
+  if (a.abortedRevision !== b.abortedRevision) return a.abortedRevision - b.abortedRevision;
+  if (a.serves !== b.serves) return a.serves ? -1 : 1;
+  if (a.isCurrent !== b.isCurrent) return a.isCurrent ? -1 : 1;
+  if (a.hasPrimary !== b.hasPrimary) return a.hasPrimary ? -1 : 1;
+  return 0;
+}
+
+/** The revision to which the service has returned by aborting its canaries, or else Infinity. */
+function revisionRestoredByAbort({ service, view }: ServiceContext): number {
+  const { frame, id, previous, revision } = service;
+  // Only a rollback that ends a hold leaves a surplus without a change of the number of replicas.
+  const endsHold =
+    previous?.revision !== revision &&
+    previous?.frame.Mode?.Replicated?.Replicas === frame.Mode?.Replicated?.Replicas;
+  if (!endsHold) return Infinity;
+  return view.revision(id, revision)?.rollbackOf ?? Infinity;
+}
+
+/**
+ * Whether the service has a minimum, and the slot's tasks are all on down nodes. If such a slot
+ * were kept, the removal of a ready slot would have to wait for the minimum.
+ */
 function isLostMember({ active }: Slot, { availability, view }: ServiceContext): boolean {
   return availability !== undefined && active.every((task) => isOnDownNode(view, task));
 }

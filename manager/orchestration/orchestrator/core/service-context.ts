@@ -114,7 +114,7 @@ export class ServiceContext {
     return isMoved ? this.service.revision : task.revision;
   }
 
-  /** While an update holds at canaries: the context of the other tasks. */
+  /** The context of the stable tasks while an update holds at canaries; otherwise undefined. */
   stable(): ServiceContext | undefined {
     const { service, time, view } = this;
     const revision = stableRevision(service);
@@ -122,7 +122,9 @@ export class ServiceContext {
     return new ServiceContext(view, { ...service, revision }, time, this.#readySince);
   }
 
-  /** The context of a run of a scheduled job: a job of this revision, whatever the service's mode. */
+  /**
+   * The context of a run of a scheduled job: a job of this revision, whatever the service's mode.
+   */
   ofRun(revision: number): ServiceContext {
     const { service, time, view } = this;
     const { UpdateConfig: _ofServices, ...rest } = service.frame;
@@ -155,7 +157,7 @@ export class ServiceContext {
     return (this.#backOff ??= backOffSettings(this.view));
   }
 
-  /** Undefined for a service without a minimum. It describes the state before the plan. */
+  /** The service's availability before the plan, or undefined if it has no minimum. */
   get availability(): Availability | undefined {
     return (this.#availability ??= Availability.of(this.view, this.service));
   }
@@ -166,11 +168,7 @@ export class ServiceContext {
   }
 
   hasPrimary({ active }: Slot): boolean {
-    return active.some(
-      ({ id, status }) =>
-        status.role !== undefined &&
-        id === (this.#primary ??= { task: primaryOf(this.view, this.service.id) }).task?.id,
-    );
+    return active.some(({ id, status }) => status.role !== undefined && id === this.#primaryId());
   }
 
   policyOf(task: Task): RestartPolicy {
@@ -222,7 +220,9 @@ export class ServiceContext {
     return deadlineMs === undefined ? undefined : deadlineMs - this.time.atMs;
   }
 
-  /** This includes the wait for the requests of a routed task. */
+  /**
+   * How long the task may take to stop. For a routed task, that includes the wait for its requests.
+   */
   stopGraceMs(task: Task): number {
     const { stopGraceMs } = this.#factsOf(task.revision);
     if (!isRouted(this.service.frame)) return stopGraceMs;
@@ -246,6 +246,12 @@ export class ServiceContext {
 
   updateConfig(): UpdateConfig {
     return this.service.frame.UpdateConfig ?? {};
+  }
+
+  /** The primary is looked up once, and only for a service whose tasks report a role. */
+  #primaryId(): TaskId | undefined {
+    this.#primary ??= { task: primaryOf(this.view, this.service.id) };
+    return this.#primary.task?.id;
   }
 
   /** Whether the task would get a successor that has the same data on another node. */

@@ -46,10 +46,12 @@ export class SpreadByService implements Candidates {
     const classes = index.accepting(demand, service);
     const accepted = new Set<string | undefined>(classes.map(({ key }) => key));
     const holding = [...index.holders(service)].filter(
-      (n) => accepted.has(index.classOf(n)) && this.#accepts(n),
+      (node) => accepted.has(index.classOf(node)) && this.#accepts(node),
     );
     this.#holding = new Heap(byKind(search.kind), holding);
-    const cursors = classes.filter((c) => c.nodes.length > 0).map((c) => new Cursor(c));
+    const cursors = classes
+      .filter(({ nodes }) => nodes.length > 0)
+      .map((nodeClass) => new Cursor(nodeClass));
     this.#unused = new Heap((a, b) => byLoad(a.node, b.node), cursors);
   }
 
@@ -140,7 +142,10 @@ type Room = "open" | "full";
 
 class Branch {
   readonly #search: CandidateSearch;
-  /** The value of the label. It breaks ties, because the order of the children depends on past events. */
+  /**
+   * The value of the label. It breaks ties, because the order of the children depends on past
+   * events.
+   */
   readonly #value: string;
   readonly #children = new Map<string, Branch>();
   readonly #nodes: Heap<NodeLoad>;

@@ -17,7 +17,7 @@ import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { hasMembers } from "../../../volumes/core/members.js";
 import type { Demand } from "./demand.js";
-import { couldUnblock, freesCapacity, hasEnded, hasSameLoad } from "./event-effects.js";
+import { couldUnblock, freesCapacity, hasEnded, hasSameLoad, isWaiting } from "./event-effects.js";
 import { avoidanceSettings } from "./failure-log.js";
 import { NodeIndex } from "./node-index.js";
 import type { NodeLoad } from "./node-load.js";
@@ -76,7 +76,9 @@ export class ClusterState {
   readonly #pendingPlacements = new Map<TaskId, PendingPlacement>();
   readonly #successions: Successions;
 
-  /** @param tasks the state whose events are observed, in which successors find their predecessors */
+  /**
+   * @param tasks the state whose events are observed, in which successors find their predecessors
+   */
   constructor(tasks: TaskLookup = { task: () => undefined }) {
     this.#successions = new Successions({
       index: this.#index,
@@ -364,7 +366,8 @@ export class ClusterState {
   }
 
   #newKind({ serviceId, revision }: RevisionState): TaskKind {
-    const known = this.#revisions.get(serviceId)?.flatMap(({ kind }) => kind ?? []) ?? [];
+    const revisions = this.#revisions.get(serviceId) ?? [];
+    const known = revisions.map(({ kind }) => kind).filter((kind) => kind !== undefined);
     const sameKind = known.find((kind) => kind.includes(revision));
     if (sameKind !== undefined) return sameKind;
     for (const kind of known) kind.countSeparately(this.#index.holders(serviceId));
@@ -382,11 +385,6 @@ export class ClusterState {
     assert(revision !== undefined, `revision ${number} of ${serviceId} is gone and has tasks`);
     return revision;
   }
-}
-
-/** The task waits for a node, or for confirmation of its own. That of a hold inherits its place. */
-export function isWaiting(task: Task): boolean {
-  return task.status.state === "pending" && shouldRun(task.desired) && task.holdId === undefined;
 }
 
 function* take<T>(items: Iterable<T>, count: number): Iterable<T> {

@@ -3,7 +3,6 @@
  * node constraints. `requirement` identifies the part that depends on the node class only, so that
  * services with the same requirement share one cached result.
  */
-import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
 import type { Platform } from "../../../../shared/docker-api/platform.js";
 import { type Constraint, parseConstraints } from "../../../../shared/model/constraint.js";
 import {
@@ -58,13 +57,16 @@ export interface Demand {
   readonly options: ContainerOptions;
   /** Labels to spread over, outermost first: `node.labels.zone`. */
   readonly spreadOver: readonly string[];
-  /** 0: no limit. */
+  /** The most tasks of the service that one node may have; 0 means no limit. */
   readonly maxPerNode: number;
-  /** The volumes that the task must create on the node, because it cannot share them with another member. */
+  /**
+   * The volumes that the task must create on the node, because it cannot share them with another
+   * member.
+   */
   readonly newVolumesOn?: (node: Node) => readonly string[];
   /** The helpers of backups go to the volume, also on a node that is drained, paused or full. */
   readonly purpose?: "backup";
-  /** Equal for demands that accept the same node classes. */
+  /** This key is equal for demands that accept the same node classes. */
   readonly requirement: string;
 }
 
@@ -79,14 +81,12 @@ export function demandOf(revision: Revision, encrypted: readonly Network[]): Dem
   const placement = revision.template.Placement ?? {};
   // The API has validated the constraints, so parsing cannot fail.
   const constraints = parseConstraints(placement.Constraints ?? []);
-  const classConstraints = constraints.filter((c) => !NODE_KEYS.has(c.key));
-  const platforms = platformsOf(revision.template).filter((p) => p.OS ?? p.Architecture);
+  const classConstraints = constraints.filter((constraint) => !NODE_KEYS.has(constraint.key));
+  const platforms = platformsOf(revision.template).filter(
+    (platform) => platform.OS ?? platform.Architecture,
+  );
   const networkPlugins = requiredNetworkPlugins(revision);
-  const features: readonly Feature[] = [
-    ...fileFeatures(revision.template.ContainerSpec ?? {}),
-    ...(isOneOff(revision.template.ContainerSpec) ? (["one-off tasks"] as const) : []),
-    ...(isOnNetwork(revision, encrypted) ? (["encrypted networks"] as const) : []),
-  ];
+  const features = requiredFeatures(revision, encrypted);
   const options = containerOptions(revision.template.ContainerSpec);
   const resources = reservationOf(revision.template);
   const hostPorts = hostPortsOf(revision);
@@ -97,12 +97,14 @@ export function demandOf(revision: Revision, encrypted: readonly Network[]): Dem
     generics,
     hostPorts,
     classConstraints,
-    nodeConstraints: constraints.filter((c) => NODE_KEYS.has(c.key)),
+    nodeConstraints: constraints.filter((constraint) => NODE_KEYS.has(constraint.key)),
     platforms,
     networkPlugins,
     features,
     options,
-    spreadOver: (placement.Preferences ?? []).flatMap((p) => p.Spread?.SpreadDescriptor ?? []),
+    spreadOver: (placement.Preferences ?? [])
+      .map(({ Spread }) => Spread?.SpreadDescriptor)
+      .filter((label) => label !== undefined),
     maxPerNode: placement.MaxReplicas ?? 0,
     requirement: requirementOf({ classConstraints, platforms, networkPlugins, features, options }),
   };
@@ -118,16 +120,16 @@ export function asAddressJob(demand: Demand): Demand {
   return { ...demand, features, requirement: `address job ${demand.requirement}` };
 }
 
-function fileFeatures({
-  Secrets = [],
-  Configs = [],
-  Image = "",
-}: ContainerSpec): readonly Feature[] {
-  return [
-    ...(parseStoreReference(Image) === undefined ? [] : (["images of the cluster"] as const)),
-    ...(Secrets.length > 0 ? (["secrets"] as const) : []),
-    ...(Configs.length > 0 ? (["configs"] as const) : []),
-  ];
+function requiredFeatures(revision: Revision, encrypted: readonly Network[]): readonly Feature[] {
+  const container = revision.template.ContainerSpec;
+  const { Configs = [], Image = "", Secrets = [] } = container ?? {};
+  const features: Feature[] = [];
+  if (parseStoreReference(Image) !== undefined) features.push("images of the cluster");
+  if (Secrets.length > 0) features.push("secrets");
+  if (Configs.length > 0) features.push("configs");
+  if (isOneOff(container)) features.push("one-off tasks");
+  if (isOnNetwork(revision, encrypted)) features.push("encrypted networks");
+  return features;
 }
 
 /** `8080/tcp` for each port that tasks of the revision bind on their host. */
@@ -144,6 +146,7 @@ function requirementOf(
   >,
 ): string {
   // Fast path: most services have no requirements.
-  if (Object.values(requirements).every((one) => Object.keys(one).length === 0)) return "";
+  if (Object.values(requirements).every((requirement) => Object.keys(requirement).length === 0))
+    return "";
   return canonicalText(requirements);
 }

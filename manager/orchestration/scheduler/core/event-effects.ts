@@ -4,6 +4,11 @@ import { holdsResources } from "../../../../shared/model/resources.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 
+/** Whether the task waits to be placed. A hold's successor does not: it inherits a place. */
+export function isWaiting(task: Task): boolean {
+  return task.status.state === "pending" && shouldRun(task.desired) && task.holdId === undefined;
+}
+
 /** Whether the committed task has the same effect on the node's load as the placement. */
 export function hasSameLoad(task: Task, placed: Task): boolean {
   return holdsResources(task) && shouldRun(task.desired) === shouldRun(placed.desired);

@@ -28,11 +28,14 @@ export function avoidanceSettings(cluster: Cluster | undefined): AvoidanceSettin
 export class FailureLog {
   /** Times of the latest failures per node (wall clock, ms). */
   readonly #failures = new Map<NodeId, readonly number[]>();
-  #ofFailedAddressRun: NodeId | undefined;
+  #nodeOfFailedAddressRun: NodeId | undefined;
 
-  /** The cause may be the host's connection to the internet, so the very next attempt prefers another node. */
+  /**
+   * An address job may have failed because of its host's connection to the internet, so its very
+   * next attempt prefers another node.
+   */
   observeAddressRun({ desired, nodeId, status }: Task): void {
-    if (!shouldRun(desired) && status.state !== "complete") this.#ofFailedAddressRun = nodeId;
+    if (!shouldRun(desired) && status.state !== "complete") this.#nodeOfFailedAddressRun = nodeId;
   }
 
   /** Ignores tasks that were stopped or completed. */
@@ -50,8 +53,8 @@ export class FailureLog {
     { failures, withinMs }: AvoidanceSettings = avoidanceSettings(undefined),
   ): ReadonlySet<NodeId> {
     const avoided = new Set<NodeId>();
-    if (failures > 0 && this.#ofFailedAddressRun !== undefined)
-      avoided.add(this.#ofFailedAddressRun);
+    if (failures > 0 && this.#nodeOfFailedAddressRun !== undefined)
+      avoided.add(this.#nodeOfFailedAddressRun);
     for (const [nodeId, times] of this.#failures) {
       const recent = times.filter((timeMs) => timeMs > wallMs - withinMs);
       if (failures > 0 && recent.length >= failures) avoided.add(nodeId);

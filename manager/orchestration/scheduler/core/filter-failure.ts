@@ -35,7 +35,7 @@ export type FilterName = (typeof FILTER_NAMES)[number];
 /** Why one filter rejects one node. */
 export interface FilterFailure {
   readonly filter: FilterName;
-  /** Follows the node's name in a sentence. */
+  /** A phrase that follows the node's name in a sentence. */
   readonly reason: string;
   /** `8080/tcp`: host ports that other tasks use. */
   readonly portsTaken?: readonly string[];
@@ -108,10 +108,11 @@ export function genericResourceFailure(
   node: NodeLoad,
   wanted: readonly GenericDemand[],
 ): FilterFailure {
-  const shortages = wanted.flatMap(
-    ({ kind, count }) =>
-      shortageOf(count, node.genericsLeft(kind), (amount) => `${amount} ${kind}`) ?? [],
-  );
+  const shortages = wanted
+    .map(({ kind, count }) =>
+      shortageOf(count, node.genericsLeft(kind), (amount) => `${amount} ${kind}`),
+    )
+    .filter((shortage) => shortage !== undefined);
   return {
     filter: "generic resources",
     reason: `lacks ${shortages.map(({ words }) => words).join(" and ")}`,

@@ -144,7 +144,10 @@ const plugins: Filter = {
   },
 };
 
-/** It rejects only the tasks that could not start on the node, so it is safe when all nodes have a fault. */
+/**
+ * This filter rejects a node only for tasks that could not start there, so it does no harm when all
+ * nodes have a fault.
+ */
 const networkFault: Filter = {
   name: "network fault",
   accepts: ({ node }, { networkPlugins }) =>

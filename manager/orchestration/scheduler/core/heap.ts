@@ -14,7 +14,7 @@ export class Heap<T> {
     return this.#items.length;
   }
 
-  /** The items, in no particular order. */
+  /** The smallest item, which stays in the heap. */
 
   peek(): T | undefined {
     return this.#items[0];

@@ -3,8 +3,8 @@
  * labels, platform and plugins, so a filter on these is evaluated once per class, and the best node
  * of a class is its first.
  *
- * A changed load stays at its place in the list until the next search begins: moving it at once would
- * shift thousands of nodes for every task.
+ * A changed load stays at its place in the list until the next search begins: moving it at once
+ * would shift thousands of nodes for every task.
  */
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import type { Node } from "../../../../shared/model/node.js";
@@ -164,7 +164,8 @@ function remove(load: NodeLoad, nodes: NodeLoad[]): void {
 
 /** @param nodes in order */
 function insert(load: NodeLoad, nodes: NodeLoad[]): void {
-  let [low, high] = [0, nodes.length];
+  let low = 0;
+  let high = nodes.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (byLoad(nodes[middle] as NodeLoad, load) < 0) low = middle + 1;

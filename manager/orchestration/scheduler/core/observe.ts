@@ -24,8 +24,8 @@ export function observeAll(state: ClusterState, view: StoreView, tasks = view.ta
 const TASKS_PER_STEP = 5_000;
 
 /**
- * The same in steps. The first step takes
- * all that it needs from the view, which may change afterwards.
+ * Does what `observeAll` does, in steps. The first step takes all that it needs from the view,
+ * which may change afterwards.
  */
 export function* observeInSteps(state: ClusterState, view: StoreView): Generator<undefined, void> {
   // Only the order of waiting tasks decides anything.
@@ -38,7 +38,7 @@ export function* observeInSteps(state: ClusterState, view: StoreView): Generator
   }
 }
 
-/** @param events of one command */
+/** @param events the events of one command */
 export function observeCommand(state: ClusterState, events: readonly StoreEvent[]): void {
   // A revision is deleted with its last task: tasks are processed first, because releasing their
   // resources needs the revision.

@@ -1,11 +1,13 @@
 /**
- * Places the replacements of lost tasks before any of it is committed. The scheduler's state gets the
- * coming changes for this decision only, because their events will follow.
+ * Places the replacements of lost tasks before any of it is committed. The scheduler's state gets
+ * the coming changes for this decision only, because their events will follow.
  */
 import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
+import type { Node } from "../../../../shared/model/node.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { type ClusterState, isWaiting } from "./cluster-state.js";
+import type { ClusterState } from "./cluster-state.js";
+import { isWaiting } from "./event-effects.js";
 import type { Placement } from "./place-tasks.js";
 
 export interface Replacements {
@@ -21,12 +23,18 @@ export function placeReplacements(
   { lostNodeIds, taskIds }: Replacements,
   wallMs: number,
 ): readonly Placement[] {
-  const tasks = taskIds.flatMap((id) => head.task(id) ?? []).filter(isWaiting);
-  const nodes = lostNodeIds.flatMap((id) => {
-    const [before, after] = [committed.node(id), head.node(id)];
-    return before && after ? [{ before, after }] : [];
-  });
-  // Otherwise they would still count when tasks are spread over zones.
+  const tasks = taskIds
+    .map((id) => head.task(id))
+    .filter((task) => task !== undefined)
+    .filter(isWaiting);
+  const nodes: { readonly before: Node; readonly after: Node }[] = [];
+  for (const id of lostNodeIds) {
+    const before = committed.node(id);
+    const after = head.node(id);
+    if (before !== undefined && after !== undefined) nodes.push({ before, after });
+  }
+  // The lost tasks are observed as stopped, or they would still count when tasks are spread over
+  // zones.
   const stopped = lostNodeIds
     .flatMap((id) => committed.tasksOfNode(id).filter(isPlaced))
     .map((before) => ({

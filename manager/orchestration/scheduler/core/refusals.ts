@@ -20,17 +20,18 @@ export function refusalsOf(
   service: Service | undefined,
 ): Refusal[] {
   const { serviceId, unboundDemand: demand, waiting, bound } = revision;
-  const ofBound = [...bound.values()].flatMap((task) => {
+  const refusals: Refusal[] = [];
+  for (const task of bound.values()) {
     const node = task.nodeId && index.get(task.nodeId);
-    if (!node) return [];
+    if (!node) continue;
     const { cause, reason } = explainBoundRefusal(node, task, revision, service);
     revision.refusalCause = cause;
-    return refusalOf([task], reason);
-  });
-  if (waiting.size === 0) return ofBound;
+    refusals.push(...refusalOf([task], reason));
+  }
+  if (waiting.size === 0) return refusals;
   const { cause, reason } = explainRefusal(index.all(), demand, serviceId);
   revision.refusalCause = cause;
-  return [...ofBound, ...refusalOf([...waiting.values()], reason)];
+  return [...refusals, ...refusalOf([...waiting.values()], reason)];
 }
 
 /** Leaves out tasks that already have this reason. */

@@ -57,7 +57,10 @@ export class RevisionState {
     return (this.#demand = isBackupHelper(frame) ? asBackupHelper(demand) : demand);
   }
 
-  /** That of the tasks in `waiting`. A member among them has no volume yet, since one that has is bound to its node. */
+  /**
+   * The demand of the tasks in `waiting`. A member among them must create its volumes, because a
+   * member that already has them is bound to their node.
+   */
   get unboundDemand(): Demand {
     const service = this.#services.get(this.serviceId);
     return withMemberVolumes(this.demand, service, this.revision.template);

@@ -1,4 +1,4 @@
-/** Archives of replicated data that miss new commits, or cannot be restored. */
+/** Finds the archives of replicated data that miss new commits, or cannot be restored. */
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";

@@ -1,4 +1,7 @@
-/** Backups of volumes and of the cluster's state that fail, are overdue or unverified, or have no repository. */
+/**
+ * Finds the backups of volumes and of the cluster's state that fail, are overdue or unverified, or
+ * have no repository.
+ */
 import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import { nextTimeMs } from "../../../../shared/model/cron.js";
@@ -34,7 +37,7 @@ const NAMED_MAX = 5;
 /** A schedule notices a jump of the clock within a minute, and then begins the missed backup. */
 const SCHEDULE_DELAY_MS = 2 * MINUTE_MS;
 
-/** A volume with a policy, or the cluster's state. */
+/** Something that is backed up: a volume with a policy, or the cluster's state. */
 interface Source extends OwnedPolicy {
   readonly key: string;
   readonly log: BackupLog;
@@ -193,7 +196,8 @@ function dependenciesOf(view: StoreView, { key, policy, service }: Source): stri
   const copy = currentCopy(volumeOf(view, key));
   const node = copy && nodeOfCopy(view, copy);
   const keys = node === undefined ? [] : downNodeKeys(view, [node]);
-  // A task runs the dump, and creates a new volume. A stop waits until the service can spare a task.
+  // The backup needs a working task to run the dump, or to create a volume that does not exist yet.
+  // A backup that stops a task waits until the service can spare one.
   const needsTask = policy.dump !== undefined || policy.stopMs !== undefined || node === undefined;
   if (service === undefined || !needsTask) return keys;
   return [...keys, ...taskCauses(serviceName(service.frame))];

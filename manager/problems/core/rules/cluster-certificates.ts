@@ -50,7 +50,7 @@ export function findExpiringClients({ nowMs, view }: RuleInput): Finding[] {
     }));
 }
 
-/** Such a certificate is meant to expire, and would be a problem from its first day. */
+/** A short-lived certificate is meant to expire, and would be a problem from its first day. */
 function isTemporary({ createdAtMs, expiresAtMs }: ClientCertificate): boolean {
   return expiresAtMs - createdAtMs <= CLIENT_NOTICE_MS;
 }

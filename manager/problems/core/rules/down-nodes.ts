@@ -1,4 +1,4 @@
-/** Finds the hosts that do not do their part, and a quorum that cannot lose another manager. */
+/** Finds the hosts that are down or unreachable, and a quorum that cannot lose another manager. */
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import {
@@ -117,7 +117,10 @@ function adviseManagerAddress(node: Node, managers: readonly Node[]): string {
   return ` If the manager's address ${address} is new, follow ${docsCommand("lost-host a-host-has-a-new-address")}.`;
 }
 
-/** After a removal, the services of the host's volumes may start empty. So the user must decide first. */
+/**
+ * After a removal, the services of the host's volumes may start empty. So the user must decide
+ * first.
+ */
 function describeRemoval(node: Node, argument: string): string {
   if (Object.keys(node.description?.Volumes ?? {}).length > 0)
     return `follow ${docsCommand("lost-host remove-the-host")}, because it has volumes`;

@@ -1,4 +1,4 @@
-/** Hosts that still run the kernel or the libraries which an upgrade has replaced. */
+/** Finds the hosts that still run a kernel or libraries which an upgrade has replaced. */
 import { DAY_MS } from "../../../../shared/core/time.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
@@ -19,7 +19,7 @@ export function findDueReboots({ nowMs, view }: Pick<RuleInput, "nowMs" | "view"
     kind: "node.reboot",
     subject: { Type: "node", Name: nodeHostname(node) },
     severity: "warning",
-    cause: `Host ${nodeHostname(node)} has needed a reboot since ${dueSince(node).slice(0, 10)}, to apply upgrades of its packages`,
+    cause: `Host ${nodeHostname(node)} has needed a reboot since ${dueSince(node).slice(0, "YYYY-MM-DD".length)}, to apply upgrades of its packages`,
     remedy: `Run \`skep cluster reboot ${argumentOf(node)}\` on the machine from which you set up the cluster. If you set it up by hand, follow ${docsCommand("reboot work-on-one-host")}.`,
   }));
 }

@@ -8,10 +8,13 @@ import { listRecords } from "../../../records/core/read-records.js";
 import { routerService } from "../../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
-import { changeGraceMs, findAndRepair } from "./failing-tasks.js";
+import { adviseRepair, changeGraceMs } from "./failing-tasks.js";
 import { dependencyCauses, serviceSubject, taskCauses } from "./service-causes.js";
 
-/** The watch of a release needs this much longer than the monitor. If it undoes the release, that is the problem. */
+/**
+ * The watch of a release needs this much longer than the route monitor for its verdict. The finding
+ * waits for it, because an undone release is reported as a problem of its own.
+ */
 const VERDICT_MS = 15 * SECOND_MS;
 
 export function findFailingRoutes({ view }: RuleInput): Finding[] {
@@ -38,7 +41,9 @@ export function findFailingRoutes({ view }: RuleInput): Finding[] {
   return findings;
 }
 
-/** The stored failure outlasts its cause by the monitor's damping. */
+/**
+ * The route monitor keeps a failure for a while after its cause has ended, so this checks again.
+ */
 function stillHolds(view: StoreView, service: Service, { cause }: RouteFailure): boolean {
   if (cause !== "tasks" && cause !== "routers") return true;
   const needed = cause === "tasks" ? service : routerService(view);
@@ -68,7 +73,7 @@ function diagnose(
       };
     case "errors":
       return {
-        remedy: findAndRepair(view, service, `\`skep service logs --tail 50 ${name}\``),
+        remedy: adviseRepair(view, service, `\`skep service logs --tail 50 ${name}\``),
         causedBy: [
           findingKey("node.memory", name),
           findingKey("service.crashing", name),

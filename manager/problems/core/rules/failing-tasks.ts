@@ -40,14 +40,19 @@ const OPENS_AFTER_MS: Readonly<Record<SlotFault["kind"], number>> = {
   starting: PROGRESS_TIMEOUT_MS,
   "stopped-for-volume": HOUR_MS,
 };
-/** A service that no user has just changed may be without a ready task for this long while one starts. */
+/**
+ * A service that no user has just changed may be without a ready task for this long while one
+ * starts.
+ */
 const OUTAGE_START_MS = 3 * MINUTE_MS;
-/** A task waits for a host that a user has drained or paused. */
+/** How long a task may wait for a host that a user has just drained or paused, by severity. */
 const MAINTENANCE_MS = { critical: 15 * MINUTE_MS, warning: HOUR_MS };
-/** The watch of a release undoes a crash loop sooner, and the undone release is then the problem. */
+/**
+ * The watch of a release undoes a crash loop sooner, and the undone release is then the problem.
+ */
 const WATCHED_MS = 40 * SECOND_MS;
 
-/** @param faults of the service, the most urgent first */
+/** @param faults the faults of the service's slots, the most urgent first */
 export function describeFailingTasks(
   input: ServiceRuleInput,
   service: Service,
@@ -77,7 +82,7 @@ export function describeFailingTasks(
     ...serviceSubject(service),
     severity,
     cause: `Service ${name} ${summary}: ${describeFault(view, fault)}`,
-    remedy: awaited === undefined ? remedy : `${remedy} ${activation(input, awaited)}`,
+    remedy: awaited === undefined ? remedy : `${remedy} ${adviseActivation(input, awaited)}`,
     opensAfterMs: Math.max(
       maintained === undefined ? waitingTimeMs(service, fault, severity) : MAINTENANCE_MS[severity],
       changeGraceMs(view, service),
@@ -96,7 +101,10 @@ function waitingTimeMs(service: Service, { kind, task }: SlotFault, severity: Se
   return isOutage ? OUTAGE_START_MS : OPENS_AFTER_MS[kind];
 }
 
-/** A deployment or an update reports its own failure, and may undo it. Returns 0 if none is running. */
+/**
+ * How long a finding waits while the service is being changed, because a deployment or an update
+ * reports its own failure, and may undo it. Returns 0 if no change is under way.
+ */
 export function changeGraceMs(view: StoreView, { frame, update, updatedAtMs }: Service): number {
   if (isUpdateInProgress(update) && update.canaryFrom === undefined) return PROGRESS_TIMEOUT_MS;
   const stack = frame.Labels?.[STACK_LABEL];
@@ -143,22 +151,25 @@ function remedyOf(view: StoreView, service: Service, { kind, task }: SlotFault):
     return `${explain} says what each host lacks. Give a host that, add a host, or let the service ask for less. The task then starts by itself.`;
   if (kind === "on-down-node" || kind === "starting")
     return `${explain} says what the task waits for.`;
-  const look =
+  const inspectCommand =
     task.status.state === "rejected" ? explain : `\`skep service logs --tail 50 ${name}\``;
-  if (isRouter(service.frame)) return `Find the cause with ${look}.`;
+  if (isRouter(service.frame)) return `Find the cause with ${inspectCommand}.`;
   if (kind === "not-restarted")
-    return `Find the cause with ${look}, and start the service again with \`skep service update --force ${name}\`.`;
-  return findAndRepair(view, service, look);
+    return `Find the cause with ${inspectCommand}, and start the service again with \`skep service update --force ${name}\`.`;
+  return adviseRepair(view, service, inspectCommand);
 }
 
 /** @param look the command that shows the cause, between backticks */
-export function findAndRepair(view: StoreView, service: Service, look: string): string {
+export function adviseRepair(view: StoreView, service: Service, inspectCommand: string): string {
   const name = serviceName(service.frame);
-  if (!hasFormerVersion(view, service)) return `Find the cause with ${look}, and deploy a fix.`;
-  return `Find the cause with ${look}. If it is the last update, run \`skep service rollback ${name}\`.`;
+  if (!hasFormerVersion(view, service))
+    return `Find the cause with ${inspectCommand}, and deploy a fix.`;
+  return `Find the cause with ${inspectCommand}. If it is the last update, run \`skep service rollback ${name}\`.`;
 }
 
-/** After a rollback of the service or of its stack, the previous spec is the one that was rejected. */
+/**
+ * After a rollback of the service or of its stack, the previous spec is the one that was rejected.
+ */
 export function hasFormerVersion(
   view: StoreView,
   { frame, previous, revision, update }: Service,
@@ -167,7 +178,7 @@ export function hasFormerVersion(
   return releasesOf(view, frame.Labels?.[STACK_LABEL] ?? "").at(-1)?.RollbackOf === undefined;
 }
 
-function activation({ argumentOf }: ServiceRuleInput, node: Node): string {
+function adviseActivation({ argumentOf }: ServiceRuleInput, node: Node): string {
   const command = `\`skep node update --availability active ${argumentOf(node)}\``;
   return `If ${nodeHostname(node)} should take tasks again, run ${command}.`;
 }

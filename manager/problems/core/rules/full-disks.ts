@@ -1,4 +1,7 @@
-/** Hosts whose disks are short of space or inodes, although their agents have cleaned them. */
+/**
+ * Finds the hosts whose disks are short of space or inodes, although their agents have cleaned
+ * them.
+ */
 import { shellWord } from "../../../../shared/core/shell-word.js";
 import type { DiskShortage } from "../../../../shared/docker-api/node-spec.js";
 import { isDown, type Node, nodeHostname } from "../../../../shared/model/node.js";
@@ -19,7 +22,9 @@ const CONDITIONS = {
   },
 };
 
-/** The last report of a node that is down is still a warning, because the disk may be the reason. */
+/**
+ * The last report of a node that is down is still a warning, because the disk may be the reason.
+ */
 export function findFullDisks({ view }: Pick<RuleInput, "view">): Finding[] {
   return view
     .nodes()
@@ -53,7 +58,7 @@ function judgeDisks(node: Node): Finding | undefined {
   };
 }
 
-/** Skep has removed its own files already, so each step concerns the user's. */
+/** Skep has already removed its own files, so each step concerns the user's files. */
 function describeRemedy(node: Node, shortage: DiskShortage | undefined): string {
   const sentences = [
     `On ${nodeHostname(node)}, \`${listingCommand(shortage)}\` shows what fills the disk.`,

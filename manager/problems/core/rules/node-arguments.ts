@@ -5,7 +5,10 @@ import type { StoreView } from "../../../store/core/view.js";
 /** A host chooses its own name, and users paste remedies into a shell. */
 const PLAIN_NAME = /^\w[\w.-]*$/;
 
-/** A host that has joined again shares its name with its former node. Only the id selects one of them. */
+/**
+ * Returns a function that gives a node's hostname if that is unique and safe in a shell, and
+ * otherwise its id. A host that has joined again shares its name with its former node.
+ */
 export function nodeArguments(view: StoreView): (node: Node) => string {
   const counts = new Map<string, number>();
   for (const name of view.nodes().map(nodeHostname)) counts.set(name, (counts.get(name) ?? 0) + 1);

@@ -1,4 +1,7 @@
-/** Processes were killed for lack of memory. A service is one problem, on however many hosts it leaks. */
+/**
+ * Finds the processes that were killed for lack of memory. A service is one problem, on however
+ * many hosts it leaks.
+ */
 import { MIB } from "../../../../shared/core/bytes.js";
 import type { MemoryKill } from "../../../../shared/docker-api/node-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";

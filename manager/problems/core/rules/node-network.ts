@@ -1,4 +1,4 @@
-/** A host reports that it cannot apply its network state, or that its firewall is in the way. */
+/** Finds the hosts that cannot apply their network state, or whose firewall is in the way. */
 import {
   cannotApplyNetworks,
   isDown,
@@ -7,7 +7,9 @@ import {
 } from "../../../../shared/model/node.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 
-/** The host has already tried to repair it, and a reload of a firewall takes less. */
+/**
+ * The wait is short, because the host has already tried a repair. It outlasts a firewall's reload.
+ */
 const OPENS_AFTER_MS = 15_000;
 
 export function findNetworkFaults({ view }: RuleInput): Finding[] {
@@ -16,7 +18,7 @@ export function findNetworkFaults({ view }: RuleInput): Finding[] {
     const fault = shownNetworkFault(node.description);
     if (fault === undefined || isDown(node)) continue;
     const name = nodeHostname(node);
-    // The DNS server gets its state through a file.
+    // The DNS server gets its state through a file, so a full disk can cause this fault.
     const mayLackSpace = cannotApplyNetworks(node) && node.description?.Disk?.Full !== undefined;
     findings.push({
       kind: "node.network",

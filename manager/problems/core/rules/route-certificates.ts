@@ -1,4 +1,4 @@
-/** Host names whose certificate is missing, expires, or cannot be renewed. */
+/** Finds the host names whose certificate is missing, expires, or cannot be renewed. */
 import { HOUR_MS, MINUTE_MS } from "../../../../shared/core/time.js";
 import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import { formatUtc } from "../../../../shared/model/timestamp.js";
@@ -11,9 +11,15 @@ import type { CertificateInput, RouteCertificate } from "../certificate-input.js
 import { describeExpiry } from "../describe-expiry.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 
-/** The first routers pull their image, and a DNS challenge waits for its record. */
+/**
+ * A first order gets this long: the routers pull their image, and a DNS challenge waits for its
+ * record.
+ */
 const ORDER_MS = 15 * MINUTE_MS;
-/** The present certificate is still good, so the authority's short outages need no person. */
+/**
+ * A renewal may fail for this long. The present certificate is still good, so a short outage of the
+ * authority needs no action.
+ */
 const RENEWAL_MS = HOUR_MS;
 
 interface Diagnosis extends Pick<Finding, "causedBy" | "opensAfterMs" | "remedy"> {
@@ -49,7 +55,7 @@ export function findFailingCertificates(input: RuleInput & CertificateInput): Fi
   return findings;
 }
 
-/** Undefined if the certificate is good. */
+/** Says what is wrong with the served certificate. Returns undefined if it is good. */
 function defectOf({ served }: RouteCertificate, nowMs: number): string | undefined {
   if (served === undefined) return "is missing";
   if (nowMs < served.notBeforeMs) return "is not valid yet";
@@ -79,7 +85,7 @@ function diagnose(certificate: RouteCertificate, input: RuleInput): Diagnosis | 
   return { reason, remedy, origin: `secret ${secret}` };
 }
 
-/** Undefined unless an attempt to get a certificate has failed. */
+/** Returns undefined unless an attempt to get a certificate has failed. */
 function diagnoseOrder(
   host: string,
   acme: NameState,

@@ -51,7 +51,10 @@ export function taskCauses(name: string): string[] {
   return [findingKey("service.crashing", name), findingKey("service.replicas", name)];
 }
 
-/** The task's node, or else the impaired nodes that its constraints allow and that are large enough. */
+/**
+ * The nodes that may be the reason why the task does not work: its own node, or, if it has none,
+ * the impaired nodes that its constraints allow and that are large enough.
+ */
 export function suspectNodes({ impairedNodes, view }: ServiceRuleInput, task: Task): Node[] {
   if (task.nodeId !== undefined) {
     const node = view.node(task.nodeId);
@@ -86,7 +89,10 @@ function hasNetworkFault({ description }: Node): boolean {
   return shownNetworkFault(description) !== undefined;
 }
 
-/** A service needs those of its `depends_on`, and the databases of its stack. Only their outage explains its failure. */
+/**
+ * A service needs the services of its `depends_on`, and the databases of its stack. Such a service
+ * explains a failure only if it has no primary or no running task.
+ */
 export function dependencyCauses(view: StoreView, service: Service): string[] {
   const stack = service.frame.Labels?.[STACK_LABEL];
   if (stack === undefined) return [];
@@ -103,7 +109,10 @@ export function dependencyCauses(view: StoreView, service: Service): string[] {
   return causes;
 }
 
-/** A server that waits for a migration also needs the migration's database. The result includes the service itself. */
+/**
+ * A server that waits for a migration also needs the migration's database. The result includes the
+ * service itself.
+ */
 function dependenciesOf(view: StoreView, stack: string, service: string): Set<string> {
   const declared = releasesOf(view, stack).at(-1)?.Source?.Services ?? [];
   const names = new Set([service]);

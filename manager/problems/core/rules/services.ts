@@ -50,14 +50,14 @@ function judgeService(input: ServiceRuleInput, service: Service): (Finding | und
   const { view } = input;
   const faults = slotFaults(input, service);
   if (service.schedule !== undefined) {
-    const ofRunningRuns = faults.filter(({ kind }) => kind !== "not-restarted");
+    const faultsOfActiveRuns = faults.filter(({ kind }) => kind !== "not-restarted");
     return [
-      failedRun(view, service, service.schedule) ?? failingJob(input, service, ofRunningRuns),
+      failedRun(view, service, service.schedule) ?? failingJob(input, service, faultsOfActiveRuns),
     ];
   }
   if (isJob(service.frame)) {
-    const ofLastRun = faults.filter(({ task }) => task.revision === service.revision);
-    return [failingJob(input, service, ofLastRun)];
+    const faultsOfLastRun = faults.filter(({ task }) => task.revision === service.revision);
+    return [failingJob(input, service, faultsOfLastRun)];
   }
   const tasks = describeFailingTasks(input, service, faults);
   return [tasks, missingPrimary(view, service, tasks), pausedUpdate(view, service)];
@@ -71,7 +71,8 @@ function missingPrimary(
   const primary = describePrimary(view, service);
   if (primary === undefined || primary.claims === "one") return undefined;
   const name = serviceName(service.frame);
-  // A member that starts, or waits for its host's maintenance, is no reason for the others to elect no primary.
+  // A member that starts, or waits for its host's maintenance, is no reason for the others to elect
+  // no primary.
   const followsFromTasks =
     tasks !== undefined && (tasks.severity === "critical" || tasks.failedTaskId !== undefined);
   return {

@@ -18,15 +18,20 @@ import { isOnDownNode } from "../../../store/core/task-counts.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { RuleInput } from "../finding.js";
 
-/** So many restarts of one slot within the window are a crash loop. */
+/** This number of restarts of one slot within the window is a crash loop. */
 const LOOP_RESTARTS = 3;
 const LOOP_WINDOW_MS = 15 * MINUTE_MS;
-/** A task that has been ready for so long counts as working, even if it will probably crash again. */
+/**
+ * A task that has been ready for so long counts as working, even if it will probably crash again.
+ */
 const WORKING_MS = MINUTE_MS;
-/** A problem names one slot as its example, and a service may have 100,000. */
+/**
+ * Only this many tasks of each group are examined: a problem names one slot as its example, and a
+ * service may have 100,000.
+ */
 const EXAMINED_MAX = 100;
 
-/** The kinds in the order in which they need a person. */
+/** The kinds of faults, the most urgent first. */
 const FAULT_KINDS = [
   "crashing",
   "not-restarted",
@@ -94,7 +99,9 @@ function judgeSlot(
   if (hasCompleted && task.desired === "ready" && restartDelayMs(policy) > restartDelayMs({}))
     return undefined;
   const kind = waitingKind(view, service, task);
-  // A cluster may be set to keep no ended tasks. A worker may exit with 0 after a batch, but then it runs most of the time.
+  // A missing predecessor counts as a crash, because a cluster may be set to keep no ended tasks.
+  // An exit with 0 counts only while no task is ready: a queue worker may exit after each batch,
+  // but then it runs most of the time.
   const hasCrashed = ended === undefined || hasFailed(ended) || (hasCompleted && !hasReadyTask);
   if (hasCrashed && kind === "starting" && keepsRestarting(task, nowMs))
     return {

@@ -25,9 +25,9 @@ function isUndo({ UndoOf }: Release): boolean {
 }
 
 function describeUndo(view: StoreView, undo: Release): Finding {
-  const { RollbackOf: target = 0, Stack: stack, UndoOf: number = 0 } = undo;
-  const failed = findRecord(view, "release", releaseKey({ Stack: stack, Number: number }))?.facts
-    .release;
+  const { RollbackOf: target = 0, Stack: stack, UndoOf: failedNumber = 0 } = undo;
+  const failedKey = releaseKey({ Stack: stack, Number: failedNumber });
+  const failed = findRecord(view, "release", failedKey)?.facts.release;
   const result = hasFailed(undo)
     ? `so did the return to release ${target}`
     : `Skep went back to release ${target}`;
@@ -36,7 +36,7 @@ function describeUndo(view: StoreView, undo: Release): Finding {
     subject: { Type: "stack", Name: stack },
     stacks: [stack],
     severity: "warning",
-    cause: `Release ${number} of ${stack} failed, and ${result}: ${failed?.Message ?? "the cause is unknown"}`,
+    cause: `Release ${failedNumber} of ${stack} failed, and ${result}: ${failed?.Message ?? "the cause is unknown"}`,
     remedy: `Deploy a corrected version, or stay with the former one: \`skep rollback -p ${stack} ${target}\`.`,
     opensAfterMs: 0,
     closesAfterMs: 0,

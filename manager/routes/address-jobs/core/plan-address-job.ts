@@ -1,4 +1,7 @@
-/** Decides when an address job runs, and with which routers. The orchestrator executes and ends its runs. */
+/**
+ * Decides when an address job runs, and with which routers. The orchestrator executes and ends its
+ * runs.
+ */
 import { type BackOff, backOffMs } from "../../../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
@@ -16,16 +19,25 @@ import type { StoreView } from "../../../store/core/view.js";
 import { type HealthyRouter, withWantedRouters } from "./wanted-routers.js";
 
 export interface AddressJobPlan {
-  /** To store before the actions, because new tasks take their environment from it. */
+  /**
+   * The facts must be stored before the actions, because new tasks take their environment from
+   * them.
+   */
   readonly facts: AddressJobFacts;
   readonly actions: readonly Action[];
 }
 
-/** Visitors may be going to a lost host meanwhile, so the limit is short. */
+/** A failed run is retried soon, because visitors may be going to a lost host meanwhile. */
 const RETRY: BackOff = { firstMs: SECOND_MS, limitMs: MINUTE_MS };
-/** A host that is cut off from the cluster may still reach the provider, and apply an earlier set late. */
+/**
+ * A run is repeated while an earlier task is unfinished, because a host that is cut off from the
+ * cluster may still reach the provider, and apply an earlier set of routers late.
+ */
 const REPETITION: BackOff = { firstMs: 5 * SECOND_MS, limitMs: 5 * MINUTE_MS };
-/** An outdated run is replaced at this age. Most runs end sooner, and one that hangs must not delay the next. */
+/**
+ * An outdated run is replaced at this age. Most runs end sooner, and one that hangs must not delay
+ * the next.
+ */
 const OUTDATED_RUN_MS = 5 * SECOND_MS;
 
 export function planAddressJob(
@@ -46,7 +58,10 @@ export function planAddressJob(
   };
 }
 
-/** The facts with a run that a user starts now. @throws FailedPreconditionError */
+/**
+ * The facts with a run that a user starts now.
+ * @throws FailedPreconditionError
+ */
 export function factsOfRequestedRun(view: StoreView, service: Service): AddressJobFacts {
   const facts = currentFacts(view, service);
   if (facts.wanted.length === 0)
@@ -109,6 +124,7 @@ function isDue(
   if (run.state === "running") return isOutdated && waitedMs >= OUTDATED_RUN_MS;
   if (isOutdated) return true;
   if (run.state === "failed") return waitedMs >= backOffMs(RETRY, last.attempt);
+  // An earlier task that has ended since the last run may have overwritten that run's result.
   if (last.unfinishedTasks.some((id) => !next.unfinishedTasks.includes(id))) return true;
   return last.unfinishedTasks.length > 0 && waitedMs >= backOffMs(REPETITION, last.attempt);
 }

@@ -1,18 +1,23 @@
-/** Damps flapping: a router leaves the wanted set at once, and enters it once it has stayed healthy. */
+/**
+ * Damps flapping: a router leaves the wanted set at once, and enters it once it has stayed healthy.
+ */
 import { type BackOff, backOffMs } from "../../../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { AddressJobFacts, PublicRouter } from "../../../../shared/records/address-job.js";
 
 export interface HealthyRouter {
   readonly router: PublicRouter;
-  /** As far as this leader has seen. */
+  /** How long this leader has seen the router healthy. */
   readonly healthyForMs: number;
 }
 
-/** By the number of recent removals. Within the first delay, a new leader gets the routers' reports. */
+/**
+ * How long a router must stay healthy before it is wanted. The delay grows with the number of its
+ * recent removals. Within the first delay, a new leader gets the routers' reports.
+ */
 const RETURN_DELAY: BackOff = { firstMs: 10 * SECOND_MS, limitMs: 5 * MINUTE_MS };
 const RECENT_MS = 30 * MINUTE_MS;
-/** It bounds the size of the record. */
+/** This limits the size of the record. */
 const REMOVALS_KEPT = 200;
 
 export function withWantedRouters(
@@ -20,11 +25,11 @@ export function withWantedRouters(
   healthy: readonly HealthyRouter[],
   atMs: number,
 ): AddressJobFacts {
-  const recent = facts.removals.filter((one) => Math.abs(atMs - one.atMs) < RECENT_MS);
+  const recent = facts.removals.filter((removal) => Math.abs(atMs - removal.atMs) < RECENT_MS);
   const wantedIds = new Set(facts.wanted.map(({ nodeId }) => nodeId));
   const stable = healthy.filter(({ healthyForMs, router: { nodeId } }) => {
     if (wantedIds.has(nodeId)) return true;
-    const removals = recent.filter((one) => one.nodeId === nodeId).length;
+    const removals = recent.filter((removal) => removal.nodeId === nodeId).length;
     return healthyForMs >= backOffMs(RETURN_DELAY, Math.max(1, removals));
   });
   // A router that flaps is better than none.

@@ -1,6 +1,7 @@
 /**
  * When the leader may contact an ACME directory, within the limits of Let's Encrypt
- * (https://letsencrypt.org/docs/rate-limits/). All of it follows from records, so it survives elections.
+ * (https://letsencrypt.org/docs/rate-limits/). All of it follows from records, so it survives
+ * elections.
  */
 import { backOffMs } from "../../../../shared/core/back-off.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
@@ -8,18 +9,27 @@ import type { FailedCheck, Failure, FailureKind } from "../../../../shared/recor
 import type { StoredRecord } from "../../../../shared/records/record.js";
 import { renewalMs } from "./lifetime.js";
 
-/** Attempts at 0, 5, 15, 35 and 75 minutes: four in an hour, where five may fail. */
+/**
+ * This gives attempts at 0, 5, 15, 35 and 75 minutes. That is four in an hour, where Let's Encrypt
+ * allows five failures.
+ */
 const AFTER_FAILURE = { firstMs: 5 * MINUTE_MS, limitMs: DAY_MS };
-/** The leader cannot see when a port opens to the authority, which may also pick another address. */
+/**
+ * With a closed port, the delay is at most an hour: the leader cannot see when the port opens to
+ * the authority, which may also pick another address.
+ */
 const WITH_CLOSED_PORT = { ...AFTER_FAILURE, limitMs: HOUR_MS };
 const AFTER_OUTAGE = { firstMs: 10 * SECOND_MS, limitMs: 10 * MINUTE_MS };
-/** The longest limit of Let's Encrypt is that of a week. */
+/** The longest limit of Let's Encrypt lasts a week. */
 const RETRY_AFTER_MAX_MS = 7 * DAY_MS;
 
-/** The limit is five in an hour for each name. */
+/** Let's Encrypt allows five failed validations in an hour for each name. */
 const FAILED_VALIDATIONS_MAX = 4;
 
-/** The limit is 300. Orders count once they are stored, so the rest is for those under way. */
+/**
+ * Let's Encrypt allows 300 orders. Skep counts an order once it is stored, so the remainder is for
+ * orders under way.
+ */
 const ORDERS_MAX = 250;
 const ORDERS_WINDOW_MS = 3 * HOUR_MS;
 
@@ -65,7 +75,7 @@ export function nextStep(state: NameState, nowMs: number): Step {
 /** The failure of the account or of the name that explains why there is no new certificate. */
 export function presentFailure(state: NameState, nowMs: number): Failure | undefined {
   const failure = [state.usage?.facts.failure, state.name?.facts.failure].find(
-    (one) => one?.directory === state.directory && !one.isRetried,
+    (stored) => stored?.directory === state.directory && !stored.isRetried,
   );
   if (failure === undefined || failure.settings === state.settings) return failure;
   // After a change of the settings, the failure says nothing about the attempt that is under way.
@@ -100,26 +110,29 @@ export function nextFailure(
 ): Failure {
   const before = previous?.directory === directory ? previous : undefined;
   const isOutage = kind === "unavailable";
-  const spent = (before?.spent ?? 0) + (isOutage ? 0 : 1);
+  const { invalidMs: earlierInvalidMs = [], spent: earlierSpent = 0 } = before ?? {};
+  const spent = isOutage ? earlierSpent : earlierSpent + 1;
   const outages = isOutage ? (before?.outages ?? 0) + 1 : 0;
   const isClosed = kind === "invalid" && (isUnreached || dead.length > 0);
-  const ownMs = isOutage
+  const delayMs = isOutage
     ? backOffMs(AFTER_OUTAGE, outages)
     : backOffMs(isClosed ? WITH_CLOSED_PORT : AFTER_FAILURE, spent);
-  const invalidMs = [...(before?.invalidMs ?? []), ...(kind === "invalid" ? [atMs] : [])].slice(
-    -FAILED_VALIDATIONS_MAX,
-  );
+  const allInvalidMs = kind === "invalid" ? [...earlierInvalidMs, atMs] : earlierInvalidMs;
+  const invalidMs = allInvalidMs.slice(-FAILED_VALIDATIONS_MAX);
   const oldestMs = invalidMs.at(-FAILED_VALIDATIONS_MAX);
-  const demandedMs = retryAfterMs === 0 && kind === "rate-limited" ? ownMs : retryAfterMs;
+  const demandedMs = retryAfterMs === 0 && kind === "rate-limited" ? delayMs : retryAfterMs;
   const allowedMs = Math.max(
     demandedMs === 0 ? 0 : atMs + Math.min(demandedMs, RETRY_AFTER_MAX_MS),
     oldestMs === undefined ? 0 : oldestMs + HOUR_MS,
   );
-  const times = { atMs, retryAtMs: Math.max(atMs + ownMs, allowedMs), allowedMs, invalidMs };
+  const times = { atMs, retryAtMs: Math.max(atMs + delayMs, allowedMs), allowedMs, invalidMs };
   return { kind, problem, directory, settings, spent, outages, ...times };
 }
 
-/** The failure of a name without a route is kept until then, so that a new route cannot evade a limit. */
+/**
+ * When the failure of a name without a route is removed. It is kept that long so that a new route
+ * cannot evade a limit.
+ */
 export function forgottenMs({ kind, atMs, retryAtMs }: Failure): number {
   return kind === "rate-limited" ? Math.max(retryAtMs, atMs + HOUR_MS) : atMs + HOUR_MS;
 }
@@ -132,6 +145,7 @@ export function nextCheck(
 ): { readonly check: FailedCheck; readonly delayMs: number } {
   const sinceMs = Math.min(nowMs, previous?.sinceMs ?? nowMs);
   const isLasting = found.isFinal === true || nowMs - sinceMs >= ROUTER_START_MS;
+  // The longer the problem has lasted, the less often the name is checked.
   const delayMs = Math.min(MINUTE_MS, Math.max(SECOND_MS, (nowMs - sinceMs) / 10));
   return { check: { problem: found.problem, sinceMs, isLasting }, delayMs };
 }

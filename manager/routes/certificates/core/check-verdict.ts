@@ -19,8 +19,8 @@ export type Verdict =
   | { readonly dead: readonly string[]; readonly addresses?: readonly string[] };
 
 /**
- * An authority may pick any address, so one wrong answer forbids the order. A dead address does not:
- * certificates must be renewed while a host is down, and the leader may lack IPv6.
+ * An authority may pick any address, so one wrong answer forbids the order. A dead address does
+ * not: certificates must be renewed while a host is down, and the leader may lack IPv6.
  */
 export function judgeAnswers(host: string, port: number, answers: readonly Answer[]): Verdict {
   if (answers.length === 0) return { problem: `${host} has no address in DNS`, isFinal: true };
@@ -36,11 +36,12 @@ export function judgeAnswers(host: string, port: number, answers: readonly Answe
   return { problem, dead };
 }
 
-/** A router that takes longer, as for its image, does not hold up certificates. */
+/** A router that takes longer to start, such as for its image, does not hold up certificates. */
 const START_MS = 5 * MINUTE_MS;
 
 /**
- * An address that is dead only because its router is starting would cost a validation, and minutes.
+ * Holds an order back while routers are starting. An address that is dead only for that reason
+ * would cost a validation, and minutes.
  * @param checked the verdict on the name; undefined if names are not checked
  */
 export function judgeRouters(
@@ -56,15 +57,15 @@ export function judgeRouters(
     observedRank(status.state) < observedRank("running") &&
     restartsAtMs === undefined &&
     nowMs - createdAtMs < START_MS;
+  const hasStartingRouter = tasks.some(isStarting);
   if (checked === undefined && !tasks.some(({ status }) => status.state === "running"))
     return { problem: "no router is running" };
-  if (checked !== undefined && "problem" in checked)
-    return tasks.length === 0 || tasks.some(isStarting)
-      ? checked
-      : { problem: `${checked.problem}; ${portAdvice(view, checked.dead ?? [])}` };
-  return tasks.some(isStarting)
-    ? { problem: "not every router has started" }
-    : (checked ?? { dead: [] });
+  if (checked !== undefined && "problem" in checked) {
+    if (tasks.length === 0 || hasStartingRouter) return checked;
+    return { problem: `${checked.problem}; ${portAdvice(view, checked.dead ?? [])}` };
+  }
+  if (hasStartingRouter) return { problem: "not every router has started" };
+  return checked ?? { dead: [] };
 }
 
 function list(answers: readonly Answer[]): string {

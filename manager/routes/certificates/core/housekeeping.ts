@@ -7,23 +7,31 @@ import { claimedRoutes } from "../../core/claimed-routes.js";
 import { forgottenMs } from "./attempts.js";
 import { renewalMs } from "./lifetime.js";
 
-/** Signing is the cost, so names share certificates. Public authorities allow as many. */
+/**
+ * Names share certificates, because signing is expensive. Public authorities allow as many names.
+ */
 const NAMES_PER_CERTIFICATE = 100;
 
 /**
- * One route for each host name that needs a certificate: that of the shortest path, as in routers. One that
- * gets no requests yet counts only if the name has no other.
+ * For each host name that needs a certificate, the route that decides on it: the route with the
+ * shortest path, as in the routers. A route that gets no requests yet counts only if the name has
+ * no other.
  */
 export function securedRoutes(view: StoreView): Map<string, Route> {
-  const routes = claimedRoutes(view)
-    .sort((a, b) => Number(!a.owner) - Number(!b.owner) || longestPathFirst(a.route, b.route))
-    .map(({ route }) => route);
+  const claims = claimedRoutes(view).sort((a, b) => longestPathFirst(a.route, b.route));
+  const waiting = claims.filter(({ owner }) => owner !== undefined);
+  const served = claims.filter(({ owner }) => owner === undefined);
+  // The map keeps the last route of each name.
+  const routes = [...waiting, ...served].map(({ route }) => route);
   return new Map(
     routes.filter(({ tls }) => tls.kind !== "off").map((route) => [route.host, route]),
   );
 }
 
-/** The others stay: browsers trust the root, and the binding of an account may be valid only once. */
+/**
+ * The other kinds stay: browsers trust the local root, and the binding of an account may be valid
+ * only once.
+ */
 export const REMOVABLE_KINDS = [
   "acme-certificate",
   "acme-order",
@@ -56,8 +64,11 @@ export function planHousekeeping(
   const sourceOf = (host: string): string | undefined => routes.get(host)?.tls.kind;
   const local = localCertificates(records);
   const hosts = [...routes.keys()].filter((host) => sourceOf(host) === "local").sort();
-  const served = new Set(hosts.flatMap((host) => local.get(host) ?? []));
-  // With a name that has another source by now, a router could choose the wrong certificate for it.
+  const served = new Set(
+    hosts.map((host) => local.get(host)).filter((record) => record !== undefined),
+  );
+  // A certificate is replaced if one of its names has another source by now, because a router could
+  // choose it for that name.
   const good = new Set(
     [...served].filter(
       (record) =>

@@ -1,4 +1,6 @@
-/** When a certificate is renewed, and when users are warned of its end. Times are of the wall clock. */
+/**
+ * When a certificate is renewed, and when users are warned of its end. Times are of the wall clock.
+ */
 import { DAY_MS, HOUR_MS } from "../../../../shared/core/time.js";
 import { stableHash } from "../../../../shared/model/stable-hash.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
@@ -6,13 +8,14 @@ import type { StoredRecord } from "../../../../shared/records/record.js";
 const WARNING_MAX_MS = 14 * DAY_MS;
 
 /**
- * Each name has its own point in the authority's window. Without a window, a third of the lifetime is
- * left, and up to a thirtieth more, which spreads the names of one day over three. The lifetime counts
- * from the arrival, so a backdated certificate is not due at once.
+ * Each name has its own point in the authority's window. Without a window, a third of the lifetime
+ * is left, and up to a thirtieth more, which spreads the names of one day over three. The lifetime
+ * counts from the arrival, so a backdated certificate is not due at once.
  */
 export function renewalMs(record: StoredRecord<"acme-certificate" | "local-certificate">): number {
   const { createdAtMs, facts, key } = record;
   const lifeMs = facts.notAfterMs - createdAtMs;
+  // The name decides on a fraction from 0 to 1.
   const spread = stableHash(key).low / 2 ** 32;
   const window = record.kind === "acme-certificate" ? record.facts.renewal?.window : undefined;
   if (window === undefined) return facts.notAfterMs - lifeMs * (1 / 3 + spread / 30);
@@ -23,7 +26,7 @@ export function renewalMs(record: StoredRecord<"acme-certificate" | "local-certi
   return Math.min(latestMs, Math.max(earliestMs, suggestedMs));
 }
 
-/** A certificate is expiring from then on. Its renewal has begun earlier. */
+/** The time from which a certificate counts as expiring. Its renewal has begun earlier. */
 export function warningMs({
   notBeforeMs,
   notAfterMs,

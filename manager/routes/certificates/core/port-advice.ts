@@ -12,12 +12,15 @@ export function withPortAdvice(view: StoreView, failed: FailedAttempt): FailedAt
   const { addresses = [], dead = [], isUnreached = false, kind, problem } = failed;
   if (kind !== "invalid" || (!isUnreached && dead.length === 0)) return failed;
   if (!isUnreached) return { ...failed, problem: `${problem}; ${portAdvice(view, dead)}` };
-  // ACME has no field for these. Authorities quote the last URL, and most of them its address.
+  // ACME has no fields for the port and the address. Authorities quote the last URL, and most of
+  // them its address.
   const port = problem.includes("https://") ? HTTPS_PORT : HTTP_PORT;
   const known = new Set([...addresses, ...view.nodes().flatMap(addressesOf)]);
   const quoted = [...known].filter((address) => isQuoted(address, problem));
   const suspects = [quoted, dead, addresses].find(({ length }) => length > 0);
-  const advice = suspects ? portAdvice(view, suspects, port) : open(port, "the routers' hosts");
+  const advice = suspects
+    ? portAdvice(view, suspects, port)
+    : adviseOpening(port, "the routers' hosts");
   return { ...failed, problem: `${problem}; ${advice}` };
 }
 
@@ -27,21 +30,23 @@ export function portAdvice(view: StoreView, silent: readonly string[], port = HT
   const unknown: string[] = [];
   const advice: string[] = [];
   for (const address of silent) {
-    const node = view.nodes().find((one) => addressesOf(one).includes(address));
+    const node = view.nodes().find((candidate) => addressesOf(candidate).includes(address));
     const host = node ? `${nodeHostname(node)} (${address})` : address;
     if (node === undefined) unknown.push(host);
     else if (node.status.state === "down") advice.push(`${host} is down`);
     else if (hasRouter(view, node)) closed.push(host);
     else advice.push(`${host} has no router`);
   }
-  if (closed.length > 0) advice.push(open(port, closed.join(", ")));
+  if (closed.length > 0) advice.push(adviseOpening(port, closed.join(", ")));
   // Behind NAT, the cluster may not know the public addresses of its hosts.
   if (unknown.length > 0)
-    advice.push(`${open(port, unknown.join(", "))}, or correct DNS if that is not this cluster`);
+    advice.push(
+      `${adviseOpening(port, unknown.join(", "))}, or correct DNS if that is not this cluster`,
+    );
   return advice.join("; ");
 }
 
-function open(port: number, hosts: string): string {
+function adviseOpening(port: number, hosts: string): string {
   return `open port ${port} of ${hosts} to the internet in each firewall`;
 }
 

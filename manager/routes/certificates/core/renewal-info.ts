@@ -1,4 +1,7 @@
-/** When the leader asks an authority for renewal information (ARI, RFC 9773), and what it keeps of it. */
+/**
+ * When the leader asks an authority for renewal information (ARI, RFC 9773), and what it keeps of
+ * it.
+ */
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../../shared/core/time.js";
 import type { RenewalInfo, RenewalWindow } from "../../../../shared/records/certificates.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
@@ -8,7 +11,7 @@ import { renewalMs } from "./lifetime.js";
 const INTERVAL = { defaultMs: 6 * HOUR_MS, minMs: MINUTE_MS, maxMs: DAY_MS };
 const AFTER_OUTAGE_MS = HOUR_MS;
 
-/** It is empty if the directory has no renewal information. */
+/** An answer is empty if the directory has no renewal information. */
 export interface RenewalAnswer {
   readonly window?: RenewalWindow;
   readonly retryAfterMs?: number;
@@ -20,7 +23,8 @@ export function parseWindow(body: unknown): RenewalWindow | undefined {
   type Body = { suggestedWindow?: { start?: unknown; end?: unknown } | null } | null;
   const { start, end } = (body as Body)?.suggestedWindow ?? {};
   if (typeof start !== "string" || typeof end !== "string") return undefined;
-  const [startMs, endMs] = [Date.parse(start), Date.parse(end)];
+  const startMs = Date.parse(start);
+  const endMs = Date.parse(end);
   return startMs < endMs ? { startMs, endMs } : undefined;
 }
 
@@ -35,10 +39,12 @@ export function nextRenewalInfo(
   return { ...(window && { window }), askAtMs: nowMs + delayMs };
 }
 
-/** @returns infinity once the renewal is due, so that a later window does not interrupt its order */
+/**
+ * @returns infinity once the renewal is due, so that a later window does not interrupt its order
+ */
 export function askAtMs(certificate: StoredRecord<"acme-certificate">, nowMs: number): number {
   if (renewalMs(certificate) <= nowMs) return Infinity;
   const atMs = certificate.facts.renewal?.askAtMs ?? nowMs;
-  // Such a time was stored while the clock was wrong.
+  // A time that far ahead was stored while the clock was wrong.
   return atMs > nowMs + 2 * INTERVAL.maxMs ? nowMs : atMs;
 }

@@ -1,6 +1,6 @@
 /**
- * A user's request to try a certificate again. It marks the stored failures, so it survives an election,
- * and the outcome of the attempt replaces them.
+ * A user's request to try a certificate again. It marks the stored failures, so it survives an
+ * election, and the outcome of the attempt replaces them.
  */
 import type { FailedCheck, Failure } from "../../../../shared/records/certificates.js";
 import type { RecordChange } from "../../../records/core/read-records.js";
@@ -17,21 +17,23 @@ export type RetryPlan =
     };
 
 export function planRetry({ directory, name, usage }: NameState, nowMs: number): RetryPlan {
-  const failures = [name?.facts.failure, usage?.facts.failure].map((one) =>
-    one?.directory === directory ? one : undefined,
+  const failures = [name?.facts.failure, usage?.facts.failure].map((stored) =>
+    stored?.directory === directory ? stored : undefined,
   );
   const untilMs = Math.max(ordersAllowedMs(usage, nowMs), ...failures.map(allowedMs));
   if (untilMs > nowMs) return { kind: "limited", untilMs };
   const [failure, accountFailure] = failures.map(
-    (one) => one && { ...one, retryAtMs: Math.min(one.retryAtMs, nowMs), isRetried: true },
+    (stored) =>
+      stored && { ...stored, retryAtMs: Math.min(stored.retryAtMs, nowMs), isRetried: true },
   );
   const check = name?.facts.check && { ...name.facts.check, isRetried: true };
   return { kind: "retry", check, failure, accountFailure };
 }
 
-/** From then on, the authority's limits allow another attempt. */
+/** The time from which the authority's limits allow another attempt. */
 export function allowedMs(failure: Failure | undefined): number {
-  return failure?.allowedMs ?? (failure?.kind === "rate-limited" ? failure.retryAtMs : 0);
+  if (failure?.allowedMs !== undefined) return failure.allowedMs;
+  return failure?.kind === "rate-limited" ? failure.retryAtMs : 0;
 }
 
 export function isRetryRequest({ after }: RecordChange): boolean {

@@ -6,12 +6,13 @@ import { checkNotReserved } from "../../../../shared/model/reserved-secrets.js";
 import { decodeText } from "../../../../shared/text-file.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** Linux limits a variable to twice as much. */
+/** Linux limits an environment variable to twice this size. */
 const BYTES_MAX = 64 * KIB;
 const OWN_VARIABLE = /^(?:PATH|LEGO_(?:CA_CERTIFICATES|EAB\w*|EMAIL|PATH|PFX\w*|SERVER))$/;
 
 /**
- * @param secretName empty for a provider that needs no variables, such as one that uses the host's role
+ * @param secretName empty for a provider that needs no variables, such as one that uses the host's
+ * role
  * @returns the variables, or what is wrong with the secret
  */
 export function readDnsCredentials(

@@ -1,6 +1,6 @@
 /**
- * The script that runs lego 4 for one order. It has the account's key and the credentials, and passes
- * them only to commands that are built into the shell, so no list of processes shows them.
+ * The script that runs lego 4 for one order. It has the account's key and the credentials, and
+ * passes them only to commands that are built into the shell, so no list of processes shows them.
  */
 import { createPrivateKey } from "node:crypto";
 
@@ -37,9 +37,14 @@ export function legoScript(
     ...(replaced && { [`certificates/${host.replace("*", "_")}.crt`]: replaced }),
   };
   const words = [
-    ...["--path=.", "--csr=request.pem", "--filename=issued", `--email=${USER}`],
+    "--path=.",
+    "--csr=request.pem",
+    "--filename=issued",
+    `--email=${USER}`,
+    `--server=${server.href}`,
     // The account is bound already, but lego demands the flag if the directory requires a binding.
-    ...[`--server=${server.href}`, "--eab", `--dns=${settings.acmeDns}`],
+    "--eab",
+    `--dns=${settings.acmeDns}`,
     ...settings.acmeDnsResolvers.map((resolver) => `--dns.resolvers=${resolver}`),
     ...(settings.acmeDnsCheck === "off" ? ["--dns.disable-cp"] : []),
     // Only `renew` sends `replaces`. With negative days, it leaves the decision to the leader.

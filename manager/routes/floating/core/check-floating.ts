@@ -24,16 +24,20 @@ import {
 
 const SUBNETS_SHOWN = 8;
 
-/** Only what changes is checked, so that other settings can always change. @throws ClusterError */
+/**
+ * Only what changes is checked, so that other settings can always change.
+ * @throws ClusterError
+ */
 export function checkFloatingAddresses(view: StoreView, settings: RouterSettings): void {
   const former = routerSettings(view.cluster()?.spec);
   const all = settings.floatingAddresses;
-  const added = all.filter((one) => !former.floatingAddresses.includes(one));
+  const added = all.filter((text) => !former.floatingAddresses.includes(text));
   if (added.length > 0) checkCanStart(view, all);
   const hasOtherNodes = settings.constraints.join() !== former.constraints.join();
   for (const text of all) {
-    const [address, isAdded] = [canonicalAddress(text), added.includes(text)];
-    if (all.filter((one) => canonicalAddress(one) === address).length > 1)
+    const address = canonicalAddress(text);
+    const isAdded = added.includes(text);
+    if (all.filter((other) => canonicalAddress(other) === address).length > 1)
       refuse(text, "it is given twice");
     if (isAdded) checkUnused(view, address);
     if (isAdded || hasOtherNodes) checkSubnet(floatingNodes(view, settings), address);
@@ -55,7 +59,7 @@ function checkCanStart(view: StoreView, all: readonly string[]): void {
 function checkUnused(view: StoreView, address: string): void {
   const isOwner = (node: Node): boolean =>
     [node.status.address, underlayAddress(node)].includes(address) ||
-    nodeAddresses(node).some((one) => one.address === address && hasNeighbours(one.subnet));
+    nodeAddresses(node).some((own) => own.address === address && hasNeighbours(own.subnet));
   const owner = view.nodes().find(isOwner) ?? holdersOf(view, address)[0];
   if (owner !== undefined)
     refuse(
@@ -74,7 +78,7 @@ function checkSubnet(nodes: readonly Node[], address: string): void {
     .flatMap(nodeAddresses)
     .map(({ subnet }) => subnet)
     .filter(hasNeighbours);
-  const subnet = subnets.find((one) => offsetIn(one, address) !== undefined);
+  const subnet = subnets.find((range) => offsetIn(range, address) !== undefined);
   if (subnet === undefined) {
     const known = [...new Set(subnets.map(formatRange))].slice(0, SUBNETS_SHOWN).join(", ");
     refuse(

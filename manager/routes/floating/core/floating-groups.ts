@@ -38,27 +38,37 @@ export function floatingConstraints({ constraints }: RouterSettings): string[] {
   return ["node.floating-address==supported", ...constraints];
 }
 
-/** Nodes that are down or drained count, so that they get the holder's advertisements as soon as they return. */
+/**
+ * Nodes that are down or drained count, so that they get the holder's advertisements as soon as
+ * they return.
+ */
 export function floatingNodes(view: StoreView, settings: RouterSettings): Node[] {
   const constraints = parseConstraints(floatingConstraints(settings));
   const nodes = view.nodes().filter((node) => matchesNode(constraints, node));
   return nodes.sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** An id is the last byte of its address if that is free, so that it stays when others come and go. */
+/**
+ * The VRRP group of each floating address. A group's id is the last byte of its address if that id
+ * is free, so that it stays the same when other addresses come and go.
+ */
 export function floatingGroups(view: StoreView, settings: RouterSettings): FloatingGroup[] {
   const ids = new Set<number>();
   const addresses = settings.floatingAddresses.slice(0, FLOATING_ADDRESSES_MAX);
-  return addresses.map(canonicalAddress).flatMap((address) => {
+  const groups: FloatingGroup[] = [];
+  for (const address of addresses.map(canonicalAddress)) {
     // An earlier release may have stored the label unchecked.
     const range = rangeOfAddress(address);
-    if (range === undefined) return [];
+    if (range === undefined) continue;
     let id = Number(rangeOf(range).first % 256n) || ID_MAX;
     while (ids.has(id)) id = (id % ID_MAX) + 1;
     ids.add(id);
-    const members = floatingNodes(view, settings).flatMap((node) => memberOf(node, address) ?? []);
-    return { address, id, members };
-  });
+    const members = floatingNodes(view, settings)
+      .map((node) => memberOf(node, address))
+      .filter((member) => member !== undefined);
+    groups.push({ address, id, members });
+  }
+  return groups;
 }
 
 function memberOf(node: Node, floating: string): FloatingMember | undefined {
@@ -68,20 +78,22 @@ function memberOf(node: Node, floating: string): FloatingMember | undefined {
   return own && { nodeId: node.id, interfaceName: own.interfaceName, address: own.address };
 }
 
-/** What a node that is not ready has reported may be outdated. */
+/** The ready nodes that have the address. What another node has reported may be outdated. */
 export function holdersOf(view: StoreView, address: string): Node[] {
-  const has = (node: Node): boolean => nodeAddresses(node).some((one) => one.address === address);
+  const has = (node: Node): boolean => nodeAddresses(node).some((own) => own.address === address);
   return view.nodes().filter((node) => node.status.state === "ready" && has(node));
 }
 
 /** Each address is formatted again, because it becomes part of the configuration of other hosts. */
 export function nodeAddresses({ description }: Node): NodeAddress[] {
-  return (description?.Network?.Addresses ?? []).flatMap(({ Addr = "", Interface = "" }) => {
+  const addresses: NodeAddress[] = [];
+  for (const { Addr = "", Interface = "" } of description?.Network?.Addresses ?? []) {
     const subnet = parseRange(Addr);
     const offset = subnet && offsetIn(subnet, Addr.replace(/\/.*/, ""));
-    if (subnet === undefined || offset === undefined) return [];
-    return { interfaceName: Interface, address: addressAt(subnet, offset), subnet };
-  });
+    if (subnet === undefined || offset === undefined) continue;
+    addresses.push({ interfaceName: Interface, address: addressAt(subnet, offset), subnet });
+  }
+  return addresses;
 }
 
 export function changesMembers(view: StoreView, event: StoreEvent): boolean {

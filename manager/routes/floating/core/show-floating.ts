@@ -10,6 +10,7 @@ import { floatingGroups, floatingService, holdersOf } from "./floating-groups.js
 
 type Finding = readonly [state: FloatingAddressStatus["State"], problem: string];
 
+const STATES_BY_PRECEDENCE = ["unused", "failing", "pending"] as const;
 const LOGS = `see skep service logs ${FLOATING_SERVICE}`;
 
 export function showFloating(view: StoreView): FloatingAddressStatus[] {
@@ -20,8 +21,7 @@ export function showFloating(view: StoreView): FloatingAddressStatus[] {
     return {
       Address: group.address,
       Holders: holders.map((node) => ({ NodeID: node.id, Hostname: nodeHostname(node) })),
-      State:
-        (["unused", "failing", "pending"] as const).find((one) => states.includes(one)) ?? "ready",
+      State: STATES_BY_PRECEDENCE.find((state) => states.includes(state)) ?? "ready",
       Problems: findings.map(([, problem]) => problem),
     };
   });
@@ -34,7 +34,8 @@ function findingsOf(
 ): Finding[] {
   if (routerService(view) === undefined) return [["unused", "it waits for the first route"]];
   const nodes = members
-    .flatMap(({ nodeId }) => view.node(nodeId) ?? [])
+    .map(({ nodeId }) => view.node(nodeId))
+    .filter((node) => node !== undefined)
     .filter(({ status }) => status.state === "ready");
   const findings = nodes.flatMap((node) => keepalivedFindings(view, node));
   if (holders.length > 1) {

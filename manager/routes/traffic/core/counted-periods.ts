@@ -9,7 +9,7 @@ export interface CountedPeriod {
   /** Both times are on the monotonic clock. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** By the address of the route. */
+  /** The counts by the address of the route. */
   readonly routes: ReadonlyMap<string, Counts>;
 }
 

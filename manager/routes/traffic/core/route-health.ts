@@ -1,6 +1,6 @@
 /**
- * Decides which routes fail and which have recovered. A route changes its stored state only after the
- * checks have contradicted that state for a while. A new leader begins this wait again.
+ * Decides which routes fail and which have recovered. A route changes its stored state only after
+ * the checks have contradicted that state for a while. A new leader begins this wait again.
  */
 import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
@@ -15,13 +15,18 @@ import { findRecord, listRecords } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { routerService } from "../../core/claimed-routes.js";
 
-/** The restart of a task and the loss of a host are over sooner. */
+/**
+ * A failure or a recovery must last this long. The restart of a task and the loss of a host are
+ * over sooner.
+ */
 const LASTING_MS = 30 * SECOND_MS;
 /** An update may stop the only task before the next one starts. */
 const LASTING_IN_UPDATE_MS = 5 * MINUTE_MS;
 /** On a quiet route, a few bad requests are no failure, however far apart they are. */
 const FAILED_CHECKS_MIN = 5;
-/** Shares of errors. The gap keeps a route from failing and recovering in turn. */
+/**
+ * A route fails and recovers at these shares of errors. The gap keeps it from doing both in turn.
+ */
 const FAILS_ABOVE = 0.5;
 const RECOVERS_AT = 0.25;
 
@@ -48,21 +53,23 @@ export interface HealthInput {
   readonly reportOf: (nodeId: NodeId) => RouterReport | undefined;
   /** The requests since the last check, by the address of the route. */
   readonly traffic: ReadonlyMap<string, Traffic>;
-  /** Those of the last plan. */
+  /** The streaks of the last plan. */
   readonly streaks: ReadonlyMap<string, Streak>;
   /** Monotonic clock. */
   readonly nowMs: number;
 }
 
 export interface HealthPlan {
-  /** All records that should exist. An unchanged one has the stored object. */
+  /**
+   * All records that should exist. For an unchanged record, the value is the stored object itself.
+   */
   readonly records: Map<ServiceId, Facts<"route-health">>;
   readonly streaks: Map<string, Streak>;
 }
 
 interface RouteCheck {
   /** What is wrong with the route, whatever its requests show. */
-  readonly obstacle: Failure | undefined;
+  readonly fault: Failure | undefined;
   readonly traffic: Traffic;
   readonly streak: Streak | undefined;
   readonly nowMs: number;
@@ -80,17 +87,19 @@ export function planRouteHealth(input: HealthInput): HealthPlan {
   for (const [service, routes] of watchedServices(input)) {
     const before = findRecord(view, "route-health", service.id)?.facts;
     const hasTask = servingNodes(view, service).length > 0;
-    const obstacles = new Map(
-      routes.map((route) => [routeAddress(route), obstacleOf(route, { ...routers, hasTask })]),
+    const faults = new Map(
+      routes.map((route) => [routeAddress(route), faultOf(route, { ...routers, hasTask })]),
     );
-    const isStarting = [...obstacles.values()].some((one) => one === NO_ROUTER || one === NO_TASK);
+    const isStarting = [...faults.values()].some(
+      (fault) => fault === NO_ROUTER || fault === NO_TASK,
+    );
     if (before === undefined && isStarting) continue;
     const stored = failuresByRoute(before);
     const failing = new Map<string, Failure>();
-    for (const [address, obstacle] of obstacles) {
+    for (const [address, fault] of faults) {
       const former = stored.get(address);
       const check = {
-        obstacle,
+        fault,
         traffic: traffic.get(address) ?? NO_TRAFFIC,
         streak: streaks.get(address),
         nowMs,
@@ -103,7 +112,7 @@ export function planRouteHealth(input: HealthInput): HealthPlan {
     }
     const left = [...stored.keys()].filter((address) => !failing.has(address));
     const isUnchanged = before !== undefined && left.length === 0 && failing.size === stored.size;
-    const recovered = left.filter((address) => obstacles.has(address));
+    const recovered = left.filter((address) => faults.has(address));
     plan.records.set(service.id, isUnchanged ? before : { failures: grouped(failing), recovered });
   }
   return plan;
@@ -126,7 +135,7 @@ export function failingRoutes(view: StoreView): ReadonlyMap<string, Failure> {
 
 function checkWorking(check: RouteCheck, { update }: Service): RouteState {
   const { errors, requests } = check.traffic;
-  const failure = check.obstacle ?? (errors > requests * FAILS_ABOVE ? ERRORS : undefined);
+  const failure = check.fault ?? (errors > requests * FAILS_ABOVE ? ERRORS : undefined);
   if (failure === undefined)
     return requests === 0 && check.streak?.of === "errors" ? { streak: check.streak } : {};
   const streak = extended(check, failure.cause);
@@ -138,12 +147,12 @@ function checkWorking(check: RouteCheck, { update }: Service): RouteState {
   return hasLasted ? { failure } : { streak };
 }
 
-/** The lack of requests or of reports shows no recovery. */
+/** A route without requests, or without a router's report, does not count as recovered. */
 function checkFailing(check: RouteCheck, failure: Failure, { hasReport }: Routers): RouteState {
   const { errors, requests } = check.traffic;
   const isUntried = failure.cause === "errors" && requests === 0 && check.streak?.of !== "recovery";
   const isUnreported = failure.cause === "configuration" && !hasReport;
-  if (check.obstacle || errors > requests * RECOVERS_AT || isUntried || isUnreported)
+  if (check.fault || errors > requests * RECOVERS_AT || isUntried || isUnreported)
     return { failure };
   const streak = extended(check, "recovery");
   return check.nowMs - streak.sinceMs >= LASTING_MS ? {} : { failure, streak };
@@ -175,7 +184,7 @@ function readRouters({ reportOf, view }: HealthInput): Routers {
   };
 }
 
-function obstacleOf(
+function faultOf(
   route: ServedRoute,
   { hasRouter, hasTask, problem, refused }: Routers & { readonly hasTask: boolean },
 ): Failure | undefined {
@@ -190,7 +199,10 @@ function obstacleOf(
     : { cause: "configuration", problem: `Caddy refuses ${refusal}` };
 }
 
-/** Jobs, and services that are scaled to zero, have no tasks on purpose. A route in maintenance may have none. */
+/**
+ * Jobs, and services that are scaled to zero, have no tasks on purpose. A route in maintenance may
+ * have none.
+ */
 function watchedServices({ routes, view }: HealthInput): Map<Service, ServedRoute[]> {
   const services = new Map<Service, ServedRoute[]>();
   for (const route of routes) {

@@ -41,13 +41,13 @@ export interface MoveSearch {
 }
 
 /** @param limit maximum number of moves */
-export function chooseMoves(choosing: MoveSearch, limit: number): ChosenMoves {
-  const { spread, destinations } = choosing;
-  const remaining = new Set(choosing.sources);
+export function chooseMoves(search: MoveSearch, limit: number): ChosenMoves {
+  const { spread, destinations } = search;
+  const remaining = new Set(search.sources);
   const moves: Move[] = [];
   let isWaiting = false;
   while (moves.length < limit) {
-    const best = bestMove(choosing, remaining);
+    const best = bestMove(search, remaining);
     isWaiting = best.isWaiting;
     const { source, to } = best;
     if (source === undefined || to === undefined) break;
@@ -99,7 +99,8 @@ function pairsByGain(
   const pairs: Pair[] = [];
   for (const sources of from.values()) {
     for (const nodes of to.values()) {
-      const [source, node] = [sources[0], nodes[0]];
+      const [source] = sources;
+      const [node] = nodes;
       const gain = source && node && spread.gain(source.node, node);
       if (gain !== undefined) pairs.push({ sources, nodes, gain });
     }
@@ -107,7 +108,9 @@ function pairsByGain(
   return pairs.sort((a, b) => compareGains(a.gain, b.gain));
 }
 
-/** The highest slot, which a scale-down would remove first. The primary moves only if no other can. */
+/**
+ * The highest slot, which a scale-down would remove first. The primary moves only if no other can.
+ */
 function lastMovable(sources: readonly Source[]): Source | undefined {
   const others = sources.filter(({ isPrimary }) => isPrimary !== true);
   return (others.length > 0 ? others : sources).findLast(({ movable }) => movable === "now");

@@ -38,7 +38,10 @@ export interface RebalancePlan {
 
 const NOTHING: RebalancePlan = { actions: [], affectedSlots: new Set() };
 
-/** Limit per plan with unlimited parallelism: running tasks trigger the next plan. */
+/**
+ * Limits the moves of one plan, also with unlimited parallelism. The next plan follows when their
+ * tasks run.
+ */
 const MOVES_PER_PLAN = 100;
 /** How long an automatic rebalance avoids a node on which a move failed. */
 const AVOIDED_MS = HOUR_MS;
@@ -125,9 +128,10 @@ class Rebalance {
     const { parallelism } = this.#rules;
     const running = this.#count("running");
     const starting = this.#count("starting");
-    const failedAt = this.#states.flatMap((state) =>
-      state.kind === "failed" && state.avoid !== undefined ? [state.avoid] : [],
-    );
+    const failedAt = this.#states
+      .filter((state) => state.kind === "failed")
+      .map(({ avoid }) => avoid)
+      .filter((nodeId) => nodeId !== undefined);
     const avoided = [...new Set([...before.avoided, ...failedAt])];
     const limit = Math.min(MOVES_PER_PLAN, parallelism === 0 ? MOVES_PER_PLAN : parallelism);
     const targets = this.#targets(before.by, new Set(avoided));
@@ -188,7 +192,9 @@ class Rebalance {
   }
 
   #choose(targets: readonly Node[], limit: number): ChosenMoves {
-    const sources = this.#slots.flatMap((slot) => this.#sourceOf(slot) ?? []);
+    const sources = this.#slots
+      .map((slot) => this.#sourceOf(slot))
+      .filter((source) => source !== undefined);
     const search = {
       spread: this.#spread,
       sources,

@@ -10,7 +10,7 @@ export interface ReadyTimes {
   readonly readyForMs: (nodeId: NodeId) => number;
 }
 
-/** Used without observations. */
+/** These times apply where the leader's observations are not available. */
 export const NO_READY_TIMES: ReadyTimes = { readyForMs: () => 0 };
 
 export class ReadyTimeTracker {

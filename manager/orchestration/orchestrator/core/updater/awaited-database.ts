@@ -1,7 +1,7 @@
 /**
- * A database learns a new password from its own secret, so a client that gets the secret first cannot log
- * in. When both are updated to a new version of a secret, the client's update waits for the database's.
- * A database is a service with a primary check.
+ * A database learns a new password from its own secret, so a client that gets the secret first
+ * cannot log in. When both are updated to a new version of a secret, the client's update waits for
+ * the database's. A database is a service with a primary check.
  */
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { canaryRevision } from "../../../../../shared/model/canary.js";
@@ -56,7 +56,9 @@ function templateOf(view: StoreView, { id, revision }: Service): TaskSpec | unde
   return view.revision(id, revision)?.template;
 }
 
-/** A secret that a stack replaces by one of another name keeps its target. */
+/**
+ * The target identifies a secret across versions, because a stack gives each version another name.
+ */
 function secretsOf(template: TaskSpec | undefined): { id: string; target: string | undefined }[] {
   const references = template?.ContainerSpec?.Secrets ?? [];
   return references.map(({ File, SecretID }) => ({ id: SecretID ?? "", target: File?.Name }));

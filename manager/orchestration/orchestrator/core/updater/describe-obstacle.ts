@@ -13,10 +13,10 @@ import { volumesOfSlot } from "../../../../volumes/core/volume-users.js";
 import { slotKey } from "../slot.js";
 import { type Succession, SuccessorRoom } from "./successor-room.js";
 
-/** The message is stored with the service. */
+/** Only a few nodes are named, because the message is stored with the service. */
 const NODES_SHOWN = 3;
 
-/** @param task was rejected by its node */
+/** @param task a task that its node has rejected */
 export function describeRejection(view: StoreView, { nodeId, status }: Task): string {
   const node = nodeId && view.node(nodeId);
   const host = node === undefined ? "its node" : nodeHostname(node);
@@ -24,7 +24,7 @@ export function describeRejection(view: StoreView, { nodeId, status }: Task): st
   return `${host} cannot create its container (${error}): correct the service, or provide what is missing on ${host}`;
 }
 
-/** @param service with the revision that it has when the user follows the advice */
+/** @param service the service as it will be when the user follows the advice */
 export function describeObstacle(
   view: StoreView,
   service: Service,
@@ -49,7 +49,7 @@ export function describeObstacle(
   if (home !== undefined && volume !== undefined) {
     const target = view
       .nodes()
-      .filter((node) => volumes.every((own) => !hasNamesake(view, own, node)))
+      .filter((node) => volumes.every((own) => !hasOtherVolumeOfName(view, own, node)))
       .find((node) => node.id !== home.id && room.failures(node, succession).length === 0);
     const problem = `a new task needs volume "${volume.name}" on ${nodeHostname(home)}, which ${lackOf(home)}`;
     if (target === undefined || isPaused(home)) return `${problem}: ${roomRemedy([home])}`;
@@ -67,7 +67,7 @@ export function describeObstacle(
 }
 
 /** A node has room for only one volume of a name. */
-function hasNamesake(view: StoreView, volume: Volume, node: Node): boolean {
+function hasOtherVolumeOfName(view: StoreView, volume: Volume, node: Node): boolean {
   const present = namesakesOf(view, volume.name).byNode.get(node.id);
   return present !== undefined && present.volume.key !== volume.key;
 }
@@ -84,8 +84,8 @@ function roomRemedy(nodes: readonly Node[]): string {
 }
 
 /**
- * A move starts the old task's revision on the target, so neither its constraints nor those of the service
- * may exclude that node. The commands that remove them restart no task.
+ * A move starts the old task's revision on the target, so neither its constraints nor those of the
+ * service may exclude that node. The commands that remove them restart no task.
  */
 function unpinCommands(view: StoreView, service: Service, old: Task, target: Node): string[] {
   const name = serviceName(service.frame);

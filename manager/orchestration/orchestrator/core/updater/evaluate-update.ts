@@ -25,22 +25,25 @@ export type UpdateDecision =
   | { readonly kind: "roll-back"; readonly message: string; readonly cause?: Failure["cause"] };
 
 interface UpdateChecks {
-  /** Called before the completion. */
+  /** This check runs only when the update is about to complete. */
   readonly findMissingPrimary?: () => MissingPrimary | undefined;
-  /** Why a successor gets no node or not its volumes; undefined if all of them may. */
+  /**
+   * Says why a successor gets no node, or cannot get its volumes. Returns undefined if none is
+   * blocked.
+   */
   readonly describeBlocked?: () => string | undefined;
   readonly describeRejection?: (task: Task) => string;
 }
 
 /**
- * @param findObstacle why the previous spec cannot be restored; called before a rollback. Undefined
- * if it can.
+ * @param findRollbackRefusal why the previous spec cannot be restored; called before a rollback.
+ * Undefined if it can.
  */
 export function evaluateUpdate(
   service: Service,
   progress: readonly SlotProgress[],
   rules: UpdateSettings,
-  findObstacle: () => string | undefined,
+  findRollbackRefusal: () => string | undefined,
   { describeBlocked, describeRejection, findMissingPrimary }: UpdateChecks = {},
 ): UpdateDecision {
   const { update } = service;
@@ -50,11 +53,16 @@ export function evaluateUpdate(
   }
   const failedTask = excessFailure(progress, rules);
   if (failedTask !== undefined)
-    return afterFailure(failureOf(failedTask, describeRejection), service, rules, findObstacle);
+    return afterFailure(
+      failureOf(failedTask, describeRejection),
+      service,
+      rules,
+      findRollbackRefusal,
+    );
   const blocked = rules.failureAction === "continue" ? undefined : describeBlocked?.();
   if (blocked !== undefined) {
     const failure = { reason: `because ${blocked}`, cause: "cannot-start" } as const;
-    return afterFailure(failure, service, rules, findObstacle);
+    return afterFailure(failure, service, rules, findRollbackRefusal);
   }
   // Only a user, or `planHold`, ends a hold at canaries that run.
   if (update.canaryFrom !== undefined) return { kind: "continue" };
@@ -63,7 +71,12 @@ export function evaluateUpdate(
   if (missing === undefined) return decision;
   return missing.dueInMs > 0
     ? { kind: "continue", wakeInMs: missing.dueInMs }
-    : afterFailure({ reason: missing.reason, cause: "not-ready" }, service, rules, findObstacle);
+    : afterFailure(
+        { reason: missing.reason, cause: "not-ready" },
+        service,
+        rules,
+        findRollbackRefusal,
+      );
 }
 
 interface Failure {
@@ -82,11 +95,13 @@ function failureOf(task: Task, describeRejection: UpdateChecks["describeRejectio
 /** The latest failure, if failures exceed the allowed ratio. */
 function excessFailure(progress: readonly SlotProgress[], rules: UpdateSettings): Task | undefined {
   if (rules.failureAction === "continue") return undefined;
-  // No ratio applies to it, because it holds up the slots that would have to fail as well.
+  // The ratio does not apply to a task that is not ready in time. That task holds up the other
+  // slots, so the ratio could never be reached.
   for (const slot of progress) if (slot.kind === "starting" && slot.overdue) return slot.overdue;
-  const failed = progress.flatMap((slot) =>
-    slot.kind === "settled" && slot.failed ? [slot.task] : [],
-  );
+  const failed = progress
+    .filter((slot) => slot.kind === "settled")
+    .filter((slot) => slot.failed)
+    .map((slot) => slot.task);
   const updated = progress.filter(({ kind }) => kind !== "untouched").length;
   if (failed.length === 0 || failed.length / updated <= rules.maxFailureRatio) return undefined;
   return failed.reduce((last, task) => (task.status.atMs > last.status.atMs ? task : last));
@@ -97,21 +112,21 @@ function afterFailure(
   { cause, reason }: Failure,
   { update, previous }: Service,
   rules: UpdateSettings,
-  findObstacle: () => string | undefined,
+  findRollbackRefusal: () => string | undefined,
 ): UpdateDecision {
   if (rules.failureAction !== "rollback") {
     return { kind: "pause", message: `update paused ${reason}` };
   }
   if (isRollback(update)) return { kind: "pause", message: `rollback paused ${reason}` };
   if (previous === undefined) return { kind: "pause", message: `update paused ${reason}` };
-  const obstacle = findObstacle();
-  return obstacle === undefined
+  const refusal = findRollbackRefusal();
+  return refusal === undefined
     ? {
         kind: "roll-back",
         message: `update rolled back ${reason}`,
         ...(cause && { cause }),
       }
-    : { kind: "pause", message: `update paused ${reason}; it cannot be rolled back: ${obstacle}` };
+    : { kind: "pause", message: `update paused ${reason}; it cannot be rolled back: ${refusal}` };
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * A primary check that can never pass looks like a standby until the primary itself is replaced. So an
- * update is complete only when exactly one task has the role again.
+ * A primary check that can never pass looks like a standby until the primary itself is replaced. So
+ * an update is complete only when exactly one task has the role again.
  */
 import { MINUTE_MS } from "../../../../../shared/core/time.js";
 import { mayBeAvailable } from "../../../../../shared/model/availability.js";
@@ -13,11 +13,11 @@ const ELECTION_MS = 2 * MINUTE_MS;
 
 export interface MissingPrimary {
   readonly reason: string;
-  /** The update has failed unless this is positive. */
+  /** The time that is left for an election. At 0 or less, the update has failed. */
   readonly dueInMs: number;
 }
 
-/** For an update whose tasks have all run for the monitor period. */
+/** Checks the primary once all tasks of the update have run for the monitor period. */
 export function missingPrimary(
   { service, time, view }: ServiceContext,
   progress: readonly SlotProgress[],
@@ -43,7 +43,8 @@ export function missingPrimary(
   if (roles.length === 0) return undefined;
   const reason = `because no task is the primary: ${roles[0]?.detail ?? "its check fails"}`;
   if (!roles.includes(undefined)) return { reason, dueInMs: electionMs };
-  // A task with no result after this time is not checked: it is on an earlier worker, or in a dry run.
+  // A task with no result after this time is not checked: it is on an earlier worker, or in a dry
+  // run.
   const dueInMs = (check.retries + 1) * (check.timeoutMs + check.intervalMs) - agoMs;
   return dueInMs > 0 ? { reason, dueInMs } : undefined;
 }

@@ -1,4 +1,7 @@
-/** Chooses the slots that an update replaces next: first those that are not ready, and last the primary. */
+/**
+ * Chooses the slots that an update replaces next: first those that are not ready, and last the
+ * primary.
+ */
 import { canaryRevision } from "../../../../../shared/model/canary.js";
 import { isPlaced, isReady } from "../../../../../shared/model/task.js";
 import type { Availability } from "../availability.js";
@@ -16,7 +19,9 @@ export interface SlotState {
 
 interface NextSlots {
   readonly slots: readonly Slot[];
-  /** Those that the parallelism allows, and that wait because the service is below its minimum. */
+  /**
+   * The slots that the parallelism allows, but that wait because the service is below its minimum.
+   */
   readonly held?: readonly Slot[];
   readonly wakeInMs?: number;
 }
@@ -35,7 +40,7 @@ export function nextSlots(
   // A slot that is stopped for its volumes is as unavailable as one that is being updated.
   const room = Math.max(0, parallelism - inProgress - (outdated.length - free.length));
   const isForced = context.service.update?.ignoresMinimum === true;
-  // The role then moves once, to a task that is updated and ready.
+  // The primary is replaced last, so that its role moves once, to a task that is updated and ready.
   const primaryWaits = isForced ? outdated.length > room : outdated.length + inProgress > 1;
   // A slot with two active tasks first stops the newer one (see `repairSlot`).
   const candidates = free
@@ -43,15 +48,17 @@ export function nextSlots(
       (slot) =>
         slot.active.length < 2 && !(primaryWaits && context.hasPrimary(slot) && isSettled(slot)),
     )
-    .sort((a, b) => rankOf(a, context) - rankOf(b, context) || compareSlots(a, b));
+    .sort((a, b) => byUpdateOrder(a, b, context) || compareSlots(a, b));
   const { availability } = context;
   // Canaries do not count towards the minimum.
   if (availability === undefined || canaryRevision(context.service) !== undefined)
     return { slots: candidates.slice(0, room) };
 
-  const broken = candidates
-    .filter((slot) => !serves(slot, availability))
-    .sort((a, b) => Number(lacksNode(a, context)) - Number(lacksNode(b, context)));
+  const notServing = candidates.filter((slot) => !serves(slot, availability));
+  const broken = [
+    ...notServing.filter((slot) => !lacksNode(slot, context)),
+    ...notServing.filter((slot) => lacksNode(slot, context)),
+  ];
   const ordered = [...broken, ...candidates.filter((slot) => serves(slot, availability))];
   const spare = availability.ready - availability.minimum;
   const { revision } = context.service;
@@ -67,16 +74,16 @@ export function nextSlots(
     };
   const slots = ordered.slice(0, room);
   if (isForced) return { slots };
-  // The others may only lack their quorum, and the new revision may be the cause.
+  // No updated slot serves, so the update waits: the old tasks may lack nothing but their quorum,
+  // and the new revision may be the cause.
   if (spare < 0 && updated.every(({ slot }) => !serves(slot, availability)))
     return { slots: [], held: slots };
 
   // The update does not rely on its own tasks while they may still fail it.
-  const monitoredMs = updated.flatMap(({ progress, slot }) =>
-    progress.kind === "settled" && progress.agoMs < monitorMs && serves(slot, availability)
-      ? monitorMs - progress.agoMs
-      : [],
-  );
+  const monitoredMs: number[] = [];
+  for (const { progress, slot } of updated)
+    if (progress.kind === "settled" && progress.agoMs < monitorMs && serves(slot, availability))
+      monitoredMs.push(monitorMs - progress.agoMs);
   if (monitoredMs.length === 0) return { slots };
   return {
     slots: slots.slice(0, broken.length + Math.max(0, spare - monitoredMs.length)),
@@ -84,20 +91,28 @@ export function nextSlots(
   };
 }
 
-/** During a start-first replacement, this is about the new task. */
+/**
+ * Whether the slot's newest task may be serving. During a start-first replacement, that is the new
+ * task.
+ */
 function serves({ active }: Slot, availability: Availability): boolean {
   const newest = active.at(-1);
   return newest !== undefined && availability.protects(newest);
 }
 
-/** Its new task may wait for ever, and so use up the turn of a member that the update can repair. */
+/**
+ * A slot without a working node is updated later. Its new task may wait for ever, and would then
+ * hold up a member that the update can repair.
+ */
 function lacksNode({ active }: Slot, { view }: ServiceContext): boolean {
   return active.some((task) => !isPlaced(task) || isOnDownNode(view, task));
 }
 
 /** Slots that are not ready come first: replacing them costs no availability. */
-function rankOf(slot: Slot, context: ServiceContext): number {
-  return 2 * Number(isSettled(slot)) + Number(context.hasPrimary(slot));
+function byUpdateOrder(a: Slot, b: Slot, context: ServiceContext): number {
+  if (isSettled(a) !== isSettled(b)) return isSettled(a) ? 1 : -1;
+  if (context.hasPrimary(a) !== context.hasPrimary(b)) return context.hasPrimary(a) ? 1 : -1;
+  return 0;
 }
 
 /** The slot's only task is ready, or its last one ended and must not be restarted. */

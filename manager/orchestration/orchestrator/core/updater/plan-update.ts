@@ -41,7 +41,10 @@ export interface UpdatePlan {
   readonly actions: readonly Action[];
   /** Replacements that wait because the service is below its minimum. */
   readonly held?: readonly Action[];
-  /** Set if `actions` fail the update, and this successor has no node or not its volumes. */
+  /**
+   * Set if `actions` fail the update because this successor gets no node, or cannot get its
+   * volumes.
+   */
   readonly blocked?: Succession | undefined;
   /** Slots affected by `actions`: nothing else may change them in this plan. */
   readonly affectedSlots: ReadonlySet<SlotKey>;
@@ -81,7 +84,7 @@ export function planUpdate(
     context.service,
     progress,
     rules,
-    () => rollbackObstacle(context),
+    () => rollbackRefusal(context),
     {
       findMissingPrimary: () => missingPrimary(context, progress, rules),
       describeBlocked: () =>
@@ -97,7 +100,10 @@ export function planUpdate(
   return database ? waitForDatabase(database, input) : executeDecision(decision, input);
 }
 
-/** Replaces no task. The end of the database's update has the service planned again. */
+/**
+ * The plan while the database is being updated. It replaces no task, and the service is planned
+ * again when the database's update ends.
+ */
 function waitForDatabase(database: Service, input: UpdateInput): UpdatePlan {
   const { service, time } = input.context;
   const name = serviceName(database.frame);
@@ -126,10 +132,10 @@ function serviceAfterFailure({ service }: ServiceContext, rules: UpdateSettings)
 }
 
 /**
- * While only the previous spec has them, its secrets and configs can be removed, its names taken, and its
- * volumes outdated.
+ * Why the previous spec cannot be restored. While a spec is only the previous one, its secrets and
+ * configs can be removed, its names can be taken, and its volumes can become outdated.
  */
-function rollbackObstacle({ service, time, view }: ServiceContext): string | undefined {
+function rollbackRefusal({ service, time, view }: ServiceContext): string | undefined {
   const { id, previous } = service;
   const template = previous && view.revision(id, previous.revision)?.template;
   if (previous === undefined || template === undefined) return undefined;

@@ -7,7 +7,7 @@ import type { ServiceId } from "../../../../../shared/model/ids.js";
 import type { Change } from "../../../../store/core/change.js";
 import type { StoreView } from "../../../../store/core/view.js";
 
-/** `auth` as in `RegistryCredential`. */
+/** The credential of the next spec. `auth` has the format of `RegistryCredential`. */
 export type NextCredential = "current" | "previous" | { readonly auth: string };
 
 /** @returns no changes for a service that has no credential and gets none */
@@ -18,7 +18,7 @@ export function planServiceCredential(
 ): readonly Change[] {
   const before = view.registryCredential(id);
   const { auth: current = "", previousAuth: previous = "" } = before ?? {};
-  const auth = typeof next === "object" ? next.auth : next === "current" ? current : previous;
+  const auth = typeof next === "object" ? next.auth : { current, previous }[next];
   // While an update holds at canaries, the previous spec stays the stable one.
   const holds = next !== "previous" && canaryRevision(view.service(id)) !== undefined;
   const previousAuth = holds ? previous : current;

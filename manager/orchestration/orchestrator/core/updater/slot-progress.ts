@@ -64,14 +64,20 @@ function isSettledTask(task: Task): boolean {
   return isReady(task) || isTerminal(task.status.state);
 }
 
-/** The newest one: the replacement of a drained node's task counts instead of it. */
+/**
+ * The task by which the update judges the slot. It is the newest task that the update has made, so
+ * the replacement of a drained node's task counts instead of that task.
+ */
 function taskOfUpdate(slot: Slot, service: Service): Task | undefined {
   const made = (task: Task): boolean => isMadeByUpdate(task, service);
   const task = slot.active.findLast(made) ?? slot.past.findLast(made);
   return task?.status.endedUnobserved ? (secondTryOf(task, slot) ?? task) : task;
 }
 
-/** A reboot of the host says nothing about the revision, so the update judges the task's restart instead. */
+/**
+ * A reboot of the host says nothing about the revision, so the update judges the task's restart
+ * instead.
+ */
 function secondTryOf(task: Task, { active, past }: Slot): Task | undefined {
   const restarts = [...past, ...active].filter(
     ({ revision, version }) => revision === task.revision && version >= task.version,
@@ -91,7 +97,8 @@ function awaitsSecondTry(task: Task, context: ServiceContext): boolean {
 function isStarting(slot: Slot): boolean {
   const latest = slot.active.at(-1);
   if (latest === undefined || latest.restartsAtMs !== undefined) return false;
-  // One that has run may be waiting for just the repair that this update brings to the others.
+  // A running task does not count as starting, even if it is not ready. It may be waiting for just
+  // the repair that this update brings to the other tasks.
   return latest.status.state !== "running" && !isTerminal(latest.status.state);
 }
 
@@ -120,8 +127,9 @@ function hasEndedByItself({ status: { state } }: Task): boolean {
 }
 
 /**
- * The task has completed, and is meant to: it is not restarted, and its predecessor has ended by itself
- * too. A server that exits with 0 at its start replaces a task that was stopped, or still runs.
+ * The task has completed, and is meant to: it is not restarted, and its predecessor has ended by
+ * itself too. A server that exits with 0 at its start replaces a task that was stopped, or still
+ * runs.
  */
 function hasRunOnce(task: Task, slot: Slot, context: ServiceContext): boolean {
   if (task.status.state !== "complete" || (context.policyOf(task).Condition ?? "any") === "any")

@@ -1,7 +1,7 @@
 /**
- * Decides on the successors that have no node, no address or not their volumes, while their old tasks
- * serve. A successor that only a user can help fails the update. Under the default order, a start-first
- * successor that needs the room of its old task becomes a stop-first one.
+ * Decides on the successors that lack a node, an address or their volumes, while their old tasks
+ * serve. A successor that only a user can help fails the update. Under the default order, a
+ * start-first successor that needs the room of its old task becomes a stop-first successor.
  */
 import { SECOND_MS } from "../../../../../shared/core/time.js";
 import { isHeldBack, isReady } from "../../../../../shared/model/task.js";
@@ -22,7 +22,7 @@ const ADDRESS_GRACE_MS = 90 * SECOND_MS;
 const ROOM_CHECK_MS = SECOND_MS;
 
 export interface WaitingSuccessors {
-  /** Its successor cannot start without a user's help. */
+  /** A succession whose new task cannot start without a user's help. */
   readonly blocked?: Succession | undefined;
   /** The actions that change slots to stop-first. */
   readonly fallbacks: ReadonlyMap<SlotKey, Action>;
