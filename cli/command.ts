@@ -24,9 +24,11 @@ export interface CommandDefinition<F extends FlagSet> {
   /** Shown by `--help` after the command's path: `[OPTIONS] SERVICE`. */
   readonly synopsis: string;
   readonly arguments: ArgumentCount;
-  /** It also says which arguments may be the short names of a project. */
+  /** How the arguments are completed. It also says which may be the short names of a project. */
   readonly completion?: CompletionSource;
-  /** It removes the named objects or replaces their data, so a short name needs a confirmation. */
+  /**
+   * Set if the command removes objects or replaces their data. A short name must then be confirmed.
+   */
   readonly destroys?: true;
   readonly flags: F;
   readonly flagPosition?: FlagPosition;
@@ -60,7 +62,7 @@ export interface CommandGroup {
   readonly kind: "group";
   readonly name: string;
   readonly summary: string;
-  /** The verb for a line whose first word is no subcommand: `skep client-cert alice`. */
+  /** The subcommand that runs if the first word names none, as in `skep client-cert alice`. */
   readonly impliedVerb?: string;
   load(): Promise<readonly Subcommand[]>;
 }

@@ -44,7 +44,7 @@ export interface InputStream {
   startRawMode(): () => void;
   /** The size of the terminal on standard output; undefined without one. */
   windowSize(): WindowSize | undefined;
-  /** @returns a function that ends it */
+  /** @returns a function that removes the listener */
   onResize(listener: () => void): () => void;
 }
 
@@ -52,7 +52,7 @@ export interface CommandContext {
   readonly stdout: OutputStream;
   readonly stderr: OutputStream;
   /**
-   * Asks for a line; `hidden`: without showing what is typed.
+   * Asks for a line. With `hidden`, the terminal does not show what is typed.
    * @throws UsageError without a terminal, and the signal's reason after Ctrl-C
    */
   readonly ask: (question: string, echo: "shown" | "hidden") => Promise<string>;

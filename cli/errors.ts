@@ -12,7 +12,9 @@ import {
 import { earlierErrorCode } from "../shared/model/earlier-releases.js";
 
 export const EXIT_FAILED = 1;
-/** Docker's exit code for an invalid flag, and for failures that are not those of a container. */
+/**
+ * Docker's exit code for an invalid flag, and for failures of the client rather than the container.
+ */
 const EXIT_NOT_RUN = 125;
 
 /** An invalid value of a flag or argument; the parser adds the name of the flag. */
@@ -47,7 +49,10 @@ export class TlsError extends UnavailableError {
 
 /** `ssh` could not connect, or the other host has no `skep`. */
 export class SshError extends UnavailableError {
-  /** `skep system dial-stdio` ran and failed. `ssh` itself fails with 255, and a shell with 126 or 127. */
+  /**
+   * True if `skep system dial-stdio` ran and failed. `ssh` itself fails with 255, and a shell with
+   * 126 or 127.
+   */
   readonly isDaemonUnreachable: boolean;
   /** What `ssh` has printed, if anything. */
   readonly reason: string;
@@ -63,7 +68,10 @@ export class SshError extends UnavailableError {
 export class DaemonResponseError extends ClusterError {
   readonly code: ErrorCode;
   readonly httpStatus: number;
-  /** More exact than `code`, which follows from the status. Not every response has one. */
+  /**
+   * The code that the daemon has sent, if any. It is more exact than `code`, which follows from the
+   * HTTP status.
+   */
   readonly daemonCode: ErrorCode | undefined;
   readonly daemonMessage: string;
 
@@ -99,7 +107,10 @@ export class PartialFailureError extends ClusterError {
   }
 }
 
-/** A command, such as one in a container, ends with a status of its own. It has already said why. */
+/**
+ * Ends `skep` with the exit status of another command, such as a command in a container. That
+ * command has already printed the reason.
+ */
 export class CommandStatusError extends ClusterError {
   readonly code = "failed-precondition";
   readonly status: number;
@@ -110,7 +121,7 @@ export class CommandStatusError extends ClusterError {
   }
 }
 
-/** `skep` itself failed where the status could also be that of the command in a container. */
+/** A failure of `skep` itself, in a command that otherwise exits with a container's status. */
 export class CommandLostError extends ClusterError {
   readonly code = "unavailable";
 }

@@ -12,7 +12,7 @@ import { humanSize } from "./output/human.js";
 
 export const STANDARD_STREAM = "-";
 
-/** Backups contain keys, and what only a service may read. */
+/** Only the owner may read a backup, because it contains keys and the private data of services. */
 const FILE_MODE = 0o600;
 
 export interface OutputFile {
@@ -64,7 +64,7 @@ async function writeTo(stream: OutputStream, content: AsyncIterable<Uint8Array>)
 
 async function replace(path: string, content: AsyncIterable<Uint8Array>): Promise<void> {
   const unfinished = `${path}.part`;
-  await rm(unfinished, { force: true }); // it would keep its mode
+  await rm(unfinished, { force: true }); // A leftover file would keep its mode.
   try {
     await pipeline(content, createWriteStream(unfinished, { mode: FILE_MODE, flush: true }));
     await rename(unfinished, path);
@@ -82,7 +82,11 @@ async function linkTarget(path: string): Promise<string> {
   return await linkTarget(resolve(await realpath(dirname(path)), target));
 }
 
-/** A file, a device or a pipe. Node 26 ends a process in which one is left open. @throws UsageError */
+/**
+ * Opens a file, a device or a pipe. The caller must dispose of it, because Node 26 ends a process
+ * that leaves a file open.
+ * @throws UsageError
+ */
 export async function inputFile(context: CommandContext, path: string): Promise<InputFile> {
   const content = await openInput(context, path);
   return { content, [Symbol.dispose]: () => void content.destroy() };
@@ -103,7 +107,7 @@ function unlessMissing(path: string): (error: NodeJS.ErrnoException) => undefine
   return (error) => (error.code === "ENOENT" ? undefined : explain(path)(error));
 }
 
-/** Errors of the file system become those of the user; others stay as they are. */
+/** Turns an error of the file system into a `UsageError`, and throws other errors unchanged. */
 function explain(path: string): (error: NodeJS.ErrnoException) => never {
   return (error) => {
     if (error.errno === undefined) throw error;

@@ -15,10 +15,13 @@ import { runProgram } from "./program.js";
 
 const COLUMNS_WITHOUT_TERMINAL = 80;
 
-/** Twice the size of the largest config, for which the daemon has a better message. */
+/**
+ * This is twice the size of the largest config, so that the daemon's clearer message about a large
+ * config comes first.
+ */
 const INPUT_BYTES_MAX = 2 * 1000 * 1024;
 
-/** The stream of `process.stdin.fd` would make reads fail that have to wait. */
+/** `process.stdin.fd` is not used, because creating that stream makes blocking reads fail. */
 const STDIN_FD = 0;
 
 /** Each request listens until its connection is idle again, and a deployment sends many at once. */
@@ -28,7 +31,7 @@ const interruption = new AbortController();
 setMaxListeners(LISTENERS_MAX, interruption.signal);
 
 process.once("SIGINT", () => {
-  // `once`: a second Ctrl-C terminates the process immediately.
+  // The handler runs only once, so a second Ctrl-C terminates the process immediately.
   interruption.abort(new Error("interrupted"));
 });
 

@@ -11,7 +11,7 @@ export function omitUndefined<T extends object>(fields: T): Present<T> {
   return Object.fromEntries(present) as Present<T>;
 }
 
-/** The same, but returns undefined if no property is left. */
+/** Works like `omitUndefined`, but returns undefined if no property is left. */
 export function undefinedIfEmpty<T extends object>(fields: T): Present<T> | undefined {
   const present = omitUndefined(fields);
   return Object.keys(present).length === 0 ? undefined : present;

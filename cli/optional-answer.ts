@@ -1,4 +1,4 @@
-/** Requests whose failure is an answer, too. */
+/** Handles the failures of requests that a command expects, such as a missing object. */
 import { ClusterError, FailedPreconditionError } from "../shared/errors/cluster-error.js";
 import { DaemonResponseError } from "./errors.js";
 
@@ -29,7 +29,7 @@ export function isUnknownRoute(error: unknown): boolean {
   return error instanceof DaemonResponseError && error.daemonCode === "unknown-route";
 }
 
-/** For `catch`, in a command that needs a route of this release. */
+/** Pass this to `catch` in a command that needs a route which earlier releases lack. */
 export function explainOldManager(cause: unknown): never {
   if (!isUnknownRoute(cause)) throw cause;
   throw new FailedPreconditionError(

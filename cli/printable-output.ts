@@ -1,15 +1,16 @@
 /**
- * Output of the program to a terminal. Names, labels and messages come from users and engines, so
- * text is written without control characters; what shall control the terminal is written as bytes.
+ * Protects the terminal from the program's output. Names, labels and messages come from users and
+ * engines, so text is written without control characters. Skep writes its own control sequences as
+ * bytes, which pass unchanged.
  */
 import { printableLines } from "../shared/printable-text.js";
 import type { OutputStream } from "./context.js";
 
 const ESCAPE = "\u001B";
-/** The same character in a string of a template. */
+/** Matches the escape character as a string in a `--format` template spells it. */
 const QUOTED_ESCAPE = /\\(?:x1b|u001b|033)/i;
 
-/** @param words of the command line */
+/** @param words the command line. If it contains an escape character, the user wants colors. */
 export function printableOutput(stream: OutputStream, words: readonly string[]): OutputStream {
   const hasColors = words.some((word) => word.includes(ESCAPE) || QUOTED_ESCAPE.test(word));
   // A program that reads the output gets the text as it is, as from docker.

@@ -56,22 +56,22 @@ export async function runProgram(
   words: readonly string[],
   process: ProgramContext,
 ): Promise<number> {
-  const surroundings: ProgramContext = {
+  const program: ProgramContext = {
     ...process,
     stdout: printableOutput(process.stdout, words),
     stderr: printableOutput(process.stderr, words),
   };
   try {
-    await dispatch(words, surroundings);
+    await dispatch(words, program);
     // A command that stops waiting has not seen its change succeed.
-    return surroundings.interrupted.aborted ? EXIT_INTERRUPTED : 0;
+    return program.interrupted.aborted ? EXIT_INTERRUPTED : 0;
   } catch (error) {
-    if (surroundings.interrupted.aborted && error === surroundings.interrupted.reason) {
+    if (program.interrupted.aborted && error === program.interrupted.reason) {
       return EXIT_INTERRUPTED;
     }
     // Any other error is a bug: let it surface with its stack trace.
     if (!(error instanceof ClusterError)) throw error;
-    if (error.message !== "") surroundings.stderr.write(`${withNextStep(error.message)}\n`);
+    if (error.message !== "") program.stderr.write(`${withNextStep(error.message)}\n`);
     return exitStatusOf(error);
   }
 }
@@ -79,46 +79,46 @@ export async function runProgram(
 /** 128 + SIGINT, as a shell reports a program that Ctrl-C ended. */
 const EXIT_INTERRUPTED = 130;
 
-async function dispatch(words: readonly string[], surroundings: ProgramContext): Promise<void> {
+async function dispatch(words: readonly string[], program: ProgramContext): Promise<void> {
   const line = parseLine(words, {
     flags: GLOBAL_FLAGS,
     flagPosition: "before-arguments",
     commandPath: PROGRAM,
   });
   if (line.flags.version === true) {
-    surroundings.stdout.write(`Skep version ${SKEP_VERSION}\n`);
+    program.stdout.write(`Skep version ${SKEP_VERSION}\n`);
     return;
   }
   const [name, ...rest] = line.args[0] === "help" ? [...line.args.slice(1), "--help"] : line.args;
   if (name === undefined || name === "--help" || line.help) {
-    surroundings.stdout.write(programHelp(COMMAND_TREE, GLOBAL_FLAGS, surroundings.stdout.columns));
+    program.stdout.write(programHelp(COMMAND_TREE, GLOBAL_FLAGS, program.stdout.columns));
     return;
   }
   if (name === COMPLETE_COMMAND) {
-    await printCompletion(rest, line.flags, surroundings);
+    await printCompletion(rest, line.flags, program);
     return;
   }
   const entry = COMMAND_TREE.find((candidate) => candidate.name === name);
   if (entry === undefined) throw unknownCommand(PROGRAM, name, COMMAND_TREE);
   const execute = async (command: Command, commandWords: readonly string[], path: string) =>
-    runCommand(command, { words: commandWords, path, choice: line.flags }, surroundings);
+    runCommand(command, { words: commandWords, path, choice: line.flags }, program);
   if (entry.kind === "command") {
     await execute(await entry.load(), rest, `${PROGRAM} ${name}`);
   } else {
-    await dispatchGroup(entry, { words: rest, path: `${PROGRAM} ${name}` }, surroundings, execute);
+    await dispatchGroup(entry, { words: rest, path: `${PROGRAM} ${name}` }, program, execute);
   }
 }
 
 async function dispatchGroup(
   noun: CommandGroup,
   { words, path }: { readonly words: readonly string[]; readonly path: string },
-  surroundings: ProgramContext,
+  program: ProgramContext,
   execute: (command: Command, words: readonly string[], path: string) => Promise<void>,
 ): Promise<void> {
   const verbs = await noun.load();
   const [name, ...rest] = words;
   if (name === undefined || name === "--help" || name === "-h") {
-    surroundings.stdout.write(nounHelp(path, noun.summary, verbs));
+    program.stdout.write(nounHelp(path, noun.summary, verbs));
     return;
   }
   const named = findSubcommand(verbs, name);
@@ -127,7 +127,7 @@ async function dispatchGroup(
   const verbPath = `${path} ${verb.name}`;
   const verbWords = named === undefined ? words : rest;
   if (verb.kind === "command") await execute(verb, verbWords, verbPath);
-  else await dispatchGroup(verb, { words: rest, path: verbPath }, surroundings, execute);
+  else await dispatchGroup(verb, { words: rest, path: verbPath }, program, execute);
 }
 
 async function runCommand(
@@ -137,13 +137,13 @@ async function runCommand(
     readonly path: string;
     readonly choice: DaemonChoice;
   },
-  surroundings: ProgramContext,
+  program: ProgramContext,
 ): Promise<void> {
-  // What comes through SSH is meant for this host, whichever cluster its user has chosen.
+  // A connection through SSH is meant for this host, whichever context the user has chosen here.
   const choice = line.path.endsWith(" dial-stdio")
-    ? { host: chooseAddress(line.choice.host, surroundings.env) }
+    ? { host: chooseAddress(line.choice.host, program.env) }
     : line.choice;
-  const endpoint = chooseEndpoint(choice, surroundings.env);
+  const endpoint = chooseEndpoint(choice, program.env);
   if (
     endpoint.target.kind === "link" &&
     FOR_ONE_HOST.test(line.path) &&
@@ -152,41 +152,37 @@ async function runCommand(
     throw new UsageError(
       `'${line.path}' changes one host, but a context leads to any manager: name the host with --host ssh://USER@HOST, or this machine with --context default`,
     );
-  const client = clientFor(endpoint, surroundings, "wait");
-  const context = contextOf(surroundings, client, choice);
+  const client = clientFor(endpoint, program, "wait");
+  const context = contextOf(program, client, choice);
   try {
     const outcome = await command.execute(context, line.words, line.path);
     if (outcome === "help") {
-      surroundings.stdout.write(commandHelp(line.path, command, surroundings.stdout.columns));
+      program.stdout.write(commandHelp(line.path, command, program.stdout.columns));
     }
   } finally {
     client.close();
   }
 }
 
-function contextOf(
-  surroundings: ProgramContext,
-  client: Client,
-  choice: DaemonChoice,
-): CommandContext {
-  const readText = (path: string): string => decodeText(surroundings.readFile(path), path);
-  return { ...surroundings, client, choice, readText };
+function contextOf(program: ProgramContext, client: Client, choice: DaemonChoice): CommandContext {
+  const readText = (path: string): string => decodeText(program.readFile(path), path);
+  return { ...program, client, choice, readText };
 }
 
 async function printCompletion(
   words: readonly string[],
   choice: DaemonChoice,
-  surroundings: ProgramContext,
+  program: ProgramContext,
 ): Promise<void> {
   const [{ complete }, { namesFromDaemon }] = await Promise.all([
     import("./completion/complete.js"),
     import("./completion/names.js"),
   ]);
-  const { env, clock, stdout } = surroundings;
+  const { env, clock, stdout } = program;
   const host = flagIn(words, ["-H", "--host"]) ?? choice.host;
   const context = flagIn(words, ["--context"]) ?? choice.context;
-  const client = clientFor(chooseEndpoint({ host, context }, env), surroundings, "fail-at-once");
-  const commandContext = contextOf(surroundings, client, choice);
+  const client = clientFor(chooseEndpoint({ host, context }, env), program, "fail-at-once");
+  const commandContext = contextOf(program, client, choice);
   try {
     const { candidates, directive } = await complete(words, {
       env,

@@ -1,4 +1,7 @@
-/** Reads a URL that is a credential. As an argument, other users and the shell's history would have it. */
+/**
+ * Reads a URL that is a credential. As an argument, it would be visible to other users and stay in
+ * the shell's history.
+ */
 import { decodeText } from "../shared/text-file.js";
 import type { CommandContext } from "./context.js";
 import { toggle } from "./flags/numbers.js";

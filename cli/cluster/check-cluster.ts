@@ -29,7 +29,7 @@ export async function checkCluster(
   installer: Installer,
   clusterId: string | undefined,
 ): Promise<void> {
-  // Without a quorum, the ports are tested all the same: they may be the cause.
+  // The ports are tested even without a quorum, because a blocked port may be the cause.
   const found = await findCluster(fleet, clusterId).catch(messageOf);
   const cluster = typeof found === "string" ? undefined : found.cluster;
   const members = fleet.hosts.filter((host) =>
@@ -54,10 +54,10 @@ export async function checkCluster(
           certificates: [...listed.certificates, ...nodeCertificateProblems(fleet)],
         }),
   };
-  for (const [subject, { length }] of Object.entries(subjects))
-    fleet.print(
-      `${subject}: ${length === 0 ? "ok" : `${length} problem${length === 1 ? "" : "s"}`}`,
-    );
+  for (const [subject, problems] of Object.entries(subjects)) {
+    const count = `${problems.length} ${problems.length === 1 ? "problem" : "problems"}`;
+    fleet.print(`${subject}: ${problems.length === 0 ? "ok" : count}`);
+  }
   if (typeof found !== "string") fleet.print(await describeMargin(fleet, found));
   const web = typeof found === "string" ? undefined : await checkWebPorts(fleet, installer, found);
   for (const line of web?.lines ?? []) fleet.print(line);

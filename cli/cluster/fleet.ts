@@ -19,16 +19,18 @@ import { INSPECT } from "./host-scripts.js";
 import { messageOf, Progress } from "./progress.js";
 import { type AskPassword, SshHost } from "./ssh-host.js";
 
-/** A manager without a leader answers after 5 s, and one that waits for its leader after 20 s. */
+/**
+ * A manager without a leader answers after 5 s, and a manager that waits for its leader after 20 s.
+ */
 const REQUEST_LIMIT_MS = 30 * SECOND_MS;
 /** A join that an interrupted command has begun ends within this time. */
 const PENDING_LIMIT_MS = 30 * SECOND_MS;
 
 export interface Host extends SeenHost {
   readonly ssh: SshHost;
-  /** The cluster that it manages. */
+  /** The id of the cluster in which the host is a manager. */
   readonly managerOf?: string | undefined;
-  /** Its address in its cluster, as far as it knows that. */
+  /** The host's address in its cluster, if the host knows it. */
   readonly nodeAddress?: string | undefined;
 }
 
@@ -42,7 +44,10 @@ export class Fleet extends Progress implements Disposable {
   readonly unreachable = new Map<string, string>();
   readonly #opened: SshHost[] = [];
 
-  /** Changes nothing on the hosts. @throws FailedPreconditionError a user cannot become root */
+  /**
+   * Logs in to the hosts and inspects them, without changing anything.
+   * @throws FailedPreconditionError if a user cannot become root
+   */
   async open(addresses: readonly string[], askPassword: AskPassword): Promise<void> {
     const { env, interrupted } = this.context;
     const reached: SshHost[] = [];
@@ -93,9 +98,14 @@ export class Fleet extends Progress implements Disposable {
     throw failures[0] ?? new FailedPreconditionError("no manager of the cluster can be reached");
   }
 
-  /** Works on all at once. One that fails does not cut the others short. @throws PartialFailureError */
-  async forEach<T>(all: readonly T[], work: (one: T) => Promise<void>): Promise<void> {
-    const results = await Promise.all(all.map((one) => work(one).then(() => undefined, messageOf)));
+  /**
+   * Works on all items at once. A failure does not stop the work on the other items.
+   * @throws PartialFailureError
+   */
+  async forEach<T>(all: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
+    const results = await Promise.all(
+      all.map((item) => work(item).then(() => undefined, messageOf)),
+    );
     const failures = results.filter((result) => typeof result === "string");
     if (failures.length > 0) throw new PartialFailureError([...new Set(failures)]);
   }
@@ -112,9 +122,10 @@ export class Fleet extends Progress implements Disposable {
       swarm = (await get(ssh.client, "GET /info")).Swarm;
       return swarm?.LocalNodeState === "pending" ? "it is joining or leaving a cluster" : undefined;
     };
-    const failure = await read()
-      .then((reason) => (reason === undefined ? undefined : this.waitUntil(limit, read)))
-      .catch(troubleOf);
+    const waitWhilePending = async (): Promise<void> => {
+      if ((await read()) !== undefined) await this.waitUntil(limit, read);
+    };
+    const failure = await waitWhilePending().catch(troubleOf);
     if (typeof failure === "string")
       return {
         nodeId: undefined,
@@ -140,12 +151,15 @@ export function troubleOf(error: unknown): string {
     : messageOf(error);
 }
 
-/** The daemon's own advice is for a user on its host, and may be for the `docker` of that user. */
+/**
+ * Rewrites the daemon's advice, which is meant for `docker` on its own host, as a `skep` command
+ * that works from this machine.
+ */
 function withRemedy({ address }: SshHost, trouble: string): string {
   return trouble.replaceAll('"docker swarm ', `"skep --host ${address} swarm `);
 }
 
-/** A request that does not wait for ever. @throws ClusterError */
+/** Sends a request with a time limit. @throws ClusterError */
 export async function get<R extends JsonRoute>(
   client: Client,
   route: R,
@@ -160,7 +174,7 @@ export async function get<R extends JsonRoute>(
   }
 }
 
-/** @throws PartialFailureError unless there are none */
+/** @throws PartialFailureError if there are any problems */
 export function refuseFor(problems: readonly string[]): void {
   if (problems.length > 0) throw new PartialFailureError([...problems, "Nothing was changed."]);
 }

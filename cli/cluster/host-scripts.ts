@@ -72,8 +72,9 @@ echo "certificate=$(sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' \\
 `;
 
 /**
- * Prints a new folder, and removes it when its input ends, which it also does with the connection.
- * It first removes the folders of earlier days, which a power failure has left.
+ * Creates a temporary folder and prints its path. The folder is removed when the script's input
+ * ends, which also happens when the connection breaks. The script first removes folders of earlier
+ * days, which a power failure has left behind.
  */
 export const HOLD_FOLDER = `find /var/lib -maxdepth 1 -name 'skep-setup.??????' -mtime +0 -exec rm -rf {} + || :
 folder=$(mktemp -d /var/lib/skep-setup.XXXXXX)
@@ -136,7 +137,10 @@ systemctl start docker.service`;
 
 export const START_DOCKER = uninterrupted(START);
 
-/** The lists of a new machine are often too old. Debian 13 only recommends Docker's command line. */
+/**
+ * The package lists of a new machine are often too old. On Debian 13, `docker.io` only recommends
+ * Docker's command line, so recommended packages are installed too.
+ */
 export const INSTALL_DOCKER = uninterrupted(`apt_patiently update || :
 apt_install --install-recommends docker.io
 ${START}`);
@@ -202,7 +206,10 @@ export const BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
 export const READ_BOOT_ID = `cat ${BOOT_ID_FILE}`;
 export const COMMAND_LOG = "/var/log/skep-reboot.log";
 
-/** A prompt reads the end of the input. A daemon that the command starts must not inherit the lock. */
+/**
+ * The command has no input, so a prompt fails instead of waiting. A daemon that the command starts
+ * must not inherit the lock.
+ */
 export function runUserCommand(command: string): string {
   return uninterrupted(`install -m 600 /dev/null ${COMMAND_LOG}
 sh -ec ${shellWord(command)} >${COMMAND_LOG} 2>&1 9>&- || {
@@ -212,7 +219,10 @@ sh -ec ${shellWord(command)} >${COMMAND_LOG} 2>&1 9>&- || {
 }`);
 }
 
-/** Ends only this boot. It prints nothing but a refusal; the shutdown may kill `systemctl` itself. */
+/**
+ * Reboots the host unless its boot id has already changed. The script prints only a refusal,
+ * because the shutdown may kill `systemctl` itself.
+ */
 export function reboot(bootId: string): string {
   return `[ "$(${READ_BOOT_ID})" = ${shellWord(bootId)} ] || exit 0
 output=$(systemctl reboot 2>&1) || [ $? -gt 128 ] ||

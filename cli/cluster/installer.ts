@@ -63,7 +63,7 @@ export class Installer implements AsyncDisposable {
     await ssh.run(receivePackage(this.#folders.get(ssh) ?? "", facts.format), content);
   }
 
-  /** The host must have got the package. */
+  /** `send` must have been called for this host. */
   async install({ facts: { format }, ssh }: Host, when: "always" | "if-missing"): Promise<void> {
     const folder = this.#folders.get(ssh) ?? "";
     await ssh.run(installSkep({ folder, format, version: this.version }, when));

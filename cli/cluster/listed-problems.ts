@@ -9,7 +9,10 @@ import { type Fleet, get } from "./fleet.js";
 import { readCertificate } from "./read-certificate.js";
 import type { FoundCluster } from "./running-cluster.js";
 
-/** Scripts rely on the exit status being about hosts and certificates, and not about what is deployed. */
+/**
+ * Only these kinds of problems fail the check. Scripts rely on the exit status being about hosts
+ * and certificates, and not about what is deployed.
+ */
 const NODE_KINDS = ["node.down", "node.network"];
 const CERTIFICATE_KINDS = ["certificate.client", "certificate.root"];
 
@@ -28,7 +31,8 @@ export async function listedProblems(fleet: Fleet, found: FoundCluster): Promise
     fleet.onManager(found.managers, (client) => get(client, "GET /skep/v1/problems")),
   );
   if (list === undefined) return await judgeEarlierRelease(fleet, found);
-  // The check is about this moment, so it waits for no damping. A silence does not make a host work.
+  // The check is about this moment, so it includes pending problems. It also includes silenced
+  // problems, because silencing does not make a host work.
   const present = [...list.Open, ...list.Pending].filter(({ Recovering }) => !Recovering);
   const nodes = present.filter(
     (problem) => NODE_KINDS.includes(problem.Kind) || isFullDisk(problem),

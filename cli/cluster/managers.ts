@@ -23,9 +23,12 @@ export class Managers {
     this.#clients = [...new Set([...this.#clients, client])];
   }
 
-  /** Asks this one last from now on. */
+  /** Moves this manager to the end of the order in which the managers are asked. */
   avoid(client: Client): void {
-    this.#clients = this.#clients.toSorted((a, b) => Number(a === client) - Number(b === client));
+    this.#clients = [
+      ...this.#clients.filter((other) => other !== client),
+      ...this.#clients.filter((other) => other === client),
+    ];
   }
 
   /** @throws ClusterError */

@@ -9,14 +9,14 @@ import { type FoundCluster, nameOf } from "./running-cluster.js";
 export interface NamedHost {
   readonly name: string;
   readonly nodeId: string;
-  /** Undefined if an earlier command has removed it already. */
+  /** The node is undefined if an earlier command has already removed it. */
   readonly node: Node | undefined;
-  /** Undefined if it cannot be reached, or is in another cluster by now. */
+  /** The host is undefined if it cannot be reached, or if it is now in another cluster. */
   readonly host: Host | undefined;
-  /** The machine at its address, whichever node that is. */
+  /** The machine at the node's SSH address, even if that machine is now another node. */
   readonly login: Host | undefined;
-  /** Why there is no `host`. */
-  readonly obstacle: string;
+  /** Why `host` is undefined. */
+  readonly whyNoHost: string;
 }
 
 /** @throws UsageError */
@@ -32,10 +32,10 @@ export function resolveHost(
       reference,
     ),
   );
-  const exact = nodes.filter((one) =>
+  const exact = nodes.filter((node) =>
     byLogin === undefined
-      ? [nameOf(one), one.Status.Addr].includes(reference)
-      : one.ID === byLogin.nodeId,
+      ? [nameOf(node), node.Status.Addr].includes(reference)
+      : node.ID === byLogin.nodeId,
   );
   const mayBeId = byLogin === undefined && exact.length === 0 && reference !== "";
   const named = mayBeId ? nodes.filter(({ ID }) => ID.startsWith(reference)) : exact;
@@ -54,11 +54,11 @@ export function resolveHost(
     node,
     host: isOwn ? host : undefined,
     login: host,
-    obstacle: fleet.unreachable.get(entry?.address ?? "") ?? obstacleOf(host),
+    whyNoHost: fleet.unreachable.get(entry?.address ?? "") ?? describeMissingHost(host),
   };
 }
 
-function obstacleOf(host: Host | undefined): string {
+function describeMissingHost(host: Host | undefined): string {
   if (host === undefined) return "the context has no SSH address of it";
   const { ssh, trouble } = host;
   return `${ssh.label} ${trouble === undefined ? "is in another cluster" : `has a skepd that needs attention: ${trouble}`}`;
@@ -86,7 +86,8 @@ export function isOutside({ facts, nodeId, trouble }: Host): boolean {
 
 /**
  * What to do about a host that is no member of the cluster.
- * @param contextClusterId undefined for hosts from the arguments, whose cluster may not be the one that `cluster remove` changes
+ * @param contextClusterId is undefined if the hosts were given as arguments. Their cluster may then
+ * differ from the cluster that `cluster remove` changes.
  */
 export function nonMemberAdvice(host: Host, contextClusterId: string | undefined): string {
   if (contextClusterId === undefined) return "leave it out";

@@ -12,7 +12,7 @@ export interface ProbeTarget {
   readonly ssh: SshHost;
   /** The path of a Node.js on the host. */
   readonly runtime: string;
-  /** Its address in the cluster, if it is a member. */
+  /** The host's address in the cluster, if the host is a member. */
   readonly memberAddress: string | undefined;
 }
 
@@ -31,7 +31,7 @@ export interface PortResult {
   readonly problems: readonly string[];
 }
 
-/** @throws FailedPreconditionError a probe has failed */
+/** @throws FailedPreconditionError if a probe has failed */
 export async function checkPorts(
   targets: readonly ProbeTarget[],
   { advertise, controlPort: tcpPort, dataPort, probe }: PortCheck,
@@ -60,7 +60,9 @@ export async function checkPorts(
     return evaluateProbes(hosts, ports, ({ address, from, port, to }) => {
       if (port.endsWith("udp"))
         return received[to]?.includes(`${from} ${address} ${port}`) === true;
-      const at = targetsOf(from).findIndex((one) => one.to === to && one.address === address);
+      const at = targetsOf(from).findIndex(
+        (target) => target.to === to && target.address === address,
+      );
       return connected[from]?.[at] === true;
     });
   } finally {

@@ -37,7 +37,7 @@ export interface Listening {
 export type Send = readonly {
   readonly to: number;
   readonly address: string;
-  /** Its `skepd` may answer in place of its probe. */
+  /** On a member of the cluster, `skepd` may accept the connection in place of the probe. */
   readonly isMember: boolean;
 }[];
 
@@ -45,11 +45,18 @@ const CONNECT_LIMIT_MS = 3_000;
 /** A first datagram may be lost while the address is resolved. */
 const DATAGRAMS = 4;
 const DATAGRAM_PERIOD_MS = 150;
-/** As a VXLAN header, these zeros belong to no network. */
+/**
+ * The first 8 bytes of a datagram, in hexadecimal. As a VXLAN header, they belong to no network.
+ */
 const HEADER = "0".repeat(16);
 
+/** After the header, a datagram has the token, the sender's index and the target's address. */
+const SENDER_OFFSET = 12;
+const ADDRESS_OFFSET = 14;
+const DATAGRAM_BYTES = 18;
+
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
-/** Its entries have the form `SENDER ADDRESS PORT`. */
+/** The datagrams that have arrived, each as `SENDER ADDRESS PORT`. */
 const arrived = new Set<string>();
 
 void main().then(() => process.exit(0));
@@ -58,7 +65,7 @@ async function main(): Promise<void> {
   const test = await nextLine<Listen>();
   const addresses = Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
     all
-      .filter((one) => one.family === "IPv4" && !one.internal)
+      .filter(({ family, internal }) => family === "IPv4" && !internal)
       .map(({ address }) => ({ name, address })),
   );
   const inUse = await listen(test);
@@ -92,9 +99,14 @@ async function listen(test: Listen): Promise<string[]> {
   ];
   for (const port of test.memberAddress === undefined ? test.udpPorts : []) {
     const socket = createSocket("udp4").on("message", (datagram) => {
-      if (datagram.length !== 18 || !datagram.toString("hex").startsWith(HEADER + test.token))
+      if (
+        datagram.length !== DATAGRAM_BYTES ||
+        !datagram.toString("hex").startsWith(HEADER + test.token)
+      )
         return;
-      arrived.add(`${datagram.readUInt16BE(12)} ${datagram.subarray(14).join(".")} ${port}/udp`);
+      const sender = datagram.readUInt16BE(SENDER_OFFSET);
+      const address = datagram.subarray(ADDRESS_OFFSET).join(".");
+      arrived.add(`${sender} ${address} ${port}/udp`);
     });
     listeners.push([`${port}/udp`, socket.bind(port)]);
   }
@@ -113,6 +125,7 @@ function count({ hosts, token, udpPorts }: Listen, address: string): () => void 
   const nft = (command: string): string => execFileSync("nft", [command], { encoding: "utf8" });
   const rules = udpPorts.flatMap((port) =>
     Array.from({ length: hosts }, (_, from) => {
+      // The offsets count bits from the start of the UDP header, and select the token and the sender.
       const match = `udp dport ${port} @th,128,32 0x${token} @th,160,16 ${from}`;
       return `${match} counter drop comment "${from} ${address} ${port}/udp";`;
     }),

@@ -25,17 +25,18 @@ export class Progress {
   }
 
   /**
-   * @param obstacle gives the reason to wait; its ClusterError counts as such a reason
+   * @param reasonToWait returns undefined when the wait is over. A ClusterError that it throws
+   * counts as a reason.
    * @throws FailedPreconditionError with the last reason, once the time is over
    */
   async waitUntil(
     { label, limitMs, pollMs = POLL_MS, step }: Wait,
-    obstacle: () => Promise<string | undefined>,
+    reasonToWait: () => Promise<string | undefined>,
   ): Promise<void> {
     const { clock, interrupted } = this.context;
     const endMs = clock.nowMs() + limitMs;
     for (;;) {
-      const reason = await obstacle().catch(messageOf);
+      const reason = await reasonToWait().catch(messageOf);
       if (reason === undefined) return;
       if (clock.nowMs() >= endMs)
         throw new FailedPreconditionError(
@@ -59,7 +60,7 @@ export class Progress {
   }
 }
 
-/** For `catch`: an expected failure becomes its message. */
+/** Pass this to `catch` to turn an expected failure into its message. */
 export function messageOf(error: unknown): string {
   if (error instanceof ClusterError) return error.message;
   throw error;

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 
 import type { Certificate } from "./core/cluster-health.js";
 
-/** @returns nothing for an empty text */
+/** @returns the certificate, or an empty list if `pem` is empty */
 export function readCertificate(
   kind: Certificate["kind"],
   name: string,

@@ -1,6 +1,6 @@
 /**
- * `cluster remove`: drains, demotes and removes nodes, and uninstalls Skep from their hosts. The context
- * forgets the hosts last, so a command that was interrupted is continued by the same one.
+ * `cluster remove`: drains, demotes and removes nodes, and uninstalls Skep from their hosts. The
+ * context forgets the hosts last, so repeating an interrupted command continues it.
  */
 import type { DrainPlan } from "../../shared/docker-api/maintenance.js";
 import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
@@ -21,7 +21,7 @@ const NO_MANAGER_LEFT =
 
 export interface RemoveOptions extends DrainOptions {
   readonly known: Context;
-  /** Each is the name of a node, or the SSH address of its host. */
+  /** The names of nodes, or the SSH addresses of their hosts. */
   readonly references: readonly string[];
   readonly force: boolean;
   readonly discardVolumes: boolean;
@@ -36,10 +36,9 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
   const hasEnded = fleet.unreachable.size === 0 && fleet.hosts.every(isOutside);
   const found = hasEnded ? undefined : await findCluster(fleet, options.known.clusterId);
   const known = withRejoined(options.known, fleet, found);
-  const leaving = options.references
-    .map((reference) => resolveHost(reference, fleet, known, found))
-    .filter((one, index, all) => all.findIndex(({ nodeId }) => nodeId === one.nodeId) === index)
-    .toSorted((a, b) => Number(isManager(a)) - Number(isManager(b)));
+  const leaving = inOrderOfRemoval(
+    options.references.map((reference) => resolveHost(reference, fleet, known, found)),
+  );
   const ids = leaving.map(({ nodeId }) => nodeId);
   const rest: Rest = found?.cluster.nodes.some(({ ID }) => !ids.includes(ID))
     ? found.managers.filter(({ nodeId = "" }) => !ids.includes(nodeId))
@@ -65,7 +64,7 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
   const before = found?.cluster.nodes.filter(({ Spec }) => Spec.Role === "manager").length ?? 0;
   const after = before - leaving.filter(isManager).length;
   const lines = [
-    ...leaving.map((one) => describe(one, rest)),
+    ...leaving.map((host) => describe(host, rest)),
     ...describeDrain(plan),
     ...plan.Members.map(
       ({ Key }) =>
@@ -87,7 +86,7 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
         "The hosts are drained, and still in the cluster.",
       ]);
   }
-  for (const one of leaving) await leave(fleet, rest, one);
+  for (const host of leaving) await leave(fleet, rest, host);
   await uninstall(fleet, leaving);
   // The plan cannot name the members of a node that an interrupted command has removed already.
   const isContinued = rest !== "nothing" && nodes.length < leaving.length && !options.force;
@@ -99,6 +98,14 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
   await forget(fleet, known, leaving);
 }
 
+/** Drops hosts that were named twice, and puts the managers last. */
+function inOrderOfRemoval(named: readonly NamedHost[]): NamedHost[] {
+  const distinct = named.filter(
+    (host) => named.find(({ nodeId }) => nodeId === host.nodeId) === host,
+  );
+  return [...distinct.filter((host) => !isManager(host)), ...distinct.filter(isManager)];
+}
+
 async function uninstall(fleet: Fleet, leaving: readonly NamedHost[]): Promise<void> {
   for (const { host, name } of leaving) {
     if (host !== undefined) fleet.show(name, "uninstalling Skep");
@@ -108,7 +115,7 @@ async function uninstall(fleet: Fleet, leaving: readonly NamedHost[]): Promise<v
 }
 
 async function forget(fleet: Fleet, known: Context, leaving: readonly NamedHost[]): Promise<void> {
-  const hosts = known.hosts.filter(({ nodeId }) => leaving.every((one) => one.nodeId !== nodeId));
+  const hosts = known.hosts.filter(({ nodeId }) => leaving.every((host) => host.nodeId !== nodeId));
   await storeContext(
     fleet.context.env,
     known.name,
@@ -128,8 +135,8 @@ function needsForce(leaving: readonly NamedHost[], rest: Rest): string[] {
   return leaving
     .filter(({ host }) => host === undefined)
     .map(
-      ({ name, obstacle }) =>
-        `${name} cannot be uninstalled: ${obstacle}\n--force removes its node, and leaves the host as it is`,
+      ({ name, whyNoHost }) =>
+        `${name} cannot be uninstalled: ${whyNoHost}\n--force removes its node, and leaves the host as it is`,
     );
 }
 

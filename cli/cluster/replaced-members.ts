@@ -1,4 +1,5 @@
 /** Waits for the replicas that start empty on another node after `cluster remove` has given up their volumes. */
+import type { Service } from "../../shared/docker-api/service-spec.js";
 import { backupPolicyOf, backupSettingsOf } from "../../shared/model/backup-policy.js";
 import { volumesAreReplicated } from "../../shared/model/local-volumes.js";
 import { serviceProblem } from "./core/cluster-health.js";
@@ -8,13 +9,19 @@ import type { Managers } from "./managers.js";
 /** @returns the ids of the services that declare a volume replicated */
 export async function servicesWithMembers(managers: Managers): Promise<string[]> {
   const services = await managers.request("GET /services");
-  return services.flatMap(({ ID, Spec: { Labels } }) => {
-    const policies = [...backupSettingsOf(Labels).keys()].map((one) => backupPolicyOf(Labels, one));
-    return volumesAreReplicated(Labels) || policies.some((one) => one?.replicated) ? ID : [];
-  });
+  const hasReplicatedVolume = ({ Spec: { Labels } }: Service): boolean => {
+    const policies = [...backupSettingsOf(Labels).keys()].map((volume) =>
+      backupPolicyOf(Labels, volume),
+    );
+    return volumesAreReplicated(Labels) || policies.some((policy) => policy?.replicated);
+  };
+  return services.filter(hasReplicatedVolume).map(({ ID }) => ID);
 }
 
-/** Afterwards the next host can be removed. A replica that no node takes waits for `cluster add`. */
+/**
+ * Waits until the replaced replicas are ready, so that the next host can be removed. A replica that
+ * fits on no node is not awaited, because it needs `cluster add`.
+ */
 export async function waitForMembers(
   fleet: Fleet,
   managers: Managers,

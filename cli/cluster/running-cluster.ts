@@ -19,19 +19,19 @@ export interface FoundCluster {
 }
 
 /**
- * @param clusterId default: the cluster of the first manager among the hosts
- * @throws ClusterError none of its managers answers
+ * @param clusterId defaults to the cluster of the first manager among the hosts
+ * @throws ClusterError if none of the cluster's managers answers
  */
 export async function findCluster(fleet: Fleet, clusterId?: string): Promise<FoundCluster> {
   const id = clusterId ?? fleet.hosts.find(({ managerOf }) => managerOf)?.managerOf;
   const managers = fleet.hosts.filter(({ managerOf }) => id !== undefined && managerOf === id);
   if (managers.length > 0) return { managers, cluster: await fleet.readCluster(managers) };
-  const troubles = fleet.hosts.flatMap(({ ssh, trouble }) =>
-    trouble === undefined ? [] : `${ssh.label}: ${trouble}`,
-  );
-  const reasons = [...fleet.unreachable.values(), ...troubles].map((reason) => `\n  ${reason}`);
+  const reasons = [...fleet.unreachable.values()];
+  for (const { ssh, trouble } of fleet.hosts)
+    if (trouble !== undefined) reasons.push(`${ssh.label}: ${trouble}`);
+  const lines = reasons.map((reason) => `\n  ${reason}`);
   throw new FailedPreconditionError(
-    `none of these hosts is a working manager of the cluster${reasons.join("")}`,
+    `none of these hosts is a working manager of the cluster${lines.join("")}`,
   );
 }
 
@@ -78,23 +78,22 @@ export function testPorts(
   });
 }
 
-/** The context of a cluster, with those of these hosts that are its nodes. Later entries count. */
+/**
+ * Builds the context of a cluster from those hosts that are its nodes, with the managers first. If
+ * a node has several entries in `hosts`, the last entry counts.
+ */
 export function contextOf(
   name: string,
   cluster: ClusterState,
   hosts: readonly KnownHost[],
 ): Context {
-  const nodes = cluster.nodes.toSorted(
-    (a, b) =>
-      Number(a.Spec.Role !== "manager") - Number(b.Spec.Role !== "manager") ||
-      nameOf(a).localeCompare(nameOf(b)),
-  );
-  return {
-    name,
-    clusterId: cluster.id,
-    hosts: nodes.flatMap((node) => {
-      const known = hosts.findLast(({ nodeId }) => nodeId === node.ID);
-      return known === undefined ? [] : { ...known, name: nameOf(node) };
-    }),
-  };
+  const byName = cluster.nodes.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)));
+  const managers = byName.filter(({ Spec }) => Spec.Role === "manager");
+  const workers = byName.filter(({ Spec }) => Spec.Role !== "manager");
+  const members: KnownHost[] = [];
+  for (const node of [...managers, ...workers]) {
+    const known = hosts.findLast(({ nodeId }) => nodeId === node.ID);
+    if (known !== undefined) members.push({ ...known, name: nameOf(node) });
+  }
+  return { name, clusterId: cluster.id, hosts: members };
 }

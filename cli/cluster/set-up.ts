@@ -86,10 +86,10 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
   // One host of a known cluster among new ones is more likely a mistake than a wish to extend it.
   const extended =
     known ?? (earlier?.name === name && namesAll(hosts, earlier) ? earlier : undefined);
-  const taken = contexts.find((one) => one.name === name && one !== earlier);
+  const taken = contexts.find((other) => other.name === name && other !== earlier);
   refuseFor([
     ...hosts.flatMap(({ facts }) => systemProblems(facts)),
-    ...hosts.flatMap(({ facts, nodeId }) => (nodeId ? [] : snapProblems(facts))),
+    ...hosts.filter(({ nodeId }) => !nodeId).flatMap(({ facts }) => snapProblems(facts)),
     ...groupProblems(hosts.map(({ facts }) => facts)),
     ...membershipProblems(hosts, found?.cluster, extended ? [extended.clusterId] : []),
     ...(hosts.some(({ nodeId }) => !nodeId) ? formatProblems(found?.cluster, STATE_FORMAT) : []),
@@ -105,7 +105,7 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
   const abandoned = abandonedNodes(hosts, found?.cluster).map(({ ID }) => ID);
   const lines = [
     ...abandoned.map((id) => `${id}: remove this node, which an interrupted join has left`),
-    ...pending.map((one) => describe(one, name)),
+    ...pending.map((planned) => describe(planned, name)),
     ...warningsOf(plan, found, options.managers),
   ];
   if (!(await options.accept(lines))) return undefined;
@@ -127,7 +127,7 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
     await storeContext(env, earlier.name, undefined);
   if (known !== undefined) return context;
   await useContext(env, name);
-  // An earlier command may have given up on one of them.
+  // An earlier command may have stopped waiting for one of these nodes.
   for (const { nodeId, name: label } of joined)
     await untilReady(fleet, managers, { label, nodeId });
   return context;
@@ -184,7 +184,7 @@ async function leftByJoins(
     .map(({ ID }) => ID);
 }
 
-/** A node that has reported its name since the plan was joining, and stays. */
+/** A node that has reported its name since the plan was made was only slow to join, so it stays. */
 async function removeAbandoned(
   fleet: Fleet,
   managers: readonly Host[],
@@ -230,7 +230,7 @@ async function prepare(
     "install-skep": () => installer.install(host, "if-missing"),
     "grant-access": () => ssh.run(GRANT_ACCESS),
   };
-  for (const step of steps.filter((one) => one in actions)) {
+  for (const step of steps.filter((step) => step in actions)) {
     fleet.show(ssh.label, WORDS[step][1]);
     await actions[step]?.();
   }
@@ -255,8 +255,8 @@ async function form(
       throw new FailedPreconditionError(`${label}: ${messageOf(cause)}`, { cause });
     };
     if (step === "create") {
-      const Labels = { [HOSTS_LABEL]: plan.map((one) => one.host.facts.hostname).join(",") };
-      const body: SwarmInitRequest = { ...own, Spec: { Labels } };
+      const hostnames = plan.map((planned) => planned.host.facts.hostname).join(",");
+      const body: SwarmInitRequest = { ...own, Spec: { Labels: { [HOSTS_LABEL]: hostnames } } };
       await client.request("POST /swarm/init", { body }).catch(fail);
       managers.push(host);
     } else {
@@ -300,8 +300,9 @@ async function joinRequest(
   const { Manager, Worker } = swarm.JoinTokens;
   return {
     JoinToken: step === "join-as-manager" ? Manager : Worker,
-    RemoteAddrs: nodes.flatMap(({ ManagerStatus: manager }) =>
-      manager?.Reachability === "reachable" ? (manager.Addr ?? []) : [],
-    ),
+    RemoteAddrs: nodes
+      .filter(({ ManagerStatus }) => ManagerStatus?.Reachability === "reachable")
+      .map(({ ManagerStatus }) => ManagerStatus?.Addr)
+      .filter((address) => address !== undefined),
   };
 }

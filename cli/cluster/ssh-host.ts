@@ -24,15 +24,19 @@ import {
   startSsh,
 } from "../daemon/ssh-process.js";
 
-/** A longer timer of Node.js fires at once. */
+/** Node.js fires a timer with a longer delay at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
 const GREETING = "skep-connected";
-/** Its messages are read. With `-k`, a recent `sudo` does not count, so each one behaves alike. */
+/**
+ * The locale is fixed because Skep reads the messages of `sudo`. With `-k`, a recently entered
+ * password is ignored, so every call behaves alike.
+ */
 const SUDO = "env LC_ALL=C sudo -k";
 
 /**
- * The user's login shell reads this, so it has only what all shells agree on. It skips a password that
- * `sudo` has not read, and leaves what follows the script's line for the script.
+ * Runs the script that follows the line `begin` on the standard input. The user's login shell
+ * parses this command, so it uses only what all shells agree on. It skips a password that `sudo`
+ * has not read, and leaves the rest of the input for the script.
  */
 const RUN_INPUT = `sh -c 'line=; until [ "$line" = begin ]; do read -r line || exit 1; done; IFS= read -r line; eval "$(printf %b "$line")"'`;
 const PREAMBLE = `set -eu
@@ -40,13 +44,16 @@ umask 022
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin:/snap/bin
 `;
 
-/** @param attempt from 1, for each host. @returns undefined if there is no further password */
+/**
+ * @param attempt counts from 1 for each host
+ * @returns undefined if there is no further password
+ */
 export type AskPassword = (label: string, attempt: number) => Promise<string | undefined>;
 
 export class SshHost {
   /** The host as the user has named it. */
   readonly label: string;
-  /** `ssh://[USER@]HOST[:PORT]` */
+  /** The host's address, as `ssh://[USER@]HOST[:PORT]`. */
   readonly address: string;
   /** The API of its `skepd`. */
   readonly client: Client;
@@ -58,7 +65,7 @@ export class SshHost {
   #logins = 0;
   #sudo = { command: "", input: "" };
 
-  /** @throws UsageError the address is invalid */
+  /** @throws UsageError if the address is invalid */
   constructor(address: string, env: Environment, signal: AbortSignal) {
     this.address = address;
     this.label = address.replace("ssh://", "");
@@ -86,25 +93,32 @@ export class SshHost {
     const { child, failure } = this.#login;
     const output = once(child.stdout, "data").then(([chunk]) => ({ text: String(chunk) }));
     const first = await abortable(Promise.race([output, failure]), this.#signal);
-    if (typeof first !== "object")
+    if (typeof first !== "object") {
+      const isUnknownKey = first?.includes("Host key verification failed") === true;
+      const hint = isUnknownKey ? " Log in once with ssh, to check the host's key." : "";
       throw new UnavailableError(
-        `cannot log in to ${this.label}: ${first || "the login has ended"}${first?.includes("Host key verification failed") === true ? " Log in once with ssh, to check the host's key." : ""}`,
+        `cannot log in to ${this.label}: ${first || "the login has ended"}${hint}`,
       );
+    }
     if (!first.text.startsWith(GREETING))
       throw new UnavailableError(
         `a login to ${this.label} prints "${first.text.split("\n")[0] ?? ""}" before its command: use another user, or keep the shell's start-up files from printing without a terminal`,
       );
   }
 
-  /** @throws FailedPreconditionError the user cannot become root */
+  /** @throws FailedPreconditionError if the user cannot become root */
   async becomeRoot(askPassword: AskPassword): Promise<void> {
     if ((await this.run("id -u")).trim() === "0") return;
 
     let refusal = await this.#trySudo({ command: `${SUDO} -n `, input: "" });
     for (let attempt = 1; refusal !== undefined; attempt++) {
-      const needsPassword = /password|authentication/i.test(refusal);
-      const password = needsPassword ? await askPassword(this.label, attempt) : undefined;
-      if (password === undefined) throw this.#sudoError(refusal, needsPassword ? attempt : 0);
+      if (!/password|authentication/i.test(refusal))
+        throw new FailedPreconditionError(
+          `${this.label} cannot run sudo (${refusal}): log in as root, or as a user who may use sudo`,
+        );
+      const password = await askPassword(this.label, attempt);
+      if (password === undefined)
+        throw new FailedPreconditionError(`${this.label} ${passwordProblem(attempt)}`);
       refusal = await this.#trySudo({ command: `${SUDO} -S -p '' `, input: `${password}\n` });
     }
   }
@@ -125,7 +139,7 @@ export class SshHost {
     throw new FailedPreconditionError(`${this.label}: ${message || "the connection was closed"}`);
   }
 
-  /** As `run`. After the limit it throws, and leaves the script running. */
+  /** Works like `run`, but throws once the limit has passed, and leaves the script running. */
   async runWithin(limitMs: number, script: string): Promise<string> {
     const signal = AbortSignal.timeout(Math.min(Math.ceil(limitMs), TIMER_MAX_MS));
     try {
@@ -176,15 +190,6 @@ export class SshHost {
     return refusal;
   }
 
-  #sudoError(refusal: string, attempt: number): FailedPreconditionError {
-    const reasons = [
-      `cannot run sudo (${refusal}): log in as root, or as a user who may use sudo`,
-      "needs a password for sudo: run this in a terminal, or give --sudo-password-file",
-      "has refused the password for sudo",
-    ];
-    return new FailedPreconditionError(`${this.label} ${reasons[Math.min(attempt, 2)] ?? ""}`);
-  }
-
   #ssh(options: readonly string[], command: string): SshProcess {
     this.#signal.throwIfAborted();
     const login = loginArguments(parseSshAddress(this.address));
@@ -201,4 +206,10 @@ export class SshHost {
     void started.failure.then(() => this.#running.delete(started));
     return started;
   }
+}
+
+function passwordProblem(attempt: number): string {
+  return attempt === 1
+    ? "needs a password for sudo: run this in a terminal, or give --sudo-password-file"
+    : "has refused the password for sudo";
 }

@@ -16,6 +16,9 @@ import { messageOf } from "./progress.js";
 import { findCluster, type FoundCluster, nameOf, warnOfRouters } from "./running-cluster.js";
 import { upgradeState } from "./upgrade-state.js";
 
+/** A host that an earlier upgrade has left broken is first. The leader is the last manager. */
+const ORDER = ["broken", "follower", "leader", "worker"] as const;
+
 export interface UpgradeOptions {
   readonly installer: Installer;
   readonly clusterId: string | undefined;
@@ -34,7 +37,7 @@ export async function upgradeHosts(fleet: Fleet, options: UpgradeOptions): Promi
   const { cluster } = found;
   const outdated = fleet.hosts
     .filter((host) => versionOn(host) !== installer.version || host.trouble !== undefined)
-    .toSorted((a, b) => turnOf(a, found) - turnOf(b, found));
+    .toSorted((a, b) => ORDER.indexOf(groupOf(a, found)) - ORDER.indexOf(groupOf(b, found)));
   refuseFor([
     ...fleet.unreachable.values(),
     ...formatProblems(cluster, STATE_FORMAT),
@@ -71,12 +74,11 @@ function versionOn({ facts: { skep } }: Host): string {
   return typeof skep === "object" ? skep.version : `a ${skep} installation`;
 }
 
-/** A host that an earlier upgrade has left broken is first. The leader is the last manager. */
-function turnOf(host: Host, { cluster }: FoundCluster): number {
-  if (isBroken(host)) return 0;
+function groupOf(host: Host, { cluster }: FoundCluster): (typeof ORDER)[number] {
+  if (isBroken(host)) return "broken";
   const manager = nodeOf(host, cluster)?.ManagerStatus;
-  if (manager === undefined) return 3;
-  return manager.Leader === true ? 2 : 1;
+  if (manager === undefined) return "worker";
+  return manager.Leader === true ? "leader" : "follower";
 }
 
 function isBroken({ facts, trouble }: Host): boolean {
@@ -121,12 +123,12 @@ async function upgrade(
 ): Promise<void> {
   const { client, label } = host.ssh;
   const limit = { label, limitMs: options.limitMs };
-  const managers = [...found.managers.filter((one) => one !== host), ...found.managers];
-  const obstacle = (): Promise<string | undefined> =>
+  const managers = [...found.managers.filter((manager) => manager !== host), ...found.managers];
+  const reasonToWait = (): Promise<string | undefined> =>
     fleet.onManager(managers, (api) => healthProblem(api, fleet.hosts, options));
-  // This also holds up a repeated command, if the host at which it has stopped has done damage.
+  // This check also stops a repeated command, if the previous host's upgrade has done damage.
   fleet.show(label, "checking the cluster");
-  if (!isBroken(host)) await fleet.waitUntil(limit, obstacle);
+  if (!isBroken(host)) await fleet.waitUntil(limit, reasonToWait);
   const isLocking = found.cluster.swarm.Spec.EncryptionConfig?.AutoLockManagers === true;
   const body = isLocking
     ? await fleet.onManager(managers, (api) => get(api, "GET /swarm/unlockkey"))
@@ -138,7 +140,7 @@ async function upgrade(
     const { Swarm: swarm } = await get(client, "GET /info");
     if (swarm?.LocalNodeState === "locked") await client.request("POST /swarm/unlock", { body });
     await client.check("GET /readyz");
-    return await obstacle();
+    return await reasonToWait();
   });
   fleet.show(label, "upgraded");
 }
@@ -156,7 +158,7 @@ async function healthProblem(
     ? undefined
     : serviceProblem(await get(api, "GET /services", { query: { status: true } }));
   return (
-    upgradeState(nodes, raft, { Version: SKEP_VERSION }).obstacles[0] ??
+    upgradeState(nodes, raft, { Version: SKEP_VERSION }).blockers[0] ??
     own.map(nodeProblem).find(Boolean) ??
     (lacking && `${lacking} (--force goes on despite that)`)
   );

@@ -17,16 +17,19 @@ export interface UpgradeState {
   /** The hosts, in the order in which they are upgraded. */
   readonly hosts: readonly HostState[];
   /** Reasons why no host may be restarted now, each with what to do. */
-  readonly obstacles: readonly string[];
+  readonly blockers: readonly string[];
 }
 
 /** A follower that is this many entries behind still needs a while to vote for recent changes. */
 const LAG_LIMIT = 1_000;
 
-/** Managers first and the leader last among them, so that it changes only once. */
+/**
+ * The managers come first. The leader is the last of them, so that the leadership changes only
+ * once.
+ */
 const ROLE_ORDER: readonly HostState["role"][] = ["manager", "leader", "worker"];
 
-/** @param own the release of this program: the newest, if it was installed before any host's */
+/** @param own the release of this program, which is the newest if no host has been upgraded yet */
 export function upgradeState(
   nodes: readonly Node[],
   raft: RaftReport,
@@ -34,12 +37,8 @@ export function upgradeState(
 ): UpgradeState {
   const newest = nodes
     .map(({ Description }) => Description.Release ?? {})
-    .reduce((one, other) => (compareReleases(one, other) < 0 ? other : one), own);
-  const obstacles = [
-    ...managerObstacles(raft),
-    ...disconnectedNodes(nodes),
-    ...diskObstacles(nodes),
-  ];
+    .reduce((latest, release) => (compareReleases(latest, release) < 0 ? release : latest), own);
+  const blockers = [...managerProblems(raft), ...disconnectedNodes(nodes), ...fullDisks(nodes)];
   const sorted = nodes.toSorted(
     (a, b) =>
       ROLE_ORDER.indexOf(roleOf(a)) - ROLE_ORDER.indexOf(roleOf(b)) ||
@@ -48,26 +47,30 @@ export function upgradeState(
   const isOld = ({ Description }: Node): boolean =>
     compareReleases(Description.Release ?? {}, newest) < 0;
   const next = sorted.find((node) => isOld(node) && node.Status.State !== "down");
+  const progressOf = (node: Node): HostState["progress"] => {
+    if (!isOld(node)) return "upgraded";
+    return node === next ? "next" : "later";
+  };
   return {
-    obstacles,
+    blockers,
     hosts: sorted.map((node) => ({
       hostname: hostnameOf(node),
       role: roleOf(node),
       status: node.Status.State ?? "unknown",
       release: releaseOf(node.Description),
-      progress: !isOld(node) ? "upgraded" : node === next ? "next" : "later",
+      progress: progressOf(node),
     })),
   };
 }
 
-function managerObstacles(raft: RaftReport): string[] {
+function managerProblems(raft: RaftReport): string[] {
   const { members } = raft;
   const voters = members.filter(({ role }) => role !== "learner");
   const { margin } = quorumOf(members);
   const unreachable = voters.filter(({ reachability }) => reachability === "unreachable");
   if (!voters.some(({ role }) => role === "leader"))
     return ["the managers have no leader: start those that are stopped"];
-  const obstacles = unreachable.map((member) => {
+  const problems = unreachable.map((member) => {
     const risk =
       margin <= 0
         ? "without one more manager the cluster would accept no changes"
@@ -75,7 +78,7 @@ function managerObstacles(raft: RaftReport): string[] {
     const name = nameOf(member);
     return `manager ${name} is unreachable, and ${risk}: start it, or remove it with \`skep node demote ${name}\` and \`skep node rm --force ${name}\``;
   });
-  return [...obstacles, ...laggingManagers(raft)];
+  return [...problems, ...laggingManagers(raft)];
 }
 
 export function laggingManagers({ members }: RaftReport): string[] {
@@ -89,7 +92,10 @@ export function laggingManagers({ members }: RaftReport): string[] {
     .map((member) => `manager ${nameOf(member)} is still receiving the state: wait until it has`);
 }
 
-/** Such a node may still be restarting. One that does not return is down later, and is then no obstacle. */
+/**
+ * A disconnected node may still be restarting. If it does not return, it is later marked as down,
+ * and no longer blocks the upgrade.
+ */
 function disconnectedNodes(nodes: readonly Node[]): string[] {
   return nodes
     .filter(({ Status }) => Status.State === "disconnected")
@@ -99,18 +105,22 @@ function disconnectedNodes(nodes: readonly Node[]): string[] {
     });
 }
 
-function diskObstacles(nodes: readonly Node[]): string[] {
-  return nodes.flatMap((node) => {
+function fullDisks(nodes: readonly Node[]): string[] {
+  const problems: string[] = [];
+  for (const node of nodes) {
     const full = node.Description.Disk?.Full;
-    return full ? [`${hostnameOf(node)}: ${full}; make room for the new release`] : [];
-  });
+    if (full) problems.push(`${hostnameOf(node)}: ${full}; make room for the new release`);
+  }
+  return problems;
 }
 
-/** Releases built from sources between two versions differ in what they read. */
-function compareReleases(one: ReleaseDescription, other: ReleaseDescription): number {
+/**
+ * The state format breaks ties, because builds from source share the version of the last release.
+ */
+function compareReleases(release: ReleaseDescription, other: ReleaseDescription): number {
   return (
-    compareNaturally(one.Version ?? "", other.Version ?? "") ||
-    (one.StateFormat ?? 1) - (other.StateFormat ?? 1)
+    compareNaturally(release.Version ?? "", other.Version ?? "") ||
+    (release.StateFormat ?? 1) - (other.StateFormat ?? 1)
   );
 }
 

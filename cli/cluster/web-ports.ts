@@ -17,7 +17,10 @@ const PORTS = [HTTP_PORT, HTTPS_PORT];
 /** A router holds back new connections for a second during a reload. */
 const CONNECT_LIMIT_MS = 4 * SECOND_MS;
 
-/** For Node.js on a host. It leaves a port to a program that has it, and ends with its input. */
+/**
+ * A script for Node.js on a host, which listens on the ports until its input ends. It skips a port
+ * that another program uses.
+ */
 const LISTENER = `
 const servers = [${PORTS.join()}].map((port) => net.createServer((socket) => socket.destroy()).listen(port));
 Promise.allSettled(servers.map((server) => events.once(server, "listening"))).then(() => console.log());
@@ -86,7 +89,7 @@ async function whileListening<T>(
 
 async function tryPorts(addresses: readonly string[]): Promise<Connection[]> {
   const all = await Promise.all(
-    addresses.flatMap((one) => PORTS.map((port) => tryPort(one, port))),
+    addresses.flatMap((address) => PORTS.map((port) => tryPort(address, port))),
   );
   // This machine may lack IPv6.
   return all.filter(

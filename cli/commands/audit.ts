@@ -11,6 +11,9 @@ import type { ListView } from "../output/table.js";
 /** Keeps a row on one line of most terminals. */
 const FIELDS_WIDTH = 50;
 
+/** A shorter text would match the beginning of unrelated ids. */
+const ID_PREFIX_MIN = 3;
+
 const FLAGS = {
   format: LIST_FORMAT_FLAG,
   object: text("Only entries about this object: a type such as service, a name, or an ID"),
@@ -69,7 +72,9 @@ export const auditCommand = defineCommand({
 });
 
 function isAbout({ Object: { ID, Name, Type } }: ShownAuditEntry, object: string): boolean {
-  return Type === object || Name === object || (object.length > 2 && ID.startsWith(object));
+  return (
+    Type === object || Name === object || (object.length >= ID_PREFIX_MIN && ID.startsWith(object))
+  );
 }
 
 function objectOf({ Object: { Name, Type } }: ShownAuditEntry): string {

@@ -38,7 +38,7 @@ import { type FlagSet, type FlagValues, single, text } from "../flags/flag.js";
 import { parseUint, toggle } from "../flags/numbers.js";
 import { warnIfOverridden } from "./context.js";
 
-/** After the password of the host before, the user may type one for this host so many times. */
+/** After the previous host's password has been tried, the user may type this many for a host. */
 const PASSWORD_PROMPTS = 2;
 
 const SUDO_FLAGS = {
@@ -257,7 +257,7 @@ async function setUpHosts(
   // A host is often added because another one is lost.
   for (const reason of fleet.unreachable.values())
     printLine(context.stderr, `WARNING: ${reason}; its ports are not tested`);
-  // A member that is named by another login is known by that one from now on.
+  // If the user names a member by another SSH address, that address replaces the known address.
   const given = fleet.hosts.filter(({ ssh }) => named.includes(ssh.address));
   const hasNode = (
     hosts: readonly { readonly nodeId: string | undefined }[],
@@ -277,7 +277,9 @@ async function setUpHosts(
   });
 }
 
-/** The user's own logins differ from those of this command: they do not use `sudo`. */
+/**
+ * Tests the new context with the user's own login, which, unlike this command, does not use `sudo`.
+ */
 async function tryContext(
   { env, interrupted, stderr }: CommandContext,
   stored: Context,
@@ -301,7 +303,7 @@ function installerFor(fleet: Fleet, flags: FlagValues<typeof PACKAGE_FLAGS>): In
   });
 }
 
-/** @throws UsageError the user declines */
+/** Prints the plan, and returns whether to carry it out. @throws UsageError if the user declines */
 async function accept(
   fleet: Fleet,
   plan: readonly string[],

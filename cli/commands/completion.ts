@@ -12,7 +12,7 @@ export const completionCommand = defineCommand({
   completion: words(...SHELLS),
   flags: {},
   run({ stdout }, { args }) {
-    const shell = SHELLS.find((one) => one === args[0]);
+    const shell = SHELLS.find((name) => name === args[0]);
     if (shell === undefined) {
       throw new UsageError(`no completion for ${args[0] ?? ""} (supported: bash, zsh, fish)`);
     }

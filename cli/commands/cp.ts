@@ -26,17 +26,17 @@ const TAR = "application/x-tar";
 const GO_DIRECTORY = 2 ** 31;
 const GO_SYMBOLIC_LINK = 2 ** 27;
 
-/** `TASK:PATH` */
+/** An argument of the form `TASK:PATH`. */
 interface RemotePath {
   readonly task: string;
-  /** As the user wrote it, while `task` may become an id. */
+  /** The name as the user wrote it, for messages. `task` may be replaced by an id. */
   readonly name: string;
   readonly path: string;
 }
 
 interface CopyOptions {
   readonly links: "follow" | "keep";
-  /** `keep`: with the numbers of the source. */
+  /** With `keep`, the copies get the user and group ids of the source. */
   readonly owners: "keep" | "default";
 }
 
@@ -83,7 +83,7 @@ function parseRemote(text: string): RemotePath | undefined {
   return { name, task: name, path: posix.join("/", text.slice(at + 1)) + suffixOf(text) };
 }
 
-/** `posix.join` drops it, and it means the contents of a folder. */
+/** Keeps a trailing `/.`, which means the contents of a folder, and which `posix.join` drops. */
 function suffixOf(text: string): string {
   return /[:/]\.$/.test(text) ? "/." : "";
 }
@@ -166,7 +166,7 @@ async function localDestination(path: string): Promise<CopyDestination> {
     : { path, kind: "other" };
 }
 
-/** A link is replaced by what it refers to. */
+/** If the destination is a symbolic link, its target is the destination. */
 async function remoteDestination(client: Client, remote: RemotePath): Promise<CopyDestination> {
   const { path } = remote;
   const found = await statRemote(client, remote, path);

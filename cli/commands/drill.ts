@@ -3,7 +3,7 @@ import { ANY_ARGUMENTS, defineCommand } from "../command.js";
 import { runLiveDrill } from "../drill/live-drill.js";
 import { predictionPage } from "../drill/loss-page.js";
 import { predictLosses } from "../drill/predict-losses.js";
-import { BadValueError, CommandStatusError, UsageError } from "../errors.js";
+import { BadValueError, CommandStatusError, EXIT_FAILED, UsageError } from "../errors.js";
 import { positiveDuration } from "../flags/amounts.js";
 import { namesOf, words } from "../flags/completion-sources.js";
 import { type FlagSet, repeatable, single, text } from "../flags/flag.js";
@@ -53,8 +53,8 @@ export const drillCommand = defineCommand({
       await runLiveDrill(context, node, flags);
       return;
     }
-    const [stray] = Object.keys(liveFlags);
-    if (stray !== undefined) throw new UsageError(`--${stray} needs --live`);
+    const [liveFlag] = Object.keys(liveFlags);
+    if (liveFlag !== undefined) throw new UsageError(`--${liveFlag} needs --live`);
     const losses = await predictLosses(context.client, { node: args, label });
     context.stdout.write(
       format === "json"
@@ -62,7 +62,7 @@ export const drillCommand = defineCommand({
         : predictionPage(losses, { wallMs: context.clock.wallMs(), verbose }),
     );
     if (losses.some(({ Survives, Verdict }) => !Survives || (strict && Verdict !== "survives")))
-      throw new CommandStatusError(1);
+      throw new CommandStatusError(EXIT_FAILED);
   },
 });
 

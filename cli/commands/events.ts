@@ -8,30 +8,32 @@ import { unixTime } from "../flags/unix-time.js";
 import { eventFormatter } from "../output/event-line.js";
 import { INSPECT_FLAGS } from "../output/inspect.js";
 
-/** The filters that are the same in every cluster. */
+const TYPES = [
+  "audit",
+  "backup",
+  "job",
+  "certificate",
+  "route",
+  "release",
+  "problem",
+  "config",
+  "container",
+  "image",
+  "network",
+  "node",
+  "secret",
+  "service",
+  "task",
+  "volume",
+];
+const SCOPES = ["local", "swarm"];
+const ACTIONS = ["create", "failed", "healthy", "moved", "pending", "remove", "started", "update"];
+
+/** Completion offers these filters, which are the same in every cluster. */
 const FILTERS = [
-  ...[
-    "audit",
-    "backup",
-    "job",
-    "certificate",
-    "route",
-    "release",
-    "problem",
-    "config",
-    "container",
-    "image",
-    "network",
-    "node",
-    "secret",
-    "service",
-    "task",
-    "volume",
-  ].map((type) => `type=${type}`),
-  ...["local", "swarm"].map((scope) => `scope=${scope}`),
-  ...["create", "failed", "healthy", "moved", "pending", "remove", "started", "update"].map(
-    (action) => `event=${action}`,
-  ),
+  ...TYPES.map((type) => `type=${type}`),
+  ...SCOPES.map((scope) => `scope=${scope}`),
+  ...ACTIONS.map((action) => `event=${action}`),
 ];
 
 const FLAGS = {

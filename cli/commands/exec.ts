@@ -43,7 +43,7 @@ export const execCommand = defineCommand({
     withOwnStatus(async () => {
       const { client, input, stdout } = context;
       const [task] = (await projectTasks(context, reference, flags)) ?? [];
-      // The comparison takes a dry run, for which a script should not wait.
+      // Comparing the files with the service takes a dry run, for which a script should not wait.
       if (task !== undefined && (context.stderr.isTerminal || "env-file" in flags))
         await noteEditsOfTask(context, flags, task);
       const isAsCompose = task !== undefined || flags["no-tty"] === true;

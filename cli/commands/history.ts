@@ -20,7 +20,9 @@ export const historyCommand = defineCommand({
     const { currentStack } = await import("../stack/current-stack.js");
     const stack = currentStack(context, flags);
     const releases = await findReleases(client, stack);
-    const shown = releases.filter(({ Number }) => Number === (number ?? Number)).reverse();
+    const shown = releases
+      .filter((release) => number === undefined || release.Number === number)
+      .reverse();
     const [first] = shown;
     if (first === undefined) throw new UsageError(`stack ${stack} has no release ${number ?? ""}`);
     if (format === "json") for (const release of shown) printLine(stdout, JSON.stringify(release));

@@ -53,9 +53,12 @@ export const importCommand = defineCommand({
       );
     }
     const { importSwarm } = await import("../migration/import/import-swarm.js");
+    let mode: "ask" | "apply" | "show" = "ask";
+    if (flags.plan === true) mode = "show";
+    else if (flags.yes === true) mode = "apply";
     await importSwarm(context, {
       from,
-      mode: flags.plan === true ? "show" : flags.yes === true ? "apply" : "ask",
+      mode,
       hostPorts: flags["keep-host-ports"] === true ? "kept" : "converted",
       secretFiles: new Map(flags.secret ?? []),
       secretValues: secretValuesOf(flags),
@@ -70,7 +73,7 @@ export const importCommand = defineCommand({
 });
 
 function parseOrder(input: string): (typeof ORDERS)[number] {
-  const found = ORDERS.find((one) => one === input);
+  const found = ORDERS.find((order) => order === input);
   if (found === undefined) throw new BadValueError(`must be ${ORDERS.join(" or ")}`);
   return found;
 }

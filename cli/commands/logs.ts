@@ -109,7 +109,11 @@ async function findTarget(
   return { ...target, ...(task && { kind: "replica", id: task.ID }) };
 }
 
-/** A manager of 0.4.0 shows only this task of the replica, so it is the last that started. @throws UsageError */
+/**
+ * Finds the task of a replica: the running task, or else the last that started. The choice matters
+ * because a manager of 0.4.0 shows only the log of this task.
+ * @throws UsageError
+ */
 async function findTask(client: Client, { ID }: Service, name: string): Promise<Task> {
   const [service] = cut(name, ".");
   const resolver = { ...createNameResolver(client), service: () => Promise.resolve(service) };

@@ -37,8 +37,8 @@ export const portForwardCommand = defineCommand({
     const { client, interrupted, stdout } = context;
     const { address = "127.0.0.1" } = flags;
     const forwarded = ports.map(parseForwardedPort);
-    const [ofProject] = (await projectTasks(context, name, flags)) ?? [];
-    const task = ofProject ?? (await containerReference(client, name));
+    const [projectTask] = (await projectTasks(context, name, flags)) ?? [];
+    const task = projectTask ?? (await containerReference(client, name));
     // Reports an unknown task now, not at the first connection.
     await client.request("GET /containers/:id/json", { id: task });
     for (const port of forwarded) {
@@ -96,7 +96,7 @@ async function forwardStream(
   }
 }
 
-/** One connection for each local client, so that answers return to the right one. */
+/** Opens a connection for each local client, so that each answer returns to the right client. */
 async function forwardDatagrams(context: CommandContext, forwarding: Forwarding): Promise<number> {
   const { clock, interrupted } = context;
   const { address, local } = forwarding;

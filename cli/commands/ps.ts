@@ -32,7 +32,7 @@ export const psCommand = defineCommand({
   async run(context, { flags, args }) {
     const { client, clock, stdout } = context;
     const { name: stack, oneOffs, services } = await deployedStack(context, flags);
-    const nameOf = (one?: Service): string => shortName(stack, one?.Spec.Name);
+    const nameOf = (service?: Service): string => shortName(stack, service?.Spec.Name);
     if (flags.services === true) {
       for (const name of selectNamed(stack, services, args).map(nameOf).sort())
         printLine(stdout, name);
@@ -42,33 +42,39 @@ export const psCommand = defineCommand({
     const runs = oneOffs.filter(({ Spec: { Labels } }) =>
       named.some(({ Spec }) => Spec.Name === Labels?.[ONE_OFF_LABEL]),
     );
-    const byId = new Map([...named, ...runs].map((one) => [one.ID, one]));
+    const byId = new Map([...named, ...runs].map((service) => [service.ID, service]));
     const given = await resolveSelf(client, flags.filter ?? {});
     const filters = filterQuery({ service: [...byId.keys()], ...given });
     const tasks = await client.request("GET /tasks", { query: { filters } });
-    const shown = (flags.all === true ? tasks : currentTasks(tasks)).flatMap((task) => {
-      const own = byId.get(task.ServiceID ?? "");
-      return own === undefined ? [] : withPorts(task, own);
-    });
-    const service = (id: string): Promise<string> => Promise.resolve(nameOf(byId.get(id)));
+    const shown: Task[] = [];
+    for (const task of flags.all === true ? tasks : currentTasks(tasks)) {
+      const owner = byId.get(task.ServiceID ?? "");
+      if (owner !== undefined) shown.push(withPorts(task, owner));
+    }
+    const serviceNameOf = (id: string): Promise<string> => Promise.resolve(nameOf(byId.get(id)));
     const names =
-      flags["no-resolve"] === true ? IDS_AS_NAMES : { ...createNameResolver(client), service };
+      flags["no-resolve"] === true
+        ? IDS_AS_NAMES
+        : { ...createNameResolver(client), service: serviceNameOf };
     await printTasks(
       { stdout, names, nameTask: shortTaskName, wallMs: clock.wallMs() },
       shown,
       flags,
     );
     if (flags.quiet === true || flags.format !== undefined || flags.filter !== undefined) return;
-    for (const one of named)
-      if (one.ScheduleStatus !== undefined)
+    for (const service of named)
+      if (service.ScheduleStatus !== undefined)
         printLine(
           stdout,
-          `${nameOf(one)} is scheduled: ${nextRunText(one.ScheduleStatus, utcTime)}`,
+          `${nameOf(service)} is scheduled: ${nextRunText(service.ScheduleStatus, utcTime)}`,
         );
   },
 });
 
-/** The newest task of each slot and all that run. While a slot restarts, the failure before it says why. */
+/**
+ * Selects the newest task of each slot, and all running tasks. While a slot restarts, the previous
+ * task is shown too, because its failure says why.
+ */
 function currentTasks(tasks: readonly Task[]): Task[] {
   const slots = new Map<string, Task[]>();
   for (const task of tasks.toSorted((a, b) => Date.parse(b.CreatedAt) - Date.parse(a.CreatedAt))) {
@@ -96,6 +102,6 @@ function withPorts(task: Task, { Endpoint, Spec }: Service): Task {
   const inMesh = (Endpoint.Ports ?? [])
     .filter(({ PublishMode }) => PublishMode !== "host")
     .map((port) => ({ ...port, HostAddresses: [...(boundPorts(Spec)(port) ?? ["*"])] }));
-  const Ports = [...(Status.PortStatus?.Ports ?? []), ...inMesh];
-  return { ...task, Status: { ...Status, PortStatus: { Ports } } };
+  const ports = [...(Status.PortStatus?.Ports ?? []), ...inMesh];
+  return { ...task, Status: { ...Status, PortStatus: { Ports: ports } } };
 }

@@ -17,7 +17,7 @@ import { PROJECT_FLAGS } from "../stack/project-flags.js";
 import { type DeployedService, rollOut } from "../stack/roll-out.js";
 import { startedTasks } from "./task-reference.js";
 
-/** As for a deployment. */
+/** A deployment has the same limit. */
 const TIMEOUT_MS = 10 * MINUTE_MS;
 
 export const restartCommand = defineCommand({
@@ -85,10 +85,10 @@ async function restart(context: CommandContext, reference: string): Promise<Depl
   const before = await inspectService(client, reference);
   const { ID: id, Spec: spec } = before;
   printLine(stdout, `Restarting service ${spec.Name ?? id}`);
-  const ForceUpdate = (spec.TaskTemplate?.ForceUpdate ?? 0) + 1;
+  const forceUpdate = (spec.TaskTemplate?.ForceUpdate ?? 0) + 1;
   await applyUpdate(context, {
     before,
-    spec: { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } },
+    spec: { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: forceUpdate } },
   });
   // Canaries would have nothing new to try.
   if (canaryCount(spec) > 0) {

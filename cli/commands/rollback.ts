@@ -21,8 +21,8 @@ export const rollbackCommand = defineCommand({
     const { planRollback, rollBack } = await import("../stack/releases/roll-back.js");
     const stack = currentStack(context, flags);
     const releases = await findReleases(context.client, stack);
-    // The manager would say so only after the wait for another deployment.
-    if (to !== undefined && !releases.some(({ Number }) => Number === to))
+    // The manager would report a missing release only after the wait for another deployment.
+    if (to !== undefined && !releases.some((release) => release.Number === to))
       throw new UsageError(
         `stack ${stack} has no release ${to}: choose one from \`skep history -p ${stack}\``,
       );

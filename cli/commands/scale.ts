@@ -89,7 +89,10 @@ function checkScalable(name: string, { Spec: spec }: Service): void {
     throw new UsageError(`${name} has deploy.mode: global, so it runs one task on each host`);
 }
 
-/** By the full names of services. Without the files, the last release says what they had. */
+/**
+ * Returns the replicas that the Compose files state, by the full names of services. Without the
+ * files, the last release says what they stated.
+ */
 async function statedReplicas(
   context: CommandContext,
   flags: ProjectFlags,

@@ -14,15 +14,16 @@ import { impliedStack } from "../stack/short-names.js";
 import { scopedName } from "../stack/specs/stack-names.js";
 import { ofStack } from "../stack/stack-objects.js";
 
-/** So many are named in the message about a service with several. */
+/** The message about a service with several tasks names this many of them. */
 const TASKS_SHOWN = 5;
 
 export const INDEX_FLAG = uint("Number of the replica, if the service has several");
 export const REPLICA_FLAGS = { ...PROJECT_FLAGS, index: INDEX_FLAG } satisfies FlagSet;
 
 /**
- * The ids of the tasks that `web` or `web.2` means in the current project. Without one of the flags, a
- * service or a container whose full name that is takes precedence. A primary comes first.
+ * Finds the ids of the tasks that `web` or `web.2` means in the current project, with a primary
+ * first.
+ * Without one of the flags, a service or a container that has this full name takes precedence.
  * @returns undefined if the reference means something else
  * @throws UsageError
  */
@@ -39,7 +40,10 @@ export async function projectTasks(
   } else service = await impliedService(context, name, reference);
   const index = slot === undefined ? flags.index : Number(slot);
   const tasks = service && (await replicasOf(context.client, service, index));
-  return tasks?.toSorted((a, b) => Number(isPrimary(b)) - Number(isPrimary(a))).map(({ ID }) => ID);
+  if (tasks === undefined) return undefined;
+  return [...tasks.filter(isPrimary), ...tasks.filter((task) => !isPrimary(task))].map(
+    ({ ID }) => ID,
+  );
 }
 
 async function impliedService(
@@ -56,7 +60,7 @@ async function impliedService(
     if (!(await isUnknown(client, name, reference))) return undefined;
     const services =
       (await unless("refused", client.request("GET /services", ofStack(stack)))) ?? [];
-    // Its error lists the services that the stack has.
+    // `selectNamed` throws an error that lists the services of the stack.
     return services.length === 0 ? undefined : selectNamed(stack, services, [name])[0];
   }
   // The engine also takes `db` for the beginning of an id.
@@ -81,7 +85,10 @@ async function isUnknown(client: Client, name: string, reference: string): Promi
   );
 }
 
-/** @param index a slot; the tasks of a global service are counted @throws UsageError there is none */
+/**
+ * @param index a slot, or a position from 1 among the tasks of a service that is not replicated
+ * @throws UsageError if no such task has started
+ */
 export async function replicasOf(
   client: Client,
   service: Service,
@@ -104,7 +111,7 @@ export async function replicasOf(
 /**
  * A container of the daemon's own host counts before a service of the same name.
  * @returns what the routes for containers understand
- * @throws UsageError the service has no running task, or several and no primary
+ * @throws UsageError if the service has no running task, or several tasks and no primary
  */
 export async function containerReference(client: Client, reference: string): Promise<string> {
   const tasks = await runningTasks(client, reference);
@@ -121,7 +128,10 @@ export async function containerReference(client: Client, reference: string): Pro
   );
 }
 
-/** Ordered by slot. Undefined if no service has this name, or the host is no manager. */
+/**
+ * Lists the running tasks by slot, or else the starting tasks.
+ * @returns undefined if no service has this name, or if the host is not a manager
+ */
 export async function runningTasks(client: Client, name: string): Promise<Task[] | undefined> {
   const service = await serviceNamed(client, name);
   if (service === undefined) return undefined;
@@ -130,7 +140,10 @@ export async function runningTasks(client: Client, name: string): Promise<Task[]
   return running.length > 0 ? running : started;
 }
 
-/** Ordered by slot. Those that are not healthy or ready yet come last. */
+/**
+ * Lists the tasks that have a container, by slot. Tasks that are not healthy or ready yet come
+ * last.
+ */
 export async function startedTasks(client: Client, { ID }: Service): Promise<Task[]> {
   const query = { filters: filterQuery({ service: [ID] }) };
   const isStarting = ({ Status }: Task): boolean =>
@@ -151,7 +164,8 @@ function isPrimary({ Status }: Task): boolean {
 }
 
 async function serviceNamed(client: Client, name: string): Promise<Service | undefined> {
-  if (name.includes(".")) return undefined; // only names of tasks have one
+  // Only the names of tasks have a dot.
+  if (name.includes(".")) return undefined;
   const service = await unless("refused", client.request("GET /services/:id", { id: name }));
   return service?.Spec.Name === name || service?.ID === name ? service : undefined;
 }

@@ -54,7 +54,7 @@ class Console {
   #state: ScreenState = INITIAL_STATE;
   #usage: ClusterUsage;
   #rows: UsageRows = NO_ROWS;
-  /** Why the rows are old. */
+  /** The error of the last refresh, if that has failed. */
   #problem = "";
 
   constructor(context: CommandContext, usage: ClusterUsage) {

@@ -33,12 +33,12 @@ const createCommand = defineCommand({
     }),
     ...SECRET_URL_FLAGS,
   },
-  async run(context, { flags, args: [Name = ""] }) {
+  async run(context, { flags, args: [name = ""] }) {
     const url = await readSecretUrl(context, flags);
-    const Events = flags.event?.flatMap((names) => names.split(","));
-    const body = omitUndefined({ Name, URL: url, Type: flags.type, Events });
+    const events = flags.event?.flatMap((names) => names.split(","));
+    const body = omitUndefined({ Name: name, URL: url, Type: flags.type, Events: events });
     await context.client.request("POST /skep/v1/webhooks", { body });
-    printLine(context.stdout, Name);
+    printLine(context.stdout, name);
   },
 });
 

@@ -17,13 +17,16 @@ import { type Choice, type LoginTo, SshLink } from "./ssh-link.js";
 import type { SshLogin } from "./ssh-login.js";
 import { canPrompt, hasProxy } from "./ssh-process.js";
 
-/** Enough for a login to another continent, or for an election. */
+/**
+ * The next host is asked after this time, which is enough for a login to another continent or for
+ * an election.
+ */
 const HEAD_START_MS = 2_000;
-/** For connecting, while logins take turns. The second one is for a slow network. */
+/** The timeouts for connecting while logins take turns. The second round is for a slow network. */
 const CONNECT_TIMEOUTS_S = [2, 10];
 /** `ssh` gives up after 30 s by itself, but a daemon that hangs would be awaited for ever. */
 const ANSWER_LIMIT_MS = 40_000;
-/** sshd gives a user as long. */
+/** This is as long as sshd gives a user to log in. */
 const PROMPT_LIMIT_MS = 120_000;
 const HTTP_OK = 200;
 
@@ -38,14 +41,19 @@ type Answer = Choice | { readonly kind: "failed"; readonly reason: string };
 export function anyManager({ clusterId, hosts, name }: Cluster, env: Environment): Link {
   let former: { readonly address: string; readonly login: SshLogin } | undefined;
   return new SshLink(env, async (loginTo) => {
-    const addresses = hosts.map(({ address }) => address).filter((one) => one !== former?.address);
+    const addresses = hosts
+      .map(({ address }) => address)
+      .filter((address) => address !== former?.address);
     if (former?.login.hasEnded === false) addresses.unshift(former.address);
     else if (former !== undefined) addresses.push(former.address);
 
     const answers = await new Search(clusterId, env, loginTo).run(addresses);
     for (const kind of ["manager", "impaired"] as const)
       for (const [address, answer] of answers)
-        if (answer.kind === kind) return (former = { ...answer, address });
+        if (answer.kind === kind) {
+          former = { ...answer, address };
+          return answer;
+        }
     const reasons = [...answers].map(([address, answer]) =>
       answer.kind === "failed" ? `\n  ${address}: ${answer.reason}` : "",
     );
@@ -53,7 +61,10 @@ export function anyManager({ clusterId, hosts, name }: Cluster, env: Environment
   });
 }
 
-/** It leaves the logins that answer open: the link closes the others once the choice is made. */
+/**
+ * Asks hosts until a manager answers. The logins stay open: the link closes those that it does not
+ * need once it has chosen.
+ */
 class Search {
   readonly #clusterId: string;
   readonly #env: Environment;

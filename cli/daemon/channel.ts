@@ -40,7 +40,8 @@ export class ChannelSocket extends Duplex {
 
   #end(): void {
     this.push(null);
-    this.read(0); // as in `net.Socket`: an idle socket has no reader, and must still emit "end"
+    // As in `net.Socket`: an idle socket has no reader, but must still emit "end".
+    this.read(0);
   }
 
   override _read(): void {

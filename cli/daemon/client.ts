@@ -61,7 +61,7 @@ export type RequestArguments<R extends ApiRoute> = OptionsArgument<RequestOption
 
 export interface ClientOptions {
   readonly endpoint: Endpoint;
-  /** Empty for the newest version of the daemon, whichever that is. */
+  /** If this is empty, the daemon uses its newest version. */
   readonly apiVersion: string;
   /** Aborts every request. */
   readonly signal: AbortSignal;
@@ -97,7 +97,7 @@ export class Client {
   #socketWait: Promise<void> | undefined;
   #daemonTimeMs: number | undefined;
 
-  /** @param parent shares its connections */
+  /** @param parent a client whose connections this client shares */
   constructor(options: ClientOptions, parent?: Client) {
     const { clock = systemClock, connection, endpoint } = options;
     this.#options = options;
@@ -107,7 +107,7 @@ export class Client {
     if (parent) this.#socketWait = parent.#socketWait;
   }
 
-  /** A client on the same connections, with further headers, or with another signal in place of this one's. */
+  /** Returns a client on the same connections, with further headers or with another signal. */
   with({ headers, signal = this.#options.signal }: CommonOptions): Client {
     const options = this.#options;
     return new Client({ ...options, headers: { ...options.headers, ...headers }, signal }, this);
@@ -217,7 +217,10 @@ export class Client {
     });
   }
 
-  /** For work that can begin again as a whole, such as a push: an upload cannot be repeated by itself. */
+  /**
+   * Repeats work that can begin again as a whole, such as a push, after the loss of a manager. A
+   * single upload cannot be repeated, because its stream has been consumed.
+   */
   repeatAfterLoss<T>(work: () => Promise<T>): Promise<T> {
     return this.#failover.transfer(work, () => this.request("GET /swarm"));
   }
@@ -295,7 +298,7 @@ export class Client {
 
   #observe({ headers: { date = "" }, statusCode }: IncomingMessage): void {
     this.#daemonTimeMs = Date.parse(date) || undefined;
-    // The manager may be cut off from the others, or be none any more.
+    // The manager may be cut off from the other managers, or may have been demoted.
     if (statusCode === HTTP_UNAVAILABLE) this.#connector.link?.suspect();
   }
 
@@ -363,7 +366,7 @@ function readStreamed(response: IncomingMessage, reader: ResponseReader): Downlo
   return { headers: response.headers, content: reader.chunks(response) };
 }
 
-/** For a function that passes a request on, and adds options that every route takes. */
+/** Adds options that every route takes, for a function that passes a request on. */
 export function withOptions<R extends ApiRoute>(
   [options]: RequestArguments<R>,
   added: CommonOptions,

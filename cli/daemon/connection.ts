@@ -7,7 +7,7 @@ import { connect as connectWithTls } from "node:tls";
 import type { Endpoint, Environment, Link, SshTarget, Target } from "./endpoint.js";
 import { oneHost } from "./ssh-link.js";
 
-/** PEM */
+/** The certificates and the key, in PEM format. */
 interface Certificates {
   readonly ca: string;
   readonly cert: string;
@@ -48,8 +48,8 @@ export class Connector {
   }
 
   /**
-   * @param closing `halves`: each direction ends by itself
-   * @throws BadValueError a certificate cannot be read
+   * @param closing with `halves`, each direction of the connection ends by itself
+   * @throws BadValueError if a certificate cannot be read
    */
   open(closing: "halves" | "whole"): Duplex {
     const target = this.#target;

@@ -31,7 +31,7 @@ export interface Context {
 export interface KnownHost {
   readonly name: string;
   readonly nodeId: string;
-  /** `ssh://[USER@]HOST[:PORT]` */
+  /** The host's address, as `ssh://[USER@]HOST[:PORT]`. */
   readonly address: string;
 }
 
@@ -46,8 +46,9 @@ export interface DaemonChoice {
 }
 
 /**
- * The first of these counts: `--host`, `--context`, `SKEP_HOST`, `DOCKER_HOST`, `SKEP_CONTEXT`, the
- * current context. A context is read at the first connection, so commands without one work despite it.
+ * The first of these that is set chooses the daemon: `--host`, `--context`, `SKEP_HOST`,
+ * `DOCKER_HOST`, `SKEP_CONTEXT`, the current context. An error in the context is thrown only at the
+ * first connection, so commands that need no daemon still work.
  */
 export function chooseEndpoint(choice: DaemonChoice, env: Environment): Endpoint {
   const address = overridingAddress(choice, env);
@@ -69,7 +70,7 @@ export function overridingAddress(choice: DaemonChoice, env: Environment): strin
   return givenAddress(choice.host, choice.context ? {} : env);
 }
 
-/** @returns undefined for the default one. @throws UsageError, FailedPreconditionError */
+/** @returns undefined for the default context @throws UsageError, FailedPreconditionError */
 export function chosenContext(choice: DaemonChoice, env: Environment): Context | undefined {
   return contextNamed(readContexts(env), chosenName(choice, env));
 }
@@ -78,14 +79,14 @@ export function chosenName(choice: DaemonChoice, env: Environment): string {
   return choice.context || env["SKEP_CONTEXT"] || readContexts(env).current;
 }
 
-/** @returns undefined for the default one. @throws UsageError */
+/** @returns undefined for the default context @throws UsageError */
 export function contextNamed({ contexts }: Contexts, name: string): Context | undefined {
   const found = contexts.find((context) => context.name === name);
   if (found !== undefined || name === DEFAULT_CONTEXT) return found;
   throw new UsageError(`context "${name}" not found (see 'skep context ls')`);
 }
 
-/** @throws FailedPreconditionError the file cannot be read */
+/** @throws FailedPreconditionError if the file cannot be read */
 export function readContexts(env: Environment): Contexts {
   const none = { current: DEFAULT_CONTEXT, contexts: [] };
   const path = fileOf(env);
@@ -108,14 +109,14 @@ export function readContexts(env: Environment): Contexts {
   }
 }
 
-/** Stores a context in place of the one with its name, or removes that. */
+/** Stores `context` under this name, or removes the stored context if `context` is undefined. */
 export async function storeContext(
   env: Environment,
   name: string,
   context: Context | undefined,
 ): Promise<void> {
   const { current, contexts } = readContexts(env);
-  const others = contexts.filter((one) => one.name !== name);
+  const others = contexts.filter((other) => other.name !== name);
   await writeContexts(env, {
     current: context === undefined && current === name ? DEFAULT_CONTEXT : current,
     contexts: context === undefined ? others : [...others, context],

@@ -34,13 +34,13 @@ export type Reached = "manager" | "impaired" | "host";
 /** Connections to a host that can be chosen again. */
 export interface Link {
   readonly kind: "link";
-  /** The best host that it has had. */
+  /** The best kind of host that the link has reached so far. */
   readonly reached: Reached | undefined;
-  /** How often its host was suspected. */
+  /** How often `suspect` has been called. */
   readonly failures: number;
-  /** Resolves once a host is chosen. @throws ClusterError none answers */
+  /** Resolves once a host is chosen. @throws ClusterError if no host answers */
   ready(): Promise<unknown>;
-  /** Lets `ready` choose again, which may keep the host. */
+  /** Marks the host as possibly lost. `ready` then chooses again, and may keep the same host. */
   suspect(): void;
   open(): Duplex;
   /** Lets a connection outlast the choice of another host, for as long as its own host answers. */
@@ -53,11 +53,11 @@ export interface SshTarget {
   readonly host: string;
   readonly port?: number;
   readonly user?: string;
-  /** The socket on the other host. If it is absent, it is the one that `skep` uses there. */
+  /** The socket on the other host. The default is the socket that `skep` uses there. */
   readonly socketPath?: string;
 }
 
-/** @returns undefined if neither the flag nor a variable names one */
+/** @returns undefined if neither the flag nor a variable names an address */
 export function givenAddress(flag: string | undefined, env: Environment): string | undefined {
   return [flag, env["SKEP_HOST"], env["DOCKER_HOST"]].find(Boolean);
 }
@@ -67,8 +67,8 @@ export function chooseAddress(flag: string | undefined, env: Environment): strin
 }
 
 /**
- * @param env decides on TLS: as for `docker`, if `DOCKER_TLS_VERIFY` has any value, or with `SKEP_CERT_PATH`,
- * which does not affect the `docker` that builds images
+ * @param env turns TLS on with any value of `DOCKER_TLS_VERIFY`, as for `docker`, or with
+ * `SKEP_CERT_PATH`, which does not affect the `docker` that builds images
  * @throws UsageError
  */
 export function parseAddress(address: string, env: Environment = {}): Endpoint {
@@ -96,7 +96,7 @@ export function parseAddress(address: string, env: Environment = {}): Endpoint {
   );
 }
 
-/** A shell of the other host reads the path. */
+/** The path of the socket must need no quotes, because a shell on the other host reads it. */
 const PLAIN_PATH = /^(\/[\w./@-]*)?$/;
 
 /** @throws UsageError */

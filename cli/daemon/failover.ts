@@ -14,7 +14,10 @@ import type { Link } from "./endpoint.js";
 
 /** This outlasts the election of a large cluster, and the 45 s in which a login through a lost jump host ends. */
 const FAILOVER_LIMIT_MS = MINUTE_MS;
-/** A daemon that is locked, or is no manager, mostly stays so. Only a command that polls it waits. */
+/**
+ * A daemon that is locked or is not a manager usually stays so. Only a command that polls it waits,
+ * and only this long.
+ */
 const ROLE_LIMIT_MS = 10 * SECOND_MS;
 /** A shorter wait needs no explanation. */
 const SILENT_WAIT_MS = SECOND_MS;
@@ -24,7 +27,10 @@ const LOGIN_BACK_OFF = { firstMs: 2_000, limitMs: 16_000 };
 /** A cluster of five managers can lose two. */
 const TRANSFERS_MAX = 3;
 
-/** Besides reads and plans: the routes that recognize a request id, or whose repetition changes nothing. */
+/**
+ * These writes may be repeated, like reads and plans, because they recognize a request id or
+ * because a repetition changes nothing.
+ */
 const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /swarm/update",
   "POST /nodes/:id/update",
@@ -92,7 +98,10 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /skep/v1/containers/:id/probe",
 ]);
 
-/** If the manager was lost, the status of a command must not vouch for its output. */
+/**
+ * This read is not repeated. If the manager was lost, a command's output may be incomplete, and its
+ * exit status must not suggest otherwise.
+ */
 const EXEC_STATUS: ApiRoute = "GET /exec/:id/json";
 
 /** A daemon answers these routes also while the cluster has no leader. */
@@ -175,8 +184,8 @@ export class Failover {
         if (error.code !== "unavailable") throw error;
         isUnknown ||= isSent && !isRead && this.#hasReachedDaemon && leavesOutcomeOpen(error);
         this.#hasGivenUp ||= wait.waitedMs >= FAILOVER_LIMIT_MS;
-        const mayPass = this.#mayPass(error, { route, wait, waits });
-        if ((isSent && !isRepeatable) || this.#hasGivenUp || !mayPass)
+        const isWorthWaiting = this.#isWorthWaiting(error, { route, wait, waits });
+        if ((isSent && !isRepeatable) || this.#hasGivenUp || !isWorthWaiting)
           throw isUnknown ? asUnknown(error) : error;
         await wait.pause(error, signal);
       }
@@ -184,8 +193,10 @@ export class Failover {
   }
 
   /**
-   * Begins work of several requests again if it fails, and its manager has failed meanwhile.
-   * @param findManager runs before that, because relayed requests take any idle connection
+   * Runs work that consists of several requests, and begins it again if it fails together with its
+   * manager.
+   * @param findManager runs before each repetition, because relayed requests take any idle
+   * connection
    */
   async transfer<T>(work: () => Promise<T>, findManager: () => Promise<unknown>): Promise<T> {
     const link = this.#link;
@@ -224,7 +235,7 @@ export class Failover {
     this.#hasSeenLeader ||= daemonCode === "outcome-unknown" || daemonCode === "proposal-dropped";
   }
 
-  #mayPass(error: ClusterError, { route, wait, waits }: Attempt): boolean {
+  #isWorthWaiting(error: ClusterError, { route, wait, waits }: Attempt): boolean {
     if (!(error instanceof DaemonResponseError)) return this.#hasReachedDaemon;
     const canChangeManager = this.#asksAllManagers || this.#link?.reached === "manager";
     const code = error.daemonCode ?? "unavailable";

@@ -33,14 +33,22 @@ const WINDOW_BYTES = 2 * 2 ** 20;
 /** The windows bound the memory. Node's limit of 10 MB would refuse streams while others are busy. */
 const SESSION = { settings: { initialWindowSize: WINDOW_BYTES }, maxSessionMemory: 4_096 };
 
-/** @param login has accepted the offer. @returns a function that opens a connection */
+/**
+ * @param login a login whose host has accepted the offer
+ * @returns a function that opens a connection
+ */
 export function multiplex(login: Channel): () => Channel {
   const transport = transportOf(login.output, (chunk) => login.input.write(chunk));
   const session = connect("http://skepd", { ...SESSION, createConnection: () => transport });
-  session.on("connect", () => session.destroyed || session.setLocalWindowSize(WINDOW_BYTES));
+  session.on("connect", () => {
+    if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES);
+  });
   session.on("error", () => undefined).on("close", () => login.close());
   let loss = new SshError("", null) as Error;
-  void login.failure.then((error) => session.destroy((loss = error ?? loss)));
+  void login.failure.then((error) => {
+    loss = error ?? loss;
+    session.destroy(loss);
+  });
 
   const control = session.request({ ":method": "POST", ":path": CONTROL_PATH });
   control.on("error", () => undefined).resume();
@@ -49,10 +57,9 @@ export function multiplex(login: Channel): () => Channel {
     if (session.destroyed || session.closed) throw loss;
     const stream = session.request({ ":method": "POST", ":path": "/" });
     let reported: string | undefined;
-    stream.on(
-      "trailers",
-      (trailers: IncomingHttpHeaders) => (reported = decodeURI(String(trailers[FAILURE_TRAILER]))),
-    );
+    stream.on("trailers", (trailers: IncomingHttpHeaders) => {
+      reported = decodeURI(String(trailers[FAILURE_TRAILER]));
+    });
     const failure = new Promise<Error | undefined>((resolve) => {
       stream.on("error", () => undefined).on("close", () => resolve(loss));
       stream.on("end", () => {
@@ -86,7 +93,10 @@ export function takeOffer(input: Readable): Promise<boolean> {
 
 export interface Daemon {
   connect(): Duplex;
-  /** Resolves with the reason if it does not run, and not at all while it hangs. */
+  /**
+   * Resolves with undefined if the daemon answers, and with the reason if it does not run. It stays
+   * pending while the daemon hangs.
+   */
   probe(): Promise<string | undefined>;
 }
 
@@ -101,7 +111,7 @@ export async function serveMultiplexed(
   session.setLocalWindowSize(WINDOW_BYTES);
   const streams = new Map<number | undefined, ServerHttp2Stream>();
   session.on("stream", (stream, headers) => {
-    stream.on("error", () => undefined); // it closes, too
+    stream.on("error", () => undefined); // A "close" event follows.
     if (stream.closed || stream.destroyed) return;
     stream.respond({}, { waitForTrailers: true });
     if (headers[":path"] === CONTROL_PATH) {
@@ -129,7 +139,7 @@ async function relay(stream: ServerHttp2Stream, daemon: Daemon): Promise<void> {
   socket.on("close", () => stream.unpipe(socket).resume());
   stream.pipe(socket).pipe(stream, { end: false });
   await new Promise((resolve) => socket.on("end", resolve).on("error", resolve));
-  // The connections of a killed daemon end like complete ones.
+  // The connections of a killed daemon end like complete connections, so the daemon is probed.
   const failure = encodeURI((await daemon.probe()) ?? "");
   stream.on("wantTrailers", () => stream.sendTrailers({ [FAILURE_TRAILER]: failure })).end();
 }

@@ -16,7 +16,7 @@ export class ResponseReader {
   readonly #endpoint: Endpoint;
   readonly #signal: AbortSignal;
 
-  /** @param signal that of the request */
+  /** @param signal the signal of the request */
   constructor(endpoint: Endpoint, signal: AbortSignal) {
     this.#endpoint = endpoint;
     this.#signal = signal;

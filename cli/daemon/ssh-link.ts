@@ -1,7 +1,7 @@
 /**
- * The connections of a command through SSH. New ones lead to one host, which is chosen again after a failure
- * or a silence. A silent host keeps its connections until another one answers, so a short outage of the
- * user's own network ends nothing.
+ * The connections of a command through SSH. New connections lead to one host, which is chosen again
+ * after a failure or a silence. A silent host keeps its connections until another host answers, so
+ * a short outage of the user's own network ends nothing.
  */
 import type { Duplex } from "node:stream";
 
@@ -18,7 +18,7 @@ export interface Choice {
 /** Logs in, unless there is a login to that host. */
 export type LoginTo = (address: string, sshOptions?: readonly string[]) => SshLogin;
 
-/** @throws ClusterError no host answers */
+/** @throws ClusterError if no host answers */
 type Choose = (loginTo: LoginTo) => Promise<Choice>;
 
 export function oneHost(address: string, env: Environment): Link {
@@ -97,7 +97,8 @@ export class SshLink implements Link {
         if (other !== login && !this.#isInUse(other)) other.close();
     if (this.reached !== "manager") this.reached = kind;
     this.#isSuspected = false;
-    return (this.#current = login);
+    this.#current = login;
+    return login;
   }
 
   #isInUse(login: SshLogin): boolean {
@@ -112,7 +113,7 @@ export class SshLink implements Link {
     const onSilence = (): void => {
       if (login !== this.#current && !this.#isInUse(login)) return;
       this.suspect();
-      this.ready().catch(() => undefined); // the next request reports it
+      this.ready().catch(() => undefined); // The next request reports the failure.
     };
     const login = new SshLogin(parseSshAddress(address), { env: this.#env, onSilence, sshOptions });
     this.#logins.set(address, login);

@@ -14,19 +14,19 @@ import {
 } from "./ssh-process.js";
 
 const HTTP_SWITCHING_PROTOCOLS = 101;
-/** Three heartbeats. */
+/** A host counts as silent after three missed heartbeats. */
 const SILENCE_MS = 3_000;
 
 export interface LoginOptions {
   readonly env: Environment;
   /** These take precedence over the usual options of `ssh`. */
   readonly sshOptions: readonly string[];
-  /** The host or its daemon has stopped answering, and may still return. */
+  /** Is called when the host or its daemon has stopped answering. It may still return. */
   readonly onSilence: () => void;
 }
 
 export class SshLogin {
-  /** From here on, `ssh` asks the user nothing. @throws SshError */
+  /** Resolves once `ssh` has logged in and will not prompt any more. @throws SshError */
   readonly established: Promise<void>;
   readonly #closed = new AbortController();
   readonly #logIn: () => Channel;
@@ -54,7 +54,8 @@ export class SshLogin {
   async open(): Promise<Channel> {
     await this.established;
     this.#closed.signal.throwIfAborted();
-    const channel = this.#spare ?? (this.#openStream ?? this.#logIn)();
+    const openChannel = this.#openStream ?? this.#logIn;
+    const channel = this.#spare ?? openChannel();
     this.#spare = undefined;
     return channel;
   }
@@ -98,7 +99,7 @@ export class SshLogin {
     });
   }
 
-  /** Closes the channel with this login. */
+  /** Makes the channel close when this login closes. */
   #own(channel: Channel): Channel {
     const unlisten = onAbort(this.#closed.signal, () => channel.close());
     void channel.failure.then(() => {

@@ -13,12 +13,12 @@ const CONNECT_TIMEOUT_S = 30;
 /** A host that stops answering ends its sessions after 45 s, and none runs the user's own command. */
 export const SESSION_OPTIONS = ["-o", "ServerAliveInterval=15", "-o", "RemoteCommand=none"];
 
-/** Of a failure's message, the end says most. */
+/** Only the end of a long message is kept, because it names the cause. */
 const MESSAGE_LENGTH_MAX = 2_000;
 
 export interface SshProcess {
   readonly child: ChildProcessByStdio<Writable, Readable, Readable>;
-  /** Resolves once it has ended, with its message if it has failed. */
+  /** Resolves once the process has ended, with its message if it has failed. */
   readonly failure: Promise<string | undefined>;
 }
 
@@ -27,8 +27,9 @@ export function startSsh(args: readonly string[], env: Environment): SshProcess 
 }
 
 /**
- * For a login that the command needs to clean up after Ctrl-C. A detached process could not prompt.
- * It ends with its input, also if this process is killed.
+ * Starts a login that survives Ctrl-C, because the command needs it to clean up. A detached process
+ * would survive too, but could not prompt. `ssh` ends with its input, also if this process is
+ * killed.
  */
 export function startSshIgnoringInterrupts(args: readonly string[], env: Environment): SshProcess {
   return start("/bin/sh", ["-c", 'trap "" INT; exec ssh "$@"', "sh", ...args], env);
@@ -36,7 +37,8 @@ export function startSshIgnoringInterrupts(args: readonly string[], env: Environ
 
 function start(program: string, args: readonly string[], env: Environment): SshProcess {
   const child = spawn(program, args, { stdio: ["pipe", "pipe", "pipe"], env: { ...env } });
-  child.stdin.on("error", () => undefined); // the end of the output follows, or the exit status
+  // After a failed write, the end of the output or the exit status reports the cause.
+  child.stdin.on("error", () => undefined);
   let message = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     message = (message + text).slice(-MESSAGE_LENGTH_MAX);
@@ -69,7 +71,11 @@ export function loginArguments({ host, port, user }: SshTarget): readonly string
   return [
     ...(user === undefined ? [] : ["-l", user]),
     ...(port === undefined ? [] : ["-p", String(port)]),
-    ...["-o", `ConnectTimeout=${CONNECT_TIMEOUT_S}`, "-T", "--", host],
+    "-o",
+    `ConnectTimeout=${CONNECT_TIMEOUT_S}`,
+    "-T",
+    "--",
+    host,
   ];
 }
 

@@ -3,12 +3,12 @@ import { connect } from "node:net";
 
 import type { Clock } from "../../shared/ports/clock.js";
 
-/** Several times what `skepd` needs to start on a busy host. */
+/** This is several times what `skepd` needs to start on a busy host. */
 const TIMEOUT_MS = 5000;
 const RETRY_MS = 50;
 const NOTICE_AFTER_MS = 1000;
 
-/** Other errors, such as a missing permission, do not pass by waiting. */
+/** The errors that waiting can end. Others, such as a missing permission, are reported at once. */
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT: "the socket does not exist yet",
   ECONNREFUSED: "it refuses connections",
@@ -16,7 +16,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 export interface SocketWait {
   readonly clock: Clock;
-  /** @throws its reason */
+  /** If the signal aborts, the wait throws its reason. */
   readonly signal: AbortSignal;
   /** Called once, after a second. */
   readonly onDelay: (reason: string) => void;

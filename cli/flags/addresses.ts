@@ -17,7 +17,7 @@ export function listenAddress(summary: string, options: FlagOptions = {}): Flag<
   return single("node-addr", summary, parseListenAddress, options);
 }
 
-/** `<ip|interface>[:port]`; missing parts get their defaults. @throws BadValueError */
+/** Parses `<ip|interface>[:port]`, and fills in missing parts. @throws BadValueError */
 function parseListenAddress(input: string): string {
   const address = input.replace(/^tcp:\/\//, "");
   const [, host, port] = /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(address) ?? [];
@@ -36,7 +36,7 @@ export function parseIp(input: string): string {
   return address;
 }
 
-/** `10.0.0.0/16,10.1.0.0/16` @throws BadValueError */
+/** Parses a list such as `10.0.0.0/16,10.1.0.0/16`. @throws BadValueError */
 export function parseSubnets(input: string): string[] {
   return csvFields(input).map((subnet) => {
     const [address, length] = cut(subnet.trim(), "/");
@@ -49,10 +49,12 @@ export function parseSubnets(input: string): string[] {
   });
 }
 
-/** `name:address` as a line of `/etc/hosts`, address first. @throws BadValueError */
+/**
+ * Turns `name:address` into a line of `/etc/hosts`, with the address first. @throws BadValueError
+ */
 export function parseExtraHost(input: string): string {
-  // Separated by a colon or, in newer Docker versions, an equals sign; IPv6 addresses contain
-  // colons themselves.
+  // The separator is a colon or, in newer Docker versions, an equals sign. Only the first counts,
+  // because IPv6 addresses contain colons.
   const [, name, address] = /^([^:=]+)[:=](.+)$/.exec(input.trim()) ?? [];
   if (name === undefined || address === undefined) {
     throw new BadValueError(`bad format for add-host: "${input}" (expected name:address)`);

@@ -17,7 +17,7 @@ export interface FileReference {
   readonly file: Required<FileTarget>;
 }
 
-/** `name`, or `source=name,target=/path,uid=0,gid=0,mode=0444` @throws BadValueError */
+/** Parses `name`, or `source=name,target=/path,uid=0,gid=0,mode=0444`. @throws BadValueError */
 export function parseFileReference(input: string): FileReference {
   const root = { UID: "0", GID: "0", Mode: READABLE_BY_ALL };
   const [only, ...others] = csvFields(input);
@@ -55,7 +55,7 @@ export function parseFileReference(input: string): FileReference {
   return { name, file: { ...file, Name: file.Name === "" ? name : file.Name } };
 }
 
-/** `name`, or `name=net,alias=web,driver-opt=key=value` @throws BadValueError */
+/** Parses `name`, or `name=net,alias=web,driver-opt=key=value`. @throws BadValueError */
 export function parseNetwork(input: string): NetworkAttachmentConfig {
   if (!LONG_FORM.test(input)) return { Target: input };
   const aliases: string[] = [];

@@ -40,7 +40,7 @@ export type CompletionSource =
       readonly kind: "computed";
       wordsAfter(args: readonly string[], readText: (path: string) => string): readonly string[];
     }
-  /** One for each argument. */
+  /** Each argument has its own source. */
   | { readonly kind: "positions"; readonly sources: readonly CompletionSource[] }
   | { readonly kind: "none" };
 

@@ -52,7 +52,9 @@ export function plainOptions(
   by: "flag" | "key",
 ): ContainerOptions {
   const plain = OPTION.settings.filter(({ hasOwnNotation }) => !hasOwnNotation);
-  return Object.fromEntries(plain.map((one) => [one.id, labelText(one, values[one[by] ?? ""])]));
+  return Object.fromEntries(
+    plain.map((setting) => [setting.id, labelText(setting, values[setting[by] ?? ""])]),
+  );
 }
 
 /** `gpus` may also be a number, which is reserved. An empty value, and 0 GPUs, remove an option. */
@@ -61,41 +63,51 @@ export function withOptions(task: TaskSpec, changes: ContainerOptions): TaskSpec
   const { ContainerSpec: container = {} } = task;
   const count = Number(gpus);
   const mounts = (tmpfs ?? []).flatMap((entry) => tmpfsMount(entry) ?? []);
-  const Labels = withOptionLabels(container.Labels, {
+  const labels = withOptionLabels(container.Labels, {
     ...changes,
-    gpus: count > 0 ? "reserved" : count === 0 ? "" : gpus,
+    gpus: gpusLabel(gpus),
     tmpfs: tmpfs?.filter((entry) => tmpfsMount(entry) === undefined),
   });
-  const ContainerSpec = {
+  const edited = {
     ...container,
-    ...((container.Labels !== undefined || Object.keys(Labels).length > 0) && { Labels }),
+    ...((container.Labels !== undefined || Object.keys(labels).length > 0) && { Labels: labels }),
     ...(mounts.length > 0 && { Mounts: [...(container.Mounts ?? []), ...mounts] }),
   };
   const wasReserved = containerOptions(container).gpus === "reserved";
   const isReservationChanged = count > 0 || (gpus !== undefined && wasReserved);
-  return { ...(isReservationChanged ? withGpus(task, count) : task), ContainerSpec };
+  return { ...(isReservationChanged ? withGpus(task, count) : task), ContainerSpec: edited };
+}
+
+/** A number of GPUs is stored as a reservation, so the label only says that there is one. */
+function gpusLabel(gpus: string | undefined): string | undefined {
+  const count = Number(gpus);
+  if (count > 0) return "reserved";
+  return count === 0 ? "" : gpus;
 }
 
 function withGpus(task: TaskSpec, count: number): TaskSpec {
   const { Reservations } = task.Resources ?? {};
-  const GenericResources = [
+  const resources = [
     ...(Reservations?.GenericResources ?? []).filter(
-      (one) => one.DiscreteResourceSpec?.Kind !== GPU,
+      (resource) => resource.DiscreteResourceSpec?.Kind !== GPU,
     ),
     ...(count > 0 ? [{ DiscreteResourceSpec: { Kind: GPU, Value: count } }] : []),
   ];
   return {
     ...task,
-    Resources: { ...task.Resources, Reservations: { ...Reservations, GenericResources } },
+    Resources: {
+      ...task.Resources,
+      Reservations: { ...Reservations, GenericResources: resources },
+    },
   };
 }
 
 /** These are a mount's defaults, or fields that every Docker client knows. */
 const MOUNT_OPTION = /^(|ro|rw|noexec|nosuid|nodev|size=\d+[kmg]?|mode=[0-7]{3,4})$/i;
 
-/** Swarm's own mount, if it means exactly the same. */
+/** Converts a tmpfs option to a mount of Docker's API, if that mount means exactly the same. */
 function tmpfsMount(entry: string): Mount | undefined {
-  const [Target, text] = targetAndOptions(entry);
+  const [target, text] = targetAndOptions(entry);
   const options = text.split(",");
   if (!options.every((option) => MOUNT_OPTION.test(option))) return undefined;
   const { size, mode } = Object.fromEntries(options.map((option) => option.split("="))) as Record<
@@ -104,7 +116,7 @@ function tmpfsMount(entry: string): Mount | undefined {
   >;
   return omitUndefined({
     Type: "tmpfs" as const,
-    Target,
+    Target: target,
     ReadOnly: options.includes("ro") ? true : undefined,
     TmpfsOptions: omitUndefined({
       SizeBytes: size === undefined ? undefined : parseBytes(size),

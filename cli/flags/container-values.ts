@@ -16,7 +16,7 @@ const ULIMITS = new Set(
 );
 const UNLIMITED = -1;
 
-/** `nofile=1024:2048`, or `nofile=1024` for both @throws BadValueError */
+/** Parses `nofile=1024:2048`, or `nofile=1024` for both limits. @throws BadValueError */
 export function parseUlimit(input: string): Required<Ulimit> {
   const [name, limits] = cut(input, "=");
   if (limits === undefined) throw new BadValueError(`invalid ulimit argument: ${input}`);
@@ -35,7 +35,7 @@ export function parseUlimit(input: string): Required<Ulimit> {
   return { Name: name, Soft: soft, Hard: hard };
 }
 
-/** `gpu=2` @throws BadValueError */
+/** Parses a value such as `gpu=2`. @throws BadValueError */
 export function parseGenericResource(input: string): GenericResource {
   const [kind, value] = cut(input, "=");
   if (value === undefined) {
@@ -50,7 +50,7 @@ export function parseGenericResource(input: string): GenericResource {
   return { DiscreteResourceSpec: { Kind: kind.trim(), Value: amount } };
 }
 
-/** `spread=node.labels.rack` @throws BadValueError */
+/** Parses a value such as `spread=node.labels.rack`. @throws BadValueError */
 export function parsePlacementPreference(input: string): PlacementPreference {
   const [strategy, descriptor] = cut(input, "=");
   if (descriptor === undefined || strategy === "") {

@@ -25,7 +25,7 @@ export function withFilter(filters: Filters, key: string, value: string): Filter
   return { ...filters, [key]: [...(filters[key] ?? []), value] };
 }
 
-/** Undefined without filters: the parameter is then omitted. */
+/** Returns undefined if there are no filters, so that the parameter is omitted. */
 export function filterQuery(filters: Filters): string | undefined {
   const entries = Object.entries(filters);
   if (entries.length === 0) return undefined;

@@ -23,7 +23,10 @@ export interface Flag<T> {
 
 export type FlagSet = Readonly<Record<string, Flag<unknown>>>;
 
-/** The given flags only: for an update, an absent flag leaves the setting unchanged. */
+/**
+ * Only the flags that were given have a value, so that an update can leave other settings
+ * unchanged.
+ */
 export type FlagValues<F extends FlagSet> = {
   readonly [Name in keyof F]?: F[Name] extends Flag<infer T> ? T : never;
 };

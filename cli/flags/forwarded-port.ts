@@ -3,7 +3,7 @@ import { BadValueError } from "../errors.js";
 import { cut } from "./parse-line.js";
 
 export interface ForwardedPort {
-  /** 0: any free one. */
+  /** With 0, the system chooses a free port. */
   readonly local: number;
   readonly remote: number;
   readonly protocol: "tcp" | "udp";
@@ -19,8 +19,9 @@ export function parseForwardedPort(text: string): ForwardedPort {
   const [first, second] = cut(ports, ":");
   const remote = parsePort(second ?? first, text);
   if (remote === 0) throw new BadValueError(`invalid port "${text}": must be at least 1`);
+  let local = remote;
   // `:80` leaves the choice to the system.
-  const local = second === undefined ? remote : first === "" ? 0 : parsePort(first, text);
+  if (second !== undefined) local = first === "" ? 0 : parsePort(first, text);
   return { local, remote, protocol };
 }
 

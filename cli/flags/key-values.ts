@@ -42,7 +42,7 @@ export function collectVariables(
 ): string[] {
   const fromFiles = files.flatMap((file) => [...file].map((entry) => entry.join("=")));
   const byName = new Map<string, string>();
-  for (const variable of [...fromFiles, ...input.map((one) => withCallerValue(one, env))]) {
+  for (const variable of [...fromFiles, ...input.map((given) => withCallerValue(given, env))]) {
     const [name] = cut(variable, "=");
     // Deleting first moves the variable to its last position.
     byName.delete(name);

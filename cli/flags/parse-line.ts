@@ -144,8 +144,8 @@ class LineReader {
   }
 
   #unknownLetter(letter: string, word: string): FlagError {
-    const isComposes = letter === "f" && "compose-file" in this.#grammar.flags;
-    const hint = isComposes ? "; did you mean -c for the Compose file?" : "";
+    const isFileFlagOfCompose = letter === "f" && "compose-file" in this.#grammar.flags;
+    const hint = isFileFlagOfCompose ? "; did you mean -c for the Compose file?" : "";
     return this.#error(`unknown shorthand flag: '${letter}' in ${word}${hint}`);
   }
 

@@ -21,10 +21,10 @@ interface TextFiles {
   readText(path: string): string;
 }
 
-const OF_SERVICES = withFlags(SETTINGS.filter(({ heading }) => heading.place === "service"));
+const SERVICE_SETTINGS = withFlags(SETTINGS.filter(({ heading }) => heading.place === "service"));
 
-/** The daemon checks their values. */
-export const SERVICE_SETTING_FLAGS = settingFlags(OF_SERVICES);
+/** The daemon checks the values of these flags. */
+export const SERVICE_SETTING_FLAGS = settingFlags(SERVICE_SETTINGS);
 
 /** @param isChecked whether the command line refuses an invalid value itself */
 export function settingFlags(
@@ -54,7 +54,7 @@ export function withServiceSettings(
   spec: ServiceSpec,
   flags: Values,
 ): ServiceSpec {
-  return withSettingFlags(context, withStoredLabels(spec), OF_SERVICES, flags);
+  return withSettingFlags(context, withStoredLabels(spec), SERVICE_SETTINGS, flags);
 }
 
 /**
@@ -124,10 +124,8 @@ function completionOf({ syntax }: Setting): CompletionSource | undefined {
 }
 
 function editedLines(name: string, text: string | undefined, flags: Values): string {
-  const [added = [], removed = []] = [flags[`${name}-add`], flags[`${name}-rm`]] as (
-    | string[]
-    | undefined
-  )[];
+  const added = (flags[`${name}-add`] ?? []) as string[];
+  const removed = (flags[`${name}-rm`] ?? []) as string[];
   const before = text?.split("\n") ?? [];
   const unknown = removed.find((line) => !before.includes(line));
   if (unknown !== undefined)
@@ -138,7 +136,7 @@ function editedLines(name: string, text: string | undefined, flags: Values): str
   return [...new Set([...kept, ...added])].filter(Boolean).join("\n");
 }
 
-/** Every viewer can read labels. */
+/** A private key is refused, because every viewer can read labels. */
 function readCertificates(context: TextFiles, file: string): string {
   const pem = context.readText(file);
   if (pem.includes("BEGIN CERTIFICATE") && !pem.includes("PRIVATE KEY")) return pem;

@@ -7,7 +7,7 @@ import { BadValueError } from "../errors.js";
 import { daysAsHours } from "./unix-time.js";
 
 const LAST_MS = Date.UTC(9999, 0);
-/** The search for words takes quadratic time. */
+/** A longer text is refused, because the search for words takes quadratic time. */
 const LENGTH_MAX = 200;
 /** A zone of the tz database, such as Europe/Berlin. */
 const NAMED_ZONE = /\s+([a-z]+(?:\/[a-z_-]+)+)$/i;
@@ -15,7 +15,7 @@ const NAMED_ZONE = /\s+([a-z]+(?:\/[a-z_-]+)+)$/i;
 const AMBIGUOUS_DATE = /(?<![\d/.:-])\d{1,2}[/.-]\d{1,2}(?![\d:])/;
 
 /**
- * A time without a zone is in that of this machine.
+ * A time without a zone is in the zone of this machine.
  * @param nowMs wall clock
  * @returns ms since 1970
  * @throws BadValueError
@@ -37,7 +37,8 @@ export function typedTimeMs(flag: string, value: string, nowMs: number): number 
   const zone = NAMED_ZONE.exec(text)?.[1];
   if (zone !== undefined && !isZone(zone)) refuse("has an unknown time zone");
   const words = text.replace(NAMED_ZONE, "");
-  // The offset of the zone may have been another at that time.
+  // The text is parsed twice, because the zone's offset at that time may differ from its offset
+  // now.
   const firstMs = parseWords(words, nowMs, offsetMinutes(nowMs, zone));
   const atMs = firstMs && parseWords(words, nowMs, offsetMinutes(firstMs, zone));
   return (
@@ -48,7 +49,7 @@ export function typedTimeMs(flag: string, value: string, nowMs: number): number 
   );
 }
 
-/** In this machine's zone and in UTC, so that a wrong zone is noticed. */
+/** Shows a time in this machine's zone and in UTC, so that a wrong zone is noticed. */
 export function describeTime(atMs: number): string {
   const utc = clockText(atMs);
   const minutes = offsetMinutes(atMs, undefined);
@@ -65,7 +66,7 @@ function clockText(atMs: number): string {
     .replace(/(?:\.000)?Z/, "");
 }
 
-/** Undefined unless all of the text is one time of day, or a distance from now. */
+/** Returns undefined unless the whole text is one time of day, or a distance from now. */
 function parseWords(text: string, nowMs: number, timezone: number): number | undefined {
   const [result] = casual.parse(text, { instant: new Date(nowMs), timezone });
   if (result?.text !== text || result.end) return undefined;
@@ -73,7 +74,8 @@ function parseWords(text: string, nowMs: number, timezone: number): number | und
   if (!start.isCertain("hour") && !/\bago$/.test(text)) return undefined;
   const atMs = start.date().getTime();
   if (atMs <= nowMs || start.isCertain("day")) return atMs;
-  // After midnight, 23:50 means yesterday. Shortly before a time, it is more likely a wrong zone.
+  // Just after midnight, 23:50 means yesterday. A time in the next 12 hours stays in the future,
+  // because it is more likely meant for another zone.
   if (start.isCertain("weekday")) return atMs - 7 * DAY_MS;
   return atMs - nowMs > DAY_MS / 2 ? atMs - DAY_MS : atMs;
 }

@@ -20,7 +20,7 @@ export const PACKED_DOCKERFILE = ".dockerfile.skep";
 export const IGNORE_FILE = ".dockerignore";
 const ENV_FILE = /^\.env\.|\.env$/;
 const EXAMPLE = /\b(?:example|sample|template|dist)\b/;
-/** They are large, and their files are not the user's. */
+/** These folders are not searched, because they are large and their files are not the user's. */
 const FOREIGN_FOLDERS = [".git", "node_modules", "vendor"];
 
 /** As for BuildKit, the rules beside the Dockerfile take precedence over those of the context. @throws ClusterError */
@@ -39,7 +39,7 @@ export function readBuildFiles({ context, dockerfile, inline }: BuildSettings): 
   };
 }
 
-/** The files of variables that these sources of `COPY` include without naming them. */
+/** Finds the env files that these sources of `COPY` include without naming them. */
 export function copiedEnvFiles(
   context: string,
   { rules }: BuildFiles,
@@ -51,18 +51,26 @@ export function copiedEnvFiles(
     entriesOf(resolve(context, folder)).flatMap((entry) => {
       const { name } = entry;
       const path = posix.join(folder, name);
-      if (!entry.isDirectory())
-        return entry.isFile() && ENV_FILE.test(name) && !EXAMPLE.test(name) ? path : [];
+      if (!entry.isDirectory()) {
+        const isEnvFile = entry.isFile() && ENV_FILE.test(name) && !EXAMPLE.test(name);
+        return isEnvFile ? [path] : [];
+      }
       const isLeftOut = rules.ignores(path) && !rules.hasExceptions;
       return isLeftOut || FOREIGN_FOLDERS.includes(name) ? [] : below(path);
     });
   return (patterns.length === 0 ? [] : below("")).filter(
     (path) =>
-      !rules.ignores(path) && !named.includes(path) && patterns.some((one) => one.test(path)),
+      !rules.ignores(path) &&
+      !named.includes(path) &&
+      patterns.some((pattern) => pattern.test(path)),
   );
 }
 
-/** What these sources of `COPY` include, without naming it, only because other rules replace those of the context. */
+/**
+ * Finds the files that the context's `.dockerignore` excludes, but that these sources of `COPY`
+ * include without naming them. That happens if the Dockerfile has an ignore file of its own, which
+ * replaces the context's.
+ */
 export function copiedDespiteIgnoreFile(
   context: string,
   { ignoreFile, rules }: BuildFiles,
@@ -80,7 +88,7 @@ export function copiedDespiteIgnoreFile(
       const path = posix.join(folder, entry.name);
       if (rules.ignores(path) && !(entry.isDirectory() && rules.hasExceptions)) return [];
       if (!entry.isDirectory())
-        return replaced.ignores(path) && patterns.some((one) => one.test(path)) ? path : [];
+        return replaced.ignores(path) && patterns.some((pattern) => pattern.test(path)) ? path : [];
       const found = below(path);
       return found.length > 1 && replaced.ignores(path) ? path : found;
     });
@@ -97,14 +105,18 @@ function rulesIfValid(path: string): IgnoreRules | undefined {
   }
 }
 
-/** For the classic builder. As with `docker build`, all files belong to root. @throws BadValueError */
+/**
+ * Packs the context for the classic builder. As with `docker build`, all files belong to root.
+ * @throws BadValueError
+ */
 export async function* packContext(
   context: string,
   { dockerfile, rules }: BuildFiles,
   { isPortable = false } = {},
 ): AsyncIterable<Buffer> {
   const { text } = readIfPresent(resolve(context, IGNORE_FILE));
-  // The engine takes both files out of the context if the second one names them, and applies no other rule.
+  // The engine removes the packed Dockerfile and `.dockerignore` from the context if
+  // `.dockerignore` names them. It applies no other rule.
   const hidden = [
     PACKED_DOCKERFILE,
     ...(text === "" || rules.ignores(IGNORE_FILE) ? [IGNORE_FILE] : []),
@@ -124,7 +136,10 @@ export async function* packContext(
   }
 }
 
-/** `isConverted`: Docker would misread the file, such as one in UTF-16, of which it applies no rule. */
+/**
+ * Reads a file, or an empty text if it is missing. `isConverted` is true if Docker would misread
+ * the file, as it does one in UTF-16.
+ */
 function readIfPresent(path: string): { text: string; isConverted: boolean } {
   try {
     const bytes = existsSync(path) ? readFileSync(path) : Buffer.alloc(0);
@@ -137,7 +152,7 @@ function readIfPresent(path: string): { text: string; isConverted: boolean } {
   }
 }
 
-/** What this user cannot read gets into no image. */
+/** A folder that this user cannot read counts as empty, because it cannot get into an image. */
 function entriesOf(folder: string): Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });

@@ -27,7 +27,7 @@ export async function findBuilder(context: CommandContext): Promise<Builder> {
 interface BuildOptions {
   readonly builder: Builder;
   readonly what: string;
-  /** Gets the log. */
+  /** Is called for each line of the log. */
   readonly onLine: (line: string) => void;
 }
 
@@ -75,10 +75,11 @@ async function runBuild(
   { builder, onLine, what }: BuildOptions,
 ): Promise<void> {
   const each = (flag: string, values: readonly (string | undefined)[]): string[] =>
-    values.flatMap((value) => (value === undefined ? [] : `--${flag}=${value}`));
+    values.filter((value) => value !== undefined).map((value) => `--${flag}=${value}`);
   const pairs = (map: Readonly<Record<string, string>>): string[] =>
     Object.entries(map).map((entry) => entry.join("="));
-  // Only the engine's own builder sees its images. It has the name of Docker's context.
+  // Only the engine's own builder sees the engine's images. That builder is named like Docker's
+  // context.
   const instance =
     builder === "buildx" && build.hasBases
       ? await askProgram(context, ["docker", "context", "inspect", "--format", "{{.Name}}"])

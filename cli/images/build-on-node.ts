@@ -9,7 +9,7 @@ import type { BuildRequest } from "./build-request.js";
 interface NodeBuildOptions {
   readonly node: string;
   readonly what: string;
-  /** Gets the log. */
+  /** Is called for each line of the log. */
   readonly onLine: (line: string) => void;
 }
 

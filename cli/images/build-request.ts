@@ -10,11 +10,11 @@ export interface BuildRequest extends BuildSettings {
 }
 
 export interface BuildFiles {
-  /** Its text. */
+  /** The text of the Dockerfile. */
   readonly dockerfile: string;
   /** The path of the rules that apply. The file need not exist. */
   readonly ignoreFile: string;
-  /** The text of that file. */
+  /** The text of the ignore file. */
   readonly patterns: string;
   readonly rules: IgnoreRules;
   /** Whether Docker gets the same texts if it reads the files itself. */
@@ -24,7 +24,7 @@ export interface BuildFiles {
 export interface BuildSettings {
   /** A folder, or the address of a Git repository or of an archive. */
   readonly context: string;
-  /** Relative to the context. */
+  /** The path of the Dockerfile, relative to the context. */
   readonly dockerfile: string;
   /** The text of the Dockerfile, which takes the place of the file. */
   readonly inline: string | undefined;

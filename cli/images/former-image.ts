@@ -15,9 +15,10 @@ interface Document extends ImageManifest {
 }
 
 /**
- * Writes the cluster's manifest under its name again if it is that of the engine's image. As after any
- * push, the managers then check that they have all of it, and note who has pushed it.
- * @returns its digest; undefined if the image has to be pushed
+ * If the cluster already has the local image under this name, writes its manifest again. As after
+ * any
+ * push, the managers then check that they have all of its content, and record who has pushed it.
+ * @returns the image's digest, or undefined if the image has to be pushed
  */
 export async function confirmImage(
   client: Client,
@@ -33,9 +34,9 @@ export async function confirmImage(
 }
 
 /**
- * The manager keeps the returned layers for this push.
+ * Finds the wanted layers in the cluster's images. The manager keeps them for this push.
  * @param diffIds the digests of the wanted layers without compression, by which the result is keyed
- * @param names of the images that may have them
+ * @param names the images that may have these layers
  */
 export async function storedLayers(
   client: Client,
@@ -48,7 +49,8 @@ export async function storedLayers(
     for (const { config, layers = [] } of await documentsOf(client, name)) {
       const ids = config === undefined ? [] : await diffIdsOf(client, repository, config);
       const checks = layers.map(async (layer, at) => {
-        const [id = "", blob] = [ids[at], { name: repository, digest: layer.digest }];
+        const id = ids[at] ?? "";
+        const blob = { name: repository, digest: layer.digest };
         if (!diffIds.includes(id) || found.has(id)) return;
         if (await unless("missing", client.head("GET /v2/*name/blobs/*digest", blob)))
           found.set(id, layer);

@@ -5,7 +5,7 @@ import { fromJson } from "../../shared/docker-api/json-text.js";
 import { digestOf } from "../../shared/images/digest.js";
 import type { Client } from "../daemon/client.js";
 
-/** @param name `repository:tag` @returns its digest */
+/** @param name the image's `repository:tag` @returns the digest of the manifest */
 export function putManifest(
   client: Client,
   name: string,
@@ -15,7 +15,7 @@ export function putManifest(
   return putDocument(client, name, { mediaType: manifest.mediaType, text });
 }
 
-/** The same for a manifest or an index as its text. */
+/** Writes a manifest or an index that is given as text, and returns its digest. */
 export async function putDocument(
   client: Client,
   name: string,
@@ -40,7 +40,7 @@ export function splitName(name: string): { readonly repository: string; readonly
 
 /**
  * Joins the images of several platforms under one name.
- * @param digests by platform, such as `linux/arm/v7`
+ * @param digests the digest of each platform's image, by platforms such as `linux/arm/v7`
  * @returns the digest of the index
  */
 export async function putIndex(

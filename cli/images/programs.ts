@@ -6,10 +6,12 @@ import { Readable } from "node:stream";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";
 
+const STDERR_FD = 2;
+
 export type Caller = Pick<CommandContext, "env" | "interrupted">;
 type Words = readonly [program: string, ...args: string[]];
 
-/** @returns its output; undefined if it is missing or fails */
+/** @returns the program's output, or undefined if the program is missing or fails */
 export function askProgram(
   { env, interrupted: signal }: Caller,
   [program, ...args]: Words,
@@ -27,9 +29,12 @@ interface RunOptions {
   /** Names the work in an error. */
   readonly what: string;
   readonly input?: string | AsyncIterable<Buffer> | undefined;
-  /** Gets its standard output. What it throws ends the program. */
+  /** Receives the program's standard output. If it throws, the program is ended. */
   readonly onOutput?: (chunk: Buffer) => void;
-  /** Gets its messages. Without it, the program writes to the user's standard error, and can draw its own progress. */
+  /**
+   * Receives the program's messages. Without it, the program writes to the user's standard error,
+   * and can draw its own progress.
+   */
   readonly onLine?: (line: string) => void;
 }
 
@@ -39,7 +44,7 @@ export function runProgram(
   [program, ...args]: Words,
   { input, onLine, onOutput, what }: RunOptions,
 ): Promise<void> {
-  const messages = onLine ? "pipe" : 2;
+  const messages = onLine ? "pipe" : STDERR_FD;
   const stdio: StdioOptions = ["pipe", onOutput ? "pipe" : messages, messages];
   return new Promise((resolve, reject) => {
     const fail = (reason: string): void =>
@@ -66,7 +71,7 @@ export function runProgram(
       });
     for (const output of onOutput ? [child.stderr] : [child.stdout, child.stderr])
       if (onLine && output) createInterface(output).on("line", onLine);
-    child.stdin?.on("error", () => source.destroy()); // the exit status says more
+    child.stdin?.on("error", () => source.destroy()); // The exit status reports the cause.
     if (child.stdin !== null) source.pipe(child.stdin);
     child.on("error", ({ message }) => fail(message));
     child.on("close", (status, ended) =>
@@ -76,7 +81,9 @@ export function runProgram(
 }
 
 export interface LocalImage {
-  /** The digest of its configuration, or with the containerd image store that of its manifest. */
+  /**
+   * The digest of the image's configuration, or of its manifest with the containerd image store.
+   */
   readonly id: string;
   /** Absent for an image of the containerd image store that BuildKit has not built. */
   readonly configDigest: string | undefined;

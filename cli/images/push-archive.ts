@@ -20,7 +20,10 @@ import { inspectImage } from "./programs.js";
 import { required, saveImage } from "./saved-image.js";
 
 const OCI = "application/vnd.oci.image";
-/** By their first two bytes. The containerd image store keeps layers as it has got them. */
+/**
+ * The compressions of layers, by their first two bytes. The containerd image store keeps layers
+ * compressed as it has received them.
+ */
 const COMPRESSIONS: Readonly<Record<string, string>> = { "1f8b": "gzip", "28b5": "zstd" };
 
 export interface ArchivePush {
@@ -30,7 +33,7 @@ export interface ArchivePush {
   readonly relatives?: readonly string[];
 }
 
-/** Yields what an engine would. @throws ClusterError */
+/** Yields the progress that an engine would report. @throws ClusterError */
 export async function* pushArchive(
   context: CommandContext,
   { image, name, relatives = [] }: ArchivePush,
@@ -42,10 +45,10 @@ export async function* pushArchive(
     const { diffIds = [], id = image } = (await inspectImage(context, image)) ?? {};
     const stored = await storedLayers(client, diffIds, [name, ...relatives]);
     const reused = diffIds.map((diffId) => asOci(stored.get(diffId)));
-    const unneeded = new Set(
-      reused.flatMap((layer, at) => (layer ? [layer.digest, diffIds[at] ?? ""] : [])),
-    );
-    // By its id, because a build may give the name to another image meanwhile.
+    const unneeded = new Set<string>();
+    for (const [at, layer] of reused.entries())
+      if (layer) unneeded.add(layer.digest).add(diffIds[at] ?? "");
+    // The image is saved by its id, because a build may give its name to another image meanwhile.
     const { config: path, layers: files } = await saveImage(context, {
       image: id,
       folder,
@@ -70,9 +73,14 @@ export async function* pushArchive(
   }
 }
 
-/** An engine pushes layers with Docker's media types. @returns undefined for a compression that we never use */
+/**
+ * Converts Docker's media type, with which an engine pushes layers, to that of OCI.
+ * @returns undefined for a compression that is not in `COMPRESSIONS`
+ */
 function asOci(layer: ImageDescriptor | undefined): ImageDescriptor | undefined {
-  const compression = Object.values(COMPRESSIONS).find((one) => layer?.mediaType.endsWith(one));
+  const compression = Object.values(COMPRESSIONS).find((suffix) =>
+    layer?.mediaType.endsWith(suffix),
+  );
   return layer && compression ? layerDescriptor(layer, compression) : undefined;
 }
 

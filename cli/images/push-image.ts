@@ -12,11 +12,11 @@ import { type ArchivePush, pushArchive } from "./push-archive.js";
 import { followPush } from "./push-progress.js";
 
 export interface PushRequest extends ArchivePush {
-  /** As its engine knows it. */
+  /** The name of the image in the engine that has it. */
   readonly image: string;
-  /** `repository:tag` in the cluster. */
+  /** The image's `repository:tag` in the cluster. */
   readonly name: string;
-  /** The node that has it; undefined for the user's own Docker. */
+  /** The node that has the image, or undefined for the user's own Docker. */
   readonly node: string | undefined;
   readonly display: ProgressDisplay;
 }
@@ -29,7 +29,7 @@ export async function requireImageStore(client: Client): Promise<void> {
   });
 }
 
-/** @returns its digest @throws ClusterError */
+/** @returns the digest of the pushed image @throws ClusterError */
 export async function pushImage(context: CommandContext, push: PushRequest): Promise<string> {
   const { image, node } = push;
   const parsed = parseImageReference(image.replace(/^(sha256:)?[\da-f]{64}$/, "id"));
@@ -54,7 +54,10 @@ async function pushFrom(node: string, context: CommandContext, push: PushRequest
   return await followPush(lines, display);
 }
 
-/** An engine on this machine pushes by itself. One in a virtual machine or elsewhere gives an archive. */
+/**
+ * An engine on this machine pushes the image itself. From an engine in a virtual machine or on
+ * another host, Skep reads an archive and pushes that.
+ */
 async function pushOwn(context: CommandContext, push: PushRequest): Promise<string> {
   const { client, clock, interrupted: signal } = context;
   const ask = ["docker", "context", "inspect", "--format", "{{.Endpoints.docker.Host}}"] as const;

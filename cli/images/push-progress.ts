@@ -6,10 +6,13 @@ import type { ProgressRow } from "../../shared/rollout/core/rows.js";
 import { humanSize } from "../output/human.js";
 import type { ProgressDisplay } from "../output/progress/display.js";
 
-/** Without a terminal these would be lines that say nothing. */
-const PRELUDES = ["Preparing", "Waiting", "Unavailable"];
+/** These statuses are skipped, because without a terminal each would be a useless line. */
+const SKIPPED_STATUSES = ["Preparing", "Waiting", "Unavailable"];
 /** More rows than a terminal has cannot be redrawn. */
 const ROWS_MAX = 15;
+
+/** The text is padded to this width, so that the bar does not move. */
+const TEXT_WIDTH = 28;
 
 /** @returns the digest of the pushed manifest @throws EngineResponseError */
 export async function followPush(
@@ -22,11 +25,10 @@ export async function followPush(
     throwFailure(line);
     const { id, progressDetail: { current = 0, total = 0 } = {}, status = "" } = line;
     digest = /: digest: (sha256:\w+)/.exec(status)?.[1] ?? digest;
-    if (id === undefined || PRELUDES.includes(status)) continue;
+    if (id === undefined || SKIPPED_STATUSES.includes(status)) continue;
     const done = { steps: Math.min(current, total), of: total };
     const text = total > 0 ? `${status} ${humanSize(done.steps)} of ${humanSize(total)}` : status;
-    // The text has one width, so that the bar stands still.
-    rows.set(id, { id, text: text.padEnd(28), plainText: status, done });
+    rows.set(id, { id, text: text.padEnd(TEXT_WIDTH), plainText: status, done });
     display.show([...rows.values()].slice(-ROWS_MAX));
   }
   display.leave();

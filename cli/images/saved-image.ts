@@ -6,12 +6,14 @@ import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { TarReader } from "../../shared/tar/tar-reader.js";
 import { type Caller, runProgram } from "./programs.js";
 
-const [HARD_LINK, SYMBOLIC_LINK] = ["1", "2"];
+/** The types of entries in a tar header. */
+const HARD_LINK = "1";
+const SYMBOLIC_LINK = "2";
 
 export interface SavedImage {
   /** The path of its configuration. */
   readonly config: string;
-  /** Their paths; undefined for one that was left out. */
+  /** The paths of the layers, with undefined for each layer that was left out. */
   readonly layers: readonly (string | undefined)[];
 }
 

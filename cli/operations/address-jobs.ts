@@ -13,7 +13,10 @@ import { PartialFailureError } from "../errors.js";
 import { Poller } from "../output/progress/poller.js";
 import { listRoutes, type RouteWait } from "./routes.js";
 
-/** Returns after Ctrl-C. @throws PartialFailureError if one of these jobs fails or does not finish */
+/**
+ * Returns without an error after Ctrl-C.
+ * @throws PartialFailureError if one of these jobs fails or does not finish
+ */
 export async function waitForAddressJobs(context: CommandContext, wait: RouteWait): Promise<void> {
   if (!wait.specs.some(isAddressJob)) return;
   const list = await settledJobs(context, wait).catch((error: unknown) => {

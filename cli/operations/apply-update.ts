@@ -23,7 +23,7 @@ export interface ServiceUpdate {
   readonly rollback?: "previous";
   readonly ignoreMinAvailable?: boolean | undefined;
   readonly allowOutdatedVolumes?: boolean | undefined;
-  /** Undefined keeps the credentials of the current spec. */
+  /** If this is undefined, the service keeps the credentials of its current spec. */
   readonly registryAuth?: string | undefined;
 }
 

@@ -91,7 +91,10 @@ export async function connectStreams(
   }
 }
 
-/** A command that ends with unread input breaks the connection, so that alone is no failure. */
+/**
+ * A command that ends with unread input breaks the connection, so a broken connection is a failure
+ * only if output was lost.
+ */
 async function* chunksOf(connection: Duplex, interrupted: AbortSignal): AsyncIterable<Buffer> {
   try {
     yield* connection as AsyncIterable<Buffer>;
@@ -114,7 +117,9 @@ function failIncomplete(): never {
   throw lost("its output is incomplete");
 }
 
-/** The engine refuses it until the command has started, and after its end. */
+/**
+ * Retries, because the engine refuses a resize before the command has started and after its end.
+ */
 async function resizeTerminal(
   { clock, input }: CommandContext,
   resize: Resize,
@@ -133,9 +138,9 @@ async function resizeTerminal(
 }
 
 /**
- * Call it at the end of the output.
+ * Waits for the end of a command whose output has ended.
  * @returns the exit status
- * @throws CommandLostError the command still runs, or its state is unknown
+ * @throws CommandLostError if the command still runs, or if its state is unknown
  */
 export async function untilEnded(
   { clock, interrupted }: CommandContext,

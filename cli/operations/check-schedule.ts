@@ -1,4 +1,7 @@
-/** A leader of an earlier release would take a schedule for plain labels, and run the job at once. */
+/**
+ * Keeps a schedule from reaching a leader of an earlier release, which would take the schedule for
+ * plain labels and run the job at once.
+ */
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import {
   ADDRESS_JOB_FORMAT,
@@ -9,7 +12,10 @@ import {
 import type { Client } from "../daemon/client.js";
 import { PartialFailureError } from "../errors.js";
 
-/** A leader that knows schedules makes the other checks itself. @throws PartialFailureError */
+/**
+ * Only the leader is checked. A leader that knows schedules checks the other managers itself.
+ * @throws PartialFailureError
+ */
 export async function checkLeaderKnowsSchedules(client: Client, spec: ServiceSpec): Promise<void> {
   if (spec.Labels?.[SCHEDULE_LABELS.cron] === undefined) return;
   const nodes = await client.request("GET /nodes");

@@ -8,16 +8,19 @@ import { PartialFailureError } from "../errors.js";
 import { Poller } from "../output/progress/poller.js";
 import { floatingProblems, listRoutes } from "./routes.js";
 
-/** Enough to pull the image. */
+/** This is enough time for the hosts to pull the image. */
 const WAIT_MS = 2 * MINUTE_MS;
-/** A host that gets no advertisements takes the address too, and reports that, within this time. */
+/**
+ * The state must last this long. Within this time, a host that receives no advertisements also
+ * takes the address and reports it.
+ */
 const STEADY_MS = 6 * SECOND_MS;
 
 interface Observation {
   readonly addresses: readonly FloatingAddressStatus[];
   /** A line for each removed address that a host still has. */
   readonly left: readonly string[];
-  /** The same for hosts that cannot be asked. */
+  /** A line for each removed address that a host may still have, but that host is down. */
   readonly unconfirmed: readonly string[];
 }
 
@@ -30,10 +33,8 @@ export async function waitForFloatingAddresses(
   const failed = addresses.filter(isUnavailable);
   if (failed.length > 0 || left.length > 0)
     throw new PartialFailureError([...floatingProblems(failed), ...left]);
-  for (const {
-    Address,
-    Holders: [holder],
-  } of addresses) {
+  for (const { Address, Holders } of addresses) {
+    const [holder] = Holders;
     const where = holder ? `is on ${printable(holder.Hostname)}` : "waits for the first route";
     printLine(context.stdout, `The floating address ${Address} ${where}.`);
   }
@@ -57,7 +58,8 @@ async function settled(context: CommandContext, removed: readonly string[]): Pro
     const states = now.addresses.map(({ State }) => State);
     if (states.join() !== last.states) last = { states: states.join(), sinceMs: clock.nowMs() };
     const isSteady = !states.includes("pending") && clock.nowMs() - last.sinceMs >= STEADY_MS;
-    if (now.left.length === 0 && (isSteady || states.every((one) => one === "unused"))) return now;
+    if (now.left.length === 0 && (isSteady || states.every((state) => state === "unused")))
+      return now;
     if (clock.nowMs() >= deadlineMs) return now;
     poller.adjustInterval("same");
   }
@@ -69,7 +71,8 @@ async function observe(
 ): Promise<Observation> {
   const { FloatingAddresses: addresses = [] } = await listRoutes(client);
   const nodes = removed.length === 0 ? [] : await client.request("GET /nodes");
-  const [left, unconfirmed]: [string[], string[]] = [[], []];
+  const left: string[] = [];
+  const unconfirmed: string[] = [];
   for (const { Description, Status } of nodes)
     for (const address of removed) {
       const assigned = rangeOfAddress(canonicalAddress(address));

@@ -25,7 +25,7 @@ export interface FollowOptions {
   readonly showsLine?: (line: LogLine) => boolean;
   /** By default, routine rows are shown only in a terminal. */
   readonly showsRow?: (row: OperationRow) => boolean;
-  /** A terminal keeps a row whose text changes, and draws the new text below it. */
+  /** If true, a terminal keeps a row whose text changes, and draws the new text below it. */
   readonly keepsRows?: boolean;
   /** Stops following an operation that is still running. */
   readonly until?: (operation: Operation) => boolean;
@@ -61,7 +61,7 @@ export async function followOperation(
   }
 }
 
-/** With a version, the manager waits a moment for the next one. */
+/** If `after` is a version of the operation, the manager waits a moment for a newer version. */
 export function readOperation(
   client: Client,
   id: string,
@@ -70,7 +70,7 @@ export function readOperation(
   return client.request("GET /skep/v1/operations/:id", { id, query: { after } });
 }
 
-/** Prints the result. @throws PartialFailureError the operation has failed or was cancelled */
+/** Prints the result. @throws PartialFailureError if the operation has failed or was cancelled */
 export function reportResult({ stdout }: CommandContext, operation: Operation): void {
   if (operation.State !== "succeeded") throw new PartialFailureError([resultOf(operation)]);
   printLine(stdout, resultOf(operation));
@@ -106,7 +106,7 @@ class Follower {
     }
   }
 
-  /** @throws UnavailableError the operation has not ended in time */
+  /** @throws UnavailableError if the operation has not ended in time */
   async cancel(): Promise<Operation> {
     const limit = new AbortController();
     const timer = this.#context.clock.after(CANCELLATION_WAIT_MS, () =>

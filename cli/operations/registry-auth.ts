@@ -29,7 +29,8 @@ interface StoredAuth {
 }
 
 /**
- * An encoded empty object without credentials: the daemon then accesses the registry anonymously.
+ * Without credentials, the result is an encoded empty object, and the daemon accesses the registry
+ * anonymously.
  */
 export function registryAuthFor(image: string, context: CommandContext): string {
   const registry = registryOf(image);

@@ -12,6 +12,7 @@ import { DaemonResponseError } from "../errors.js";
 /** Limits how long an unreachable registry delays the creation of a service. */
 const LOOKUP_TIMEOUT_MS = 15_000;
 const HTTP_NOT_IMPLEMENTED = 501;
+const HTTP_GATEWAY_TIMEOUT = 504;
 
 /** `nginx` → `nginx:latest`; an image with a tag or digest is unchanged. */
 export function withDefaultTag(image: string): string {
@@ -20,10 +21,10 @@ export function withDefaultTag(image: string): string {
 }
 
 /**
- * Pins the image. If the registry lookup fails, the same image keeps its digest: otherwise an outage
- * of the registry would replace the tasks by ones that cannot pull it.
+ * Pins the image to its digest. If the lookup fails, an unchanged image keeps its former digest.
+ * Otherwise an outage of the registry would replace the tasks by tasks that cannot pull the image.
  * @param before the template that `task` replaces
- * @param elsewhere finds another image for one that has no digest, and may say why
+ * @param elsewhere finds a replacement for an image that gets no digest, and may print why
  */
 export async function pinImage(
   context: CommandContext,
@@ -71,7 +72,7 @@ function pinned(task: TaskSpec, image: string, platforms: Platform[]): TaskSpec 
   };
 }
 
-/** `no-engine`: the host has no container engine, so the image name is not used. */
+/** @returns `no-engine` if the host has no container engine, and undefined if the lookup fails */
 async function lookUp(
   { client, clock }: CommandContext,
   image: string,
@@ -79,7 +80,9 @@ async function lookUp(
 ): Promise<DistributionInspect | "no-engine" | undefined> {
   const timeout = new AbortController();
   const timer = clock.after(LOOKUP_TIMEOUT_MS, () => {
-    timeout.abort(new DaemonResponseError(504, "the registry did not answer in time"));
+    timeout.abort(
+      new DaemonResponseError(HTTP_GATEWAY_TIMEOUT, "the registry did not answer in time"),
+    );
   });
   try {
     return await client.request("GET /distribution/*name/json", {

@@ -33,7 +33,7 @@ export async function resolveNetworks(
   return attached.toSorted((a, b) => (a.Target < b.Target ? -1 : 1));
 }
 
-/** @throws UsageError if one does not exist, or two have the same target file */
+/** @throws UsageError if a secret does not exist, or if two have the same target file */
 export async function resolveSecrets(
   findIds: FindIds,
   references: readonly FileReference[],
@@ -50,7 +50,7 @@ export async function resolveSecrets(
   }));
 }
 
-/** @throws UsageError if one does not exist, or two have the same target file */
+/** @throws UsageError if a config does not exist, or if two have the same target file */
 export async function resolveConfigs(
   findIds: FindIds,
   references: readonly FileReference[],

@@ -40,11 +40,14 @@ export function routerImage(spec: SwarmSpec, { DefaultImage }: RouteList): strin
 
 export function floatingProblems(addresses: readonly FloatingAddressStatus[] = []): string[] {
   return addresses.flatMap(({ Address, Problems }) =>
-    Problems.map((one) => printable(`floating address ${Address}: ${one}`)),
+    Problems.map((problem) => printable(`floating address ${Address}: ${problem}`)),
   );
 }
 
-/** The plan of a deployment cannot have these warnings, because it is made without the data of secrets. */
+/**
+ * Warns of faulty certificate chains. The plan of a deployment cannot do that, because it is made
+ * without the data of secrets.
+ */
 export async function warnOfChains(
   { client, stderr }: CommandContext,
   specs: readonly ServiceSpec[],
@@ -57,7 +60,7 @@ export async function warnOfChains(
     printLine(stderr, `WARNING: ${printable(warning)}`);
 }
 
-/** Only the routes of these specs are awaited; without any, no request is made. */
+/** Only the routes of these specs are awaited. If they have no routes, no request is made. */
 export interface RouteWait {
   readonly specs: readonly (ServiceSpec | undefined)[];
   /** The ids or names of their services. */
@@ -98,7 +101,7 @@ export function reportRoutes(
   const warnings = [...routerProblems(list), ...floatingProblems(failing)];
   for (const { Certificate, Problems, State, URL } of list.Routes) {
     // The command has printed this warning before its wait.
-    const problems = Problems.filter((one) => one !== Certificate.ChainWarning);
+    const problems = Problems.filter((problem) => problem !== Certificate.ChainWarning);
     const subject = State === "ready" ? URL : `${URL} is ${State}`;
     if (State !== "ready" || problems.length > 0)
       warnings.push(printable(`${subject}: ${problems.join("; ") || "see `skep route ls`"}`));

@@ -24,7 +24,7 @@ export async function eventFormatter(format: string | undefined): Promise<EventF
   render({});
   return (json) => {
     const event = fromJson(json);
-    // The number has more digits than JavaScript's.
+    // `timeNano` has more digits than a JavaScript number holds, so they are taken from the text.
     return render(event).replaceAll(String(event.timeNano), String(exactTime(json)));
   };
 }
@@ -41,7 +41,7 @@ function textLine(json: JsonText<ShownEvent>): string {
   return `${localTime(exactTime(json))} ${type} ${action} ${actor?.ID ?? ""}${suffix}`;
 }
 
-/** Ns since 1970. */
+/** Returns the event's time in nanoseconds since 1970. */
 function exactTime(json: string): bigint {
   return BigInt(/"timeNano":(?<ns>\d+)/.exec(json)?.groups?.["ns"] ?? 0);
 }

@@ -29,7 +29,7 @@ export function serviceExplanationPage(
   const { Running: running } = explained;
   return page([
     `${name}: ${running} running, desired: ${wanted} (${origin})`,
-    ...explained.Circumstances.map((one) => `  ${one}`),
+    ...explained.Circumstances.map((circumstance) => `  ${circumstance}`),
     "",
     ...(explained.Schedule ? scheduleLines(explained.Schedule) : []),
     ...(explained.Autoscaling ? autoscalingLines(explained.Autoscaling) : []),

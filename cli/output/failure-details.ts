@@ -7,8 +7,8 @@ import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
 
 /**
- * Indented, to follow a line about the service. Empty if nothing is known: a failed request must not
- * hide the failure that it is about.
+ * Returns indented lines, which follow a line about the service. A failed request gives no lines,
+ * because its error must not hide the failure of the service.
  */
 export async function failureDetails(client: Client, serviceId: string): Promise<string[]> {
   const explained = await unless(

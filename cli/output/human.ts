@@ -68,7 +68,8 @@ export function compareNaturally(a: string, b: string): number {
 function compareParts(a: string, b: string): number {
   const byNumber = /^\d/.test(a) && /^\d/.test(b) ? Number(a) - Number(b) : 0;
   if (byNumber !== 0) return byNumber;
-  return a < b ? -1 : a > b ? 1 : 0;
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
 }
 
 /**

@@ -166,7 +166,7 @@ async function observeServices(
     client.request("GET /tasks", { query: { filters: tasksQuery } }),
     client.request("GET /nodes"),
   ]);
-  // Only the inspection of a service says whether its update waits for `min_available`.
+  // Only the inspection of a service says whether its update waits for `x-min-available`.
   const services = await Promise.all(
     listed.map(async (service) =>
       minAvailable(service.Spec) === 0

@@ -1,6 +1,7 @@
 /**
- * Within a project, `web` stands for `shop_web` in every command. The sources of completion say which
- * arguments and flags name an object. An object that has the name outside the project takes precedence.
+ * Within a project, `web` stands for `shop_web` in every command. A command's completion sources
+ * say which of its arguments and flags name an object. If an object outside the project has the
+ * short name as its full name, that object takes precedence.
  */
 import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
@@ -43,7 +44,10 @@ interface NamingCommand<F extends FlagSet> {
   readonly destroys?: true;
 }
 
-/** Prints each full name that it puts in, so that no command changes an object without naming it. */
+/**
+ * Replaces the short names in a command line by full names. Each replacement is printed, so that no
+ * command changes an object without naming it.
+ */
 export async function withFullNames<F extends FlagSet>(
   context: CommandContext,
   command: NamingCommand<F>,
@@ -65,13 +69,10 @@ export async function withFullNames<F extends FlagSet>(
     return full + word.slice(given.length);
   };
   const args: string[] = [];
-  for (const [index, word] of line.args.entries())
-    args.push(
-      await resolve(
-        completion?.kind === "positions" ? completion.sources[index] : completion,
-        word,
-      ),
-    );
+  for (const [index, word] of line.args.entries()) {
+    const source = completion?.kind === "positions" ? completion.sources[index] : completion;
+    args.push(await resolve(source, word));
+  }
   const flags: Record<string, unknown> = { ...line.flags };
   for (const [name, value] of Object.entries(flags)) {
     const source = command.flags[name]?.completion;
@@ -160,7 +161,10 @@ interface FoundObject {
   readonly Spec?: { readonly Name?: string };
 }
 
-/** An id that happens to begin with the name does not count. */
+/**
+ * Returns whether the response is an object of that name. A match by the prefix of an id does not
+ * count.
+ */
 async function isFound(name: string, answer: Promise<FoundObject>): Promise<boolean> {
   try {
     const found = await unless("missing", answer);

@@ -13,7 +13,7 @@ export function ofStack(stack: string): { readonly query: Query } {
   return { query: { filters: stackQuery(stack) } };
 }
 
-/** The same for the temporary services of the stack's one-off tasks. */
+/** The options of a request that lists the temporary services of the stack's one-off tasks. */
 export function oneOffsOf(stack: string): { readonly query: Query } {
   return { query: { filters: filterQuery({ label: [`${ONE_OFF_STACK_LABEL}=${stack}`] }) } };
 }

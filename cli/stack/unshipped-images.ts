@@ -1,4 +1,4 @@
-/** An image that no registry gives: the cluster may keep it, or only some hosts may have it. */
+/** Finds an image that no registry has: in the cluster's store, or only on some hosts. */
 import { STORE_HOST, storeNameOf } from "../../shared/model/stored-image.js";
 import type { Client } from "../daemon/client.js";
 import { unless } from "../optional-answer.js";
@@ -9,19 +9,19 @@ export function nameOfCopy(image: string): string {
   return `${STORE_HOST}/${storeNameOf(image)}`;
 }
 
-/** Finds what `skep image push` has stored for it. */
+/** Finds the copy of an image that `skep image push` has stored in the cluster. */
 export async function storedCopyOf(
   client: Client,
   image: string,
 ): Promise<{ name: string; digest: string; isOfAdmin: boolean } | undefined> {
   const name = nameOfCopy(image);
-  // A manager of an earlier release has neither this route nor the next.
+  // A manager of an earlier release lacks this route, and also the route of `unshippedWarning`.
   const images = await unless("missing", client.request("GET /skep/v1/images"));
   const found = images?.find(({ Names }) => Names.includes(name));
   return found && { name, digest: found.ID, isOfAdmin: found.AdminNames.includes(name) };
 }
 
-/** @returns undefined if all hosts have it, or none */
+/** Warns of an image that only some hosts have. @returns undefined if all hosts have it, or none */
 export async function unshippedWarning(client: Client, image: string): Promise<string | undefined> {
   const asked = client.request("GET /skep/v1/image-hosts", { query: { image } });
   const { Having: having = [], Lacking: lacking = [] } = (await unless("missing", asked)) ?? {};

@@ -47,10 +47,8 @@ export async function wantedRelease(
     registryAuth: flags["with-registry-auth"] === true ? "sent" : "omitted",
   });
   const services: WantedService[] = [];
-  for (const { dependencies, isLongRunning, name, spec: read } of await resolveServices(
-    NAMES_AS_IDS,
-    stack.services,
-  )) {
+  const requests = await resolveServices(NAMES_AS_IDS, stack.services);
+  for (const { dependencies, isLongRunning, name, spec: read } of requests) {
     const spec = withBuiltImage(withUpdateDefaults(project, name, read), images);
     const auth = resolver.registryAuth(spec);
     services.push({
@@ -117,9 +115,13 @@ export async function missingNetworks(
   return created.filter((network) => !existing.some(({ Name: name }) => name === network.Name));
 }
 
-export function withoutData({ Data: data = "", ...Spec }: SecretSpec): PlannedFile {
+export function withoutData({ Data: data = "", ...spec }: SecretSpec): PlannedFile {
   const bytes = Buffer.from(data, "base64");
-  return { Spec, Sha256: createHash("sha256").update(bytes).digest("hex"), Bytes: bytes.length };
+  return {
+    Spec: spec,
+    Sha256: createHash("sha256").update(bytes).digest("hex"),
+    Bytes: bytes.length,
+  };
 }
 
 function releasedDependency(

@@ -23,15 +23,21 @@ export interface Certificate {
 }
 
 export function certificateProblems(all: readonly Certificate[], nowMs: number): string[] {
-  return all.flatMap(({ fromMs, kind, name, untilMs }) => {
-    const share = (untilMs - fromMs) * NODE_SHARE_LEFT_MIN;
-    if (untilMs - nowMs >= (kind === "node" ? share : NOTICE_MS[kind])) return [];
-    const end = `${untilMs < nowMs ? "has expired" : "expires"} on ${new Date(untilMs).toISOString().slice(0, 10)}`;
-    return `the certificate of ${name} ${end}: ${REMEDIES[kind]}`;
-  });
+  const problems: string[] = [];
+  for (const { fromMs, kind, name, untilMs } of all) {
+    const noticeMs = kind === "node" ? (untilMs - fromMs) * NODE_SHARE_LEFT_MIN : NOTICE_MS[kind];
+    if (untilMs - nowMs >= noticeMs) continue;
+    const verb = untilMs < nowMs ? "has expired" : "expires";
+    const date = new Date(untilMs).toISOString().slice(0, "YYYY-MM-DD".length);
+    problems.push(`the certificate of ${name} ${verb} on ${date}: ${REMEDIES[kind]}`);
+  }
+  return problems;
 }
 
-/** For a plan. Two managers survive less than one, so they are named even if they are wanted. */
+/**
+ * Warns in a plan of too few managers. Two managers get the warning even if the user wants two,
+ * because the loss of either one stops all changes.
+ */
 export function managersWarning(count: number, wanted: number): string[] {
   if (count >= wanted && count !== 2) return [];
   const risk =
@@ -43,7 +49,7 @@ export function managersWarning(count: number, wanted: number): string[] {
   ];
 }
 
-/** Why a node does not do its part; undefined if it does. */
+/** Says why a node does not work as it should, or returns undefined if it does. */
 export function nodeProblem({
   Description,
   ID,
@@ -94,7 +100,7 @@ export function serviceProblem(services: readonly Service[]): string | undefined
 
 /**
  * The first service with fewer ready tasks than wanted, unless it was scaled down since.
- * @param wanted by the ids of services
+ * @param wanted the number of ready tasks, by the id of the service
  */
 export function missingTasks(
   services: readonly Service[],

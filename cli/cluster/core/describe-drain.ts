@@ -14,7 +14,7 @@ const OUTCOMES: Readonly<Record<DrainedTask["Outcome"], string>> = {
   blocks: "cannot stop",
 };
 
-/** The lines are indented, to follow that of their nodes. */
+/** The lines are indented, because they follow a line that names the nodes. */
 export function describeDrain(plan: DrainPlan): string[] {
   return [
     ...plan.Moves.map(({ Keys, To }) => `the volume ${Keys.join(" with ")} moves to ${To}`),
@@ -26,10 +26,12 @@ export function describeDrain(plan: DrainPlan): string[] {
 }
 
 export function interruptions({ Services }: DrainPlan): string[] {
-  return Services.flatMap((service) => {
+  const lines: string[] = [];
+  for (const service of Services) {
     const effect = interruptionOf(service);
-    return effect === undefined ? [] : `INTERRUPTED: ${service.Name} ${effect}`;
-  });
+    if (effect !== undefined) lines.push(`INTERRUPTED: ${service.Name} ${effect}`);
+  }
+  return lines;
 }
 
 function interruptionOf({ HasPrimary, Interruption }: DrainedService): string | undefined {

@@ -6,7 +6,9 @@ import { docsCommand } from "../../../shared/model/docs-command.js";
 export const ARCHITECTURES = ["amd64", "arm64"] as const;
 export type Architecture = (typeof ARCHITECTURES)[number];
 
-/** `files`: the same files in a tar archive, for systems without apt. */
+/**
+ * The format `files` has the files of the Debian package in a tar archive, for systems without apt.
+ */
 export type PackageFormat = "deb" | "files";
 
 const MACHINES: Readonly<Record<string, Architecture>> = { x86_64: "amd64", aarch64: "arm64" };
@@ -29,17 +31,19 @@ export interface HostFacts {
   readonly architecture: Architecture | undefined;
   readonly format: PackageFormat;
   readonly hasSystemd: boolean;
-  /** It is 0 without glibc. */
+  /** The minor version of glibc, or 0 on a system without glibc. */
   readonly glibcMinor: number;
   readonly missingPrograms: readonly string[];
   readonly freeBytes: number;
   readonly isWritable: boolean;
-  /** The host's clock is ahead of this machine's by something between these. */
+  /** The bounds of how far the host's clock is ahead of this machine's clock. */
   readonly clockAheadMs: { readonly least: number; readonly most: number };
   readonly docker: "missing" | "stopped" | { readonly apiMinor: number };
   readonly isDockerSnap: boolean;
   readonly isInDockerSwarm: boolean;
-  /** `partial`: an installation was interrupted. `foreign`: it is not from a package. */
+  /**
+   * Skep is `partial` after an interrupted installation, and `foreign` if it is not from a package.
+   */
   readonly skep: "missing" | "partial" | "foreign" | { readonly version: string };
   /** The data folder says that the host is in a cluster. */
   readonly hasState: boolean;
@@ -117,7 +121,7 @@ export function systemProblems(facts: HostFacts): string[] {
   return problems.filter((problem) => problem !== false).map((problem) => `${label} ${problem}`);
 }
 
-/** It keeps a host from joining, but not a member from its upgrade. */
+/** Docker from a snap keeps a host from joining, but does not keep a member from being upgraded. */
 export function snapProblems({ format, isDockerSnap, label }: HostFacts): string[] {
   if (!isDockerSnap) return [];
   const install = format === "deb" ? "apt-get install docker.io" : "your package manager";
@@ -129,13 +133,13 @@ export function snapProblems({ format, isDockerSnap, label }: HostFacts): string
 /** The problems that only a comparison of the hosts shows. */
 export function groupProblems(hosts: readonly HostFacts[]): string[] {
   return hosts.flatMap((host, index) => {
-    const twin = hosts.slice(0, index).find(({ hostname }) => hostname === host.hostname);
+    const sameName = hosts.slice(0, index).find(({ hostname }) => hostname === host.hostname);
     const differenceMs = (other: HostFacts): number =>
       host.clockAheadMs.least - other.clockAheadMs.most;
     const behind = hosts.find((other) => differenceMs(other) > CLOCK_DIFFERENCE_MAX_MS);
     return [
-      twin &&
-        `${twin.label} and ${host.label} have the same host name, ${host.hostname}: name each machine once, and rename one with hostnamectl set-hostname`,
+      sameName &&
+        `${sameName.label} and ${host.label} have the same host name, ${host.hostname}: name each machine once, and rename one with hostnamectl set-hostname`,
       behind &&
         `the clock of ${host.label} is at least ${Math.floor(differenceMs(behind) / SECOND_MS)} s ahead of that of ${behind.label}: run timedatectl set-ntp true on both`,
     ].filter((problem) => problem !== undefined);

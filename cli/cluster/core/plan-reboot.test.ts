@@ -8,7 +8,7 @@ import { missingTasks } from "./cluster-health.js";
 import {
   canBeRebalanced,
   progressToContinue,
-  quorumObstacle,
+  quorumRefusal,
   quorumWarning,
   rankOf,
   readyCounts,
@@ -60,10 +60,7 @@ test.each([
     reachability: state === "+" ? "reachable" : "unreachable",
   }));
   const raft = { members } as unknown as RaftReport;
-  expect([quorumObstacle(raft, "m0"), quorumObstacle(raft, "worker")]).toEqual([
-    obstacle,
-    undefined,
-  ]);
+  expect([quorumRefusal(raft, "m0"), quorumRefusal(raft, "worker")]).toEqual([obstacle, undefined]);
   expect(quorumWarning(raft, ["m0"], { isLocking: false })).toHaveLength(warnings);
 });
 

@@ -11,10 +11,18 @@ import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { writtenMount } from "../../../shared/model/default-order.js";
 import { quorumOf } from "../../../shared/model/quorum.js";
 
-/** Next week's upgrade must not skip the hosts that a forgotten run has finished. */
+/**
+ * An older run is not continued, or a later reboot would skip the hosts that a forgotten run has
+ * finished.
+ */
 const CONTINUE_LIMIT_MS = DAY_MS;
 
-/** A run that starts over still puts back the host at which the earlier one has stopped. */
+const ROLE_ORDER = ["worker", "follower", "leader"] as const;
+
+/**
+ * Chooses what a run takes over from the previous run. Even a run that starts over reactivates the
+ * host that the previous run has left drained.
+ */
 export function progressToContinue(
   { IdleSeconds, Progress: { Turn: turn, ...finished } }: RebootStatus,
   nodes: readonly Node[],
@@ -25,23 +33,31 @@ export function progressToContinue(
   const node = nodes.find(({ ID }) => ID === turn?.NodeID);
   if (turn === undefined || node === undefined) return kept;
   if (!isNew) return { ...kept, Turn: turn };
-  const { BootID: _ended, ...Turn } = turn;
-  return node.Spec.Availability === "drain" ? { ...kept, Turn } : kept;
+  const { BootID: _ended, ...restarted } = turn;
+  return node.Spec.Availability === "drain" ? { ...kept, Turn: restarted } : kept;
 }
 
-/** The lowest goes first, so that the leader and each primary change as seldom as possible. */
+/**
+ * Ranks a host for the order of reboots. The lowest rank goes first, so that the leader and each
+ * primary change as seldom as possible. The number of primaries counts before the role.
+ */
 export function rankOf({ ManagerStatus }: Node, { Services }: DrainPlan): number {
-  const role = ManagerStatus === undefined ? 0 : ManagerStatus.Leader === true ? 2 : 1;
-  return role + 3 * Services.filter(({ HasPrimary }) => HasPrimary).length;
+  const primaries = Services.filter(({ HasPrimary }) => HasPrimary).length;
+  let role: (typeof ROLE_ORDER)[number] = "worker";
+  if (ManagerStatus !== undefined) role = ManagerStatus.Leader === true ? "leader" : "follower";
+  return primaries * ROLE_ORDER.length + ROLE_ORDER.indexOf(role);
 }
 
-/** One or two managers lose their quorum in any case, which `quorumWarning` says. */
-export function quorumObstacle({ members }: RaftReport, nodeId: string): string | undefined {
+/**
+ * Says why a reboot of this node would cost the quorum. One or two managers lose their quorum in
+ * any case, so they get only the warning of `quorumWarning`.
+ */
+export function quorumRefusal({ members }: RaftReport, nodeId: string): string | undefined {
   const own = members.find((member) => member.nodeId === nodeId);
   const { margin, voters } = quorumOf(members, [nodeId]);
   if (own === undefined || margin >= 0 || voters <= 2) return undefined;
   const away = members.filter((member) => member !== own && member.reachability !== "reachable");
-  return `without ${own.hostname || nodeId} the managers would have no quorum: first bring back or remove ${away.map((one) => one.hostname || one.nodeId).join(", ")}`;
+  return `without ${own.hostname || nodeId} the managers would have no quorum: first bring back or remove ${away.map((member) => member.hostname || member.nodeId).join(", ")}`;
 }
 
 export function quorumWarning(
@@ -62,7 +78,7 @@ export function readyCounts(services: readonly Service[], plan: DrainPlan): Reco
   const lasting = services.filter(({ JobStatus }) => JobStatus === undefined);
   return Object.fromEntries(
     lasting.map(({ ID, ServiceStatus: status }) => {
-      const { Tasks: tasks = [] } = plan.Services.find((one) => one.ID === ID) ?? {};
+      const { Tasks: tasks = [] } = plan.Services.find((service) => service.ID === ID) ?? {};
       const lost = tasks.filter(({ Outcome }) => Outcome === "stops").length;
       return [
         ID,
@@ -72,7 +88,10 @@ export function readyCounts(services: readonly Service[], plan: DrainPlan): Reco
   );
 }
 
-/** A rebalance runs a slot twice for a moment, and would wait for an update or a broken task. */
+/**
+ * A rebalance runs a slot twice for a moment, so the service must not write to a mount. It would
+ * also wait for a running update or a broken task.
+ */
 export function canBeRebalanced({ ServiceStatus, Spec, UpdateStatus }: Service): boolean {
   const replicas = Spec.Mode?.Replicated?.Replicas ?? 0;
   return (

@@ -6,7 +6,7 @@ import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import type { HostFacts } from "./host-facts.js";
 
-/** The cluster is created with it, and it names the hosts that the cluster was created for. */
+/** A label of the cluster, which names the hosts that the cluster was created for. */
 export const HOSTS_LABEL = "skep.cluster.hosts";
 const MANAGERS_DEFAULT = 3;
 
@@ -21,7 +21,10 @@ export type SetUpStep =
 
 export interface SeenHost {
   readonly facts: HostFacts;
-  /** Its id in whichever cluster it is in; empty if its daemon says that it is in none. */
+  /**
+   * The id of the host's node, in whichever cluster. It is empty if the daemon says that it is in
+   * no cluster.
+   */
   readonly nodeId: string | undefined;
   /** Why its daemon does not answer, or cannot take part in its cluster. */
   readonly trouble?: string | undefined;
@@ -38,8 +41,9 @@ export function nodeOf({ nodeId }: SeenHost, cluster: SeenCluster | undefined): 
 }
 
 /**
- * Hosts join a cluster that exists only if the user can be taken to mean it. A host that is in some
- * other cluster is never changed.
+ * Finds the hosts that must not join. Hosts join an existing cluster only if the user clearly means
+ * that
+ * cluster. A host that is in another cluster is never changed.
  * @param knownIds the clusters that the user has chosen to extend
  */
 export function membershipProblems(
@@ -53,13 +57,13 @@ export function membershipProblems(
     members.length === hosts.length ||
     knownIds.includes(cluster?.id ?? "") ||
     hosts.every(({ facts }) => createdFor.includes(facts.hostname));
-  return hosts.flatMap((host) => {
-    const problem =
-      isMeant && members.includes(host)
-        ? undefined
-        : problemOf(host, isMeant ? cluster : undefined);
-    return problem === undefined ? [] : `${host.facts.label} ${problem}`;
-  });
+  const problems: string[] = [];
+  for (const host of hosts) {
+    if (isMeant && members.includes(host)) continue;
+    const problem = problemOf(host, isMeant ? cluster : undefined);
+    if (problem !== undefined) problems.push(`${host.facts.label} ${problem}`);
+  }
+  return problems;
 }
 
 function problemOf(
@@ -73,10 +77,12 @@ function problemOf(
     return `has the state of a cluster in /var/lib/skep, but no Skep: install Skep to go on with it, or purge it (${docsCommand("install uninstall")})`;
   if (facts.isInDockerSwarm)
     return `is in a Docker Swarm, which this command never changes: run docker swarm leave on it, or see ${docsCommand("from-swarm")} to run both`;
-  const twin = cluster?.nodes.find(({ Description }) => Description.Hostname === facts.hostname);
+  const sameName = cluster?.nodes.find(
+    ({ Description }) => Description.Hostname === facts.hostname,
+  );
   return (
-    twin &&
-    `has the host name of the node ${twin.ID}, ${facts.hostname}: rename the host, or remove that node with skep cluster remove --force ${facts.hostname}`
+    sameName &&
+    `has the host name of the node ${sameName.ID}, ${facts.hostname}: rename the host, or remove that node with skep cluster remove --force ${facts.hostname}`
   );
 }
 
@@ -128,7 +134,10 @@ export function planSetUp(
   });
 }
 
-/** An earlier release must not get a state that it cannot read. @param format the newest one that it reads */
+/**
+ * Keeps an earlier release from getting a state that it cannot read.
+ * @param format the newest state format that this release reads
+ */
 export function formatProblems(cluster: SeenCluster | undefined, format: number): string[] {
   const later = cluster?.nodes.find(
     ({ Description }) => (Description.Release?.StateFormat ?? 1) > format,

@@ -1,7 +1,10 @@
 /** Chooses the address at which each host is reached, and explains the ports that are blocked. */
 import { offsetIn, parseRange, rangeOf } from "../../../shared/model/ip-address.js";
 
-/** The first is preferred: private networks, then those of carriers and of VPNs (RFC 6598). */
+/**
+ * Addresses are preferred in this order: private networks, then the shared range of carriers and
+ * VPNs (RFC 6598), then all others.
+ */
 const PREFERRED = [["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"], ["100.64.0.0/10"]];
 const LINK_LOCAL = "169.254.0.0/16";
 
@@ -12,11 +15,13 @@ export interface InterfaceAddress {
 
 export interface ProbedHost {
   readonly label: string;
-  /** The addresses that were tried, the best first. */
+  /** The addresses that were tried, with the preferred address first. */
   readonly candidates: readonly string[];
 }
 
-/** Whether a packet from the host with the index `from` has arrived. `port` is such as `4789/udp`. */
+/**
+ * Whether a packet between the hosts with these indexes has arrived. A `port` is like `4789/udp`.
+ */
 export type Arrived = (path: {
   from: number;
   to: number;
@@ -62,11 +67,9 @@ export function evaluateProbes(
   });
   const problems = hosts.flatMap(({ candidates, label }, to) =>
     sendersTo(to).flatMap((from) => {
-      const [address = "", source = "", sender] = [
-        addresses[to],
-        addresses[from],
-        hosts[from]?.label,
-      ];
+      const address = addresses[to] ?? "";
+      const source = addresses[from] ?? "";
+      const sender = hosts[from]?.label;
       const blocked = ports.filter((port) => !arrived({ from, to, address, port }));
       if (blocked.length === 0) return [];
       const remedy = `allow ${blocked.length === 1 ? "this port" : "these ports"} from ${source} in the firewall of ${label}, and in that of your provider`;

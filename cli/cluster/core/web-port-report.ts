@@ -9,13 +9,13 @@ export interface Connection {
 
 export interface TestedNode {
   readonly name: string;
-  /** Empty if it could not be tested. */
+  /** The list is empty if the node could not be tested. */
   readonly connections: readonly Connection[];
   readonly routerProblem?: string | undefined;
 }
 
 export interface WebUse {
-  /** Of all routes. */
+  /** The URLs of all routes. */
   readonly urls: readonly string[];
   readonly hasProxy: boolean;
 }

@@ -28,9 +28,12 @@ export interface DrainOptions {
   readonly volumes: DrainPlanRequest["TakeVolumes"];
   /** The limit for each wait. */
   readonly limitMs: number;
-  /** The ids of the nodes that get the volumes if they can. */
+  /** The ids of the nodes to which volumes should move if possible. */
   readonly prefer?: string[];
-  /** Managers of release 0.3 have no plans, and no minimums. They drain all the same. */
+  /**
+   * If true, the drain goes on without a plan on managers of release 0.3, which have no plans and
+   * no minimums.
+   */
   readonly isPlanOptional?: boolean;
 }
 
@@ -84,7 +87,7 @@ export class Drain {
     }
   }
 
-  /** Waits for a plan without obstacles. */
+  /** Waits until nothing in the plan prevents the drain. */
   async feasiblePlan(): Promise<DrainPlan> {
     let plan = NO_PLAN;
     await this.#progress.waitUntil(
@@ -134,7 +137,7 @@ export class Drain {
     });
   }
 
-  /** Why the nodes are not drained; undefined if they are. */
+  /** Says why the nodes are not drained yet, or returns undefined if they are. */
   async remainder(): Promise<string | undefined> {
     for (const { ID: id } of this.#nodes) {
       const node = await this.#managers.request("GET /nodes/:id", { id });
@@ -188,7 +191,9 @@ export class Drain {
   }
 }
 
-/** A task that waits for the node of its volume is listed with that node. */
+/**
+ * A task that still waits for the node of its volume is listed with that node, but is not on it.
+ */
 function isOnNode(state: ObservedState): boolean {
   return !isTerminal(state) && state !== "new" && state !== "pending";
 }

@@ -8,7 +8,7 @@ import { gzip } from "node:zlib";
 
 import { BLOCK_BYTES, encodeHeader, padding } from "../../../shared/tar/tar-header.js";
 
-/** By their paths, without a slash at the start. All belong to root. */
+/** The files of a package by their paths, which have no leading slash. All files belong to root. */
 export type PackageFiles = Map<string, PackageFile>;
 
 export type PackageFile =
@@ -21,7 +21,10 @@ export interface ArchiveOptions {
   readonly compression: "gzip" | "none";
 }
 
-/** @param folders dpkg needs an entry for each; tar would change those that exist. */
+/**
+ * @param folders dpkg needs an entry for each folder, but tar would change folders that already
+ * exist
+ */
 export async function tarArchive(
   files: PackageFiles,
   folders: "with-folders" | "files-only",

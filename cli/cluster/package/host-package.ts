@@ -23,7 +23,7 @@ export const COMPLETIONS = {
   zsh: "usr/share/zsh/vendor-completions/_skep",
   fish: "usr/share/fish/vendor_completions.d/skep.fish",
 };
-/** The bundle has it for more platforms than a package needs. */
+/** The bundle has native code for several architectures, and a package needs only one of them. */
 const NATIVE_CODE: Readonly<Record<Architecture, string>> = {
   amd64: "koffi/linux_x64/koffi.node",
   arm64: "koffi/linux_arm64/koffi.node",
@@ -98,7 +98,7 @@ function installedFiles({ architecture, bundle, format, runtime }: PackageOption
   for (const shell of SHELLS) add(COMPLETIONS[shell], COMPLETION_SCRIPTS[shell]);
   add("usr/share/doc/skep/copyright", COPYRIGHT);
   add(BILL_OF_MATERIALS, billOfMaterials(bundle, runtime));
-  // Without dpkg, the installation copies it if the host has none.
+  // Without dpkg, the script that installs Skep copies the configuration if the host has none.
   if (format === "deb") add(CONFIG_FILE, systemFile(bundle, "skepd.yaml"));
   return files;
 }
@@ -133,7 +133,10 @@ function kindOf(path: string): "file" | "program" {
   return Object.values(PROGRAMS).includes(path) ? "program" : "file";
 }
 
-/** An absolute interpreter needs no shell script around it, and no Node on the PATH. */
+/**
+ * Names the packaged Node.js as a program's interpreter. The program then needs neither a wrapper
+ * script nor a Node.js on the PATH.
+ */
 function withRuntime(path: string, content: Buffer): Buffer | string {
   if (kindOf(path) === "file") return content;
   return content.toString().replace(/^#!.*/, `#!/${LIBRARY}/node`);

@@ -16,7 +16,7 @@ import { TarReader } from "../../../shared/tar/tar-reader.js";
 import type { Environment } from "../../daemon/endpoint.js";
 import type { Architecture } from "../core/host-facts.js";
 
-/** Its line is supported until April 2028. CONTRIBUTING.md says how to change it. */
+/** Node.js 24 is supported until April 2028. CONTRIBUTING.md says how to change the release. */
 export const NODE_RELEASE = "v24.21.0";
 
 /** The checksums are those of the release's `SHASUMS256.txt`; `machine` is the number in ELF files. */
@@ -57,7 +57,10 @@ export interface RuntimeChoice {
 export interface NodeRuntime {
   readonly program: Buffer;
   readonly license: Buffer;
-  /** Such as `24.21.0`. It is unknown if the folder in the archive is not named as on nodejs.org. */
+  /**
+   * A version such as `24.21.0`, or undefined if the archive's folder is not named as on
+   * nodejs.org.
+   */
   readonly version: string | undefined;
 }
 
@@ -105,7 +108,7 @@ async function verifiedArchive(
   if (kept !== undefined && checksumOf(kept) === sha256) return kept;
   const url = `${source.replace(/\/+$/, "")}/${NODE_RELEASE}/${name}`;
   const archive = verified(await download(url, signal), url);
-  // Without a cache, the next command downloads it again.
+  // A failure to cache the archive is harmless: the next command downloads it again.
   await keep(cached, archive).catch(() => undefined);
   return archive;
 }
@@ -148,7 +151,8 @@ async function unpack(archive: Buffer): Promise<NodeRuntime> {
   const reader = new TarReader({
     entry: ({ path }) => {
       version ??= /^(?:\.\/)?node-v([\d.]+)/.exec(path)?.[1];
-      files.set(path.replace(/^(\.\/)?[^/]+\//, ""), (parts = []));
+      parts = [];
+      files.set(path.replace(/^(\.\/)?[^/]+\//, ""), parts);
     },
     content: (bytes) => parts.push(bytes),
   });

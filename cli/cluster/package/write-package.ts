@@ -18,7 +18,7 @@ export interface PackageRequest {
 
 /**
  * @returns the path of the package
- * @throws BadValueError it cannot be written; and the errors of `provideRuntime`
+ * @throws BadValueError if the package cannot be written, and the errors of `provideRuntime`
  */
 export async function writePackage(
   { clock, interrupted }: CommandContext,

@@ -11,7 +11,7 @@ import type { UnlockKeyResponse } from "../../../shared/docker-api/swarm-spec.js
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { unless } from "../../optional-answer.js";
 import { missingTasks, nodeProblem } from "../core/cluster-health.js";
-import { quorumObstacle, readyCounts } from "../core/plan-reboot.js";
+import { quorumRefusal, readyCounts } from "../core/plan-reboot.js";
 import type { Drain } from "../drain/drain.js";
 import { type Fleet, get } from "../fleet.js";
 import { COMMAND_LOG, READ_BOOT_ID, reboot, runUserCommand } from "../host-scripts.js";
@@ -72,20 +72,20 @@ export async function takeTurn(context: TurnContext): Promise<void> {
 
 async function drainHost(context: TurnContext): Promise<RebootTurn> {
   const { announce, drain, force, lease, managers, node } = context;
-  await wait(context, "waiting", () => managersObstacle(context));
+  await wait(context, "waiting", () => managersProblem(context));
   const plan = await drain.feasiblePlan();
   announce(plan);
   const { Spec } = await managers.request("GET /nodes/:id", { id: node.ID });
   const services = await managers.request("GET /services", { query: { status: true } });
-  const Turn = lease.progress.Turn ?? {
+  const turn = lease.progress.Turn ?? {
     NodeID: node.ID,
     Availability: Spec.Availability || "active",
     Ready: readyCounts(services, plan),
   };
-  await lease.save({ ...lease.progress, Turn });
+  await lease.save({ ...lease.progress, Turn: turn });
   await drain.empty(plan);
   if (!force) await drain.waitForReplacements(plan);
-  return Turn;
+  return turn;
 }
 
 async function runCommand(context: TurnContext): Promise<void> {
@@ -106,8 +106,8 @@ async function runCommand(context: TurnContext): Promise<void> {
     }
     await waitForNode(context, key);
   }
-  const Commands = { ...lease.progress.Commands, [node.ID]: commandDigest(command) };
-  await lease.save({ ...lease.progress, Commands });
+  const commands = { ...lease.progress.Commands, [node.ID]: commandDigest(command) };
+  await lease.save({ ...lease.progress, Commands: commands });
 }
 
 async function rebootHost(context: TurnContext, turn: RebootTurn): Promise<void> {
@@ -117,13 +117,14 @@ async function rebootHost(context: TurnContext, turn: RebootTurn): Promise<void>
   await wait(
     context,
     "waiting",
-    async () => (await managersObstacle(context)) ?? (await drain.remainder()),
+    async () => (await managersProblem(context)) ?? (await drain.remainder()),
   );
-  const [key, BootID] = [await readKey(context), turn.BootID ?? (await readBootId(ssh))];
-  await lease.save({ ...lease.progress, Turn: { ...turn, BootID } });
+  const key = await readKey(context);
+  const bootIdBefore = turn.BootID ?? (await readBootId(ssh));
+  await lease.save({ ...lease.progress, Turn: { ...turn, BootID: bootIdBefore } });
   fleet.show(label, "rebooting");
   // The connection may end before the answer.
-  const refusal = await unless("failed", ssh.runWithin(ANSWER_LIMIT_MS, reboot(BootID)));
+  const refusal = await unless("failed", ssh.runWithin(ANSWER_LIMIT_MS, reboot(bootIdBefore)));
   if (refusal)
     throw new FailedPreconditionError(`${label} has refused to reboot: ${refusal.trim()}`);
   let isLoggedIn = true;
@@ -132,7 +133,9 @@ async function rebootHost(context: TurnContext, turn: RebootTurn): Promise<void>
     isLoggedIn = false;
     const bootId = await readBootId(ssh);
     isLoggedIn = true;
-    return bootId === BootID ? "it has not rebooted: its boot id is still the same" : undefined;
+    return bootId === bootIdBefore
+      ? "it has not rebooted: its boot id is still the same"
+      : undefined;
   });
   await waitForNode(context, key);
 }
@@ -148,7 +151,8 @@ async function putBack(context: TurnContext, { Availability, Ready }: RebootTurn
   };
   await lease.save();
   if (Availability === "drain") return;
-  // A paused node takes no tasks, not even those that it had and that can run nowhere else.
+  // A paused node takes no tasks, not even its former tasks that can run nowhere else. So it is
+  // activated first if tasks are missing.
   if (Availability === "active" || (await lacking()) !== undefined) {
     await setAvailability(context, "active");
     if (!force) await wait(context, "waiting for the services", lacking);
@@ -156,13 +160,18 @@ async function putBack(context: TurnContext, { Availability, Ready }: RebootTurn
   if (Availability === "pause") await setAvailability(context, "pause");
 }
 
-/** A report of the node may change its version between the two requests. */
-function setAvailability(context: TurnContext, Availability: "active" | "pause"): Promise<void> {
-  const [{ managers }, id] = [context, context.node.ID];
+/**
+ * The update is retried, because a report of the node may change its version between the requests.
+ */
+function setAvailability(context: TurnContext, availability: "active" | "pause"): Promise<void> {
+  const { managers, node } = context;
   return wait(context, "ending the drain", async () => {
-    const { Spec, Version } = await managers.request("GET /nodes/:id", { id });
-    const [query, body] = [{ version: Version.Index }, { ...Spec, Availability }];
-    await managers.request("POST /nodes/:id/update", { id, query, body });
+    const { Spec, Version } = await managers.request("GET /nodes/:id", { id: node.ID });
+    await managers.request("POST /nodes/:id/update", {
+      id: node.ID,
+      query: { version: Version.Index },
+      body: { ...Spec, Availability: availability },
+    });
     return undefined;
   });
 }
@@ -178,7 +187,10 @@ function waitForNode(context: TurnContext, key: UnlockKeyResponse): Promise<void
   });
 }
 
-/** It is read before each step that may lock a manager, because no quorum may be left afterwards. */
+/**
+ * The unlock key is read before each step that may lock a manager, because there may be no quorum
+ * afterwards.
+ */
 function readKey({ managers }: TurnContext): Promise<UnlockKeyResponse> {
   return managers.request("GET /swarm/unlockkey");
 }
@@ -188,10 +200,10 @@ async function unlock({ ssh: { client } }: TurnContext, body: UnlockKeyResponse)
   if (swarm?.LocalNodeState === "locked") await get(client, "POST /swarm/unlock", { body });
 }
 
-async function managersObstacle({ managers, node }: TurnContext): Promise<string | undefined> {
+async function managersProblem({ managers, node }: TurnContext): Promise<string | undefined> {
   if (node.ManagerStatus === undefined) return undefined;
   const raft = await managers.request("GET /skep/v1/swarm/raft");
-  return quorumObstacle(raft, node.ID) ?? laggingManagers(raft)[0];
+  return quorumRefusal(raft, node.ID) ?? laggingManagers(raft)[0];
 }
 
 export async function readBootId(ssh: SshHost): Promise<string> {
@@ -201,7 +213,7 @@ export async function readBootId(ssh: SshHost): Promise<string> {
 function wait(
   { fleet, limitMs, node }: TurnContext,
   step: string,
-  obstacle: () => Promise<string | undefined>,
+  reasonToWait: () => Promise<string | undefined>,
 ): Promise<void> {
-  return fleet.waitUntil({ label: nameOf(node), limitMs, step }, obstacle);
+  return fleet.waitUntil({ label: nameOf(node), limitMs, step }, reasonToWait);
 }

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 
 import type { DrainPlan, RebootProgress } from "../../../shared/docker-api/maintenance.js";
+import type { RaftReport } from "../../../shared/docker-api/raft-report.js";
 import { printLine } from "../../context.js";
 import type { Context } from "../../daemon/contexts.js";
 import { compareNaturally } from "../../output/human.js";
@@ -10,7 +11,7 @@ import { describeDrain, interruptions } from "../core/describe-drain.js";
 import {
   canBeRebalanced,
   progressToContinue,
-  quorumObstacle,
+  quorumRefusal,
   quorumWarning,
   rankOf,
 } from "../core/plan-reboot.js";
@@ -25,7 +26,7 @@ import { Lease, readIdleReboot } from "./lease.js";
 
 export interface RebootOptions extends DrainOptions, TurnOptions {
   readonly known: Context;
-  /** Each is the name of a node, or the SSH address of its host. None means all nodes. */
+  /** The names of nodes, or the SSH addresses of their hosts. An empty list means all nodes. */
   readonly references: readonly string[];
   readonly startsOver: boolean;
   readonly rebalances: boolean;
@@ -39,12 +40,12 @@ interface Run extends RebootOptions {
   readonly cluster: ClusterState;
 }
 
-interface Candidate extends Target {
+interface SelectedHost extends Target {
   /** This command runs on the host, and ends with its reboot. */
   readonly isLocal: boolean;
 }
 
-interface Planned extends Candidate {
+interface Planned extends SelectedHost {
   readonly drain: Drain;
   readonly plan: DrainPlan;
 }
@@ -60,26 +61,21 @@ export async function rebootHosts(fleet: Fleet, options: RebootOptions): Promise
   const status = await readIdleReboot(fleet, managers);
   const progress = progressToContinue(status, found.cluster.nodes, options);
   const planned = await planTurns(run, await selectHosts(run, found, progress), progress);
-  // While one host is away, the plans of the others are not those of their turns.
+  // While an interrupted turn keeps one host drained, the plans of the other hosts will still
+  // change. So only the first plan is certain.
   const certain = progress.Turn === undefined ? planned : planned.slice(0, 1);
   const raft = await managers.request("GET /skep/v1/swarm/raft");
   if (progress.Turn?.BootID === undefined)
-    refuseFor(
-      certain.flatMap(({ node, plan }) =>
-        [quorumObstacle(raft, node.ID) ?? [], plan.Obstacles]
-          .flat()
-          .map((obstacle) => `${nameOf(node)}: ${obstacle}`),
-      ),
-    );
+    refuseFor(certain.flatMap((host) => refusalsOf(host, raft)));
   const isLocking = found.cluster.swarm.Spec.EncryptionConfig?.AutoLockManagers === true;
   const services = progress.Turn
     ? []
     : await managers.request("GET /services", { query: { status: true } });
   const lines = [
     ...describeFinished(run, progress),
-    ...planned.flatMap((one) => [
-      describeTurn(run, one, progress),
-      ...(certain.includes(one) ? describeDrain(one.plan) : []),
+    ...planned.flatMap((host) => [
+      describeTurn(run, host, progress),
+      ...(certain.includes(host) ? describeDrain(host.plan) : []),
     ]),
     ...(options.rebalances ? ["rebalance the services"] : []),
     ...quorumWarning(
@@ -106,31 +102,42 @@ export async function rebootHosts(fleet: Fleet, options: RebootOptions): Promise
   fleet.print(`Rebooted: ${namesOf(run, lease.progress.Done).join(", ")}`);
 }
 
-/** The host at which an earlier run has stopped is always among them. @throws ClusterError */
+function refusalsOf({ node, plan }: Planned, raft: RaftReport): string[] {
+  return [quorumRefusal(raft, node.ID), ...plan.Obstacles]
+    .filter((reason) => reason !== undefined)
+    .map((reason) => `${nameOf(node)}: ${reason}`);
+}
+
+/**
+ * Selects the hosts that are still to be rebooted. The host at which an earlier run has stopped is
+ * always among them.
+ * @throws ClusterError
+ */
 async function selectHosts(
   run: Run,
   found: FoundCluster,
   { Done, Turn }: RebootProgress,
-): Promise<Candidate[]> {
+): Promise<SelectedHost[]> {
   const { cluster, fleet, references } = run;
   const known = withRejoined(run.known, fleet, found);
   const wanted = references.length > 0 ? references : cluster.nodes.map(({ ID }) => ID);
-  const named = [...(Turn ? [Turn.NodeID] : []), ...wanted].map((one) =>
-    resolveHost(one, fleet, known, found),
+  const named = [...(Turn ? [Turn.NodeID] : []), ...wanted].map((reference) =>
+    resolveHost(reference, fleet, known, found),
   );
   const localBootId = existsSync(BOOT_ID_FILE)
     ? readFileSync(BOOT_ID_FILE, "utf8").trim()
     : undefined;
-  const [candidates, problems]: [Candidate[], string[]] = [[], []];
-  for (const [id, { host, login, name, node, obstacle }] of new Map(
-    named.map((one) => [one.nodeId, one]),
-  )) {
+  const candidates: SelectedHost[] = [];
+  const problems: string[] = [];
+  const byNodeId = new Map(named.map((host) => [host.nodeId, host]));
+  for (const [id, { host, login, name, node, whyNoHost }] of byNodeId) {
     if (Done.includes(id)) continue;
     // After its reboot, a host may be locked, and then cannot say which node it is.
     const isBegun = id === Turn?.NodeID;
     const { ssh } = (isBegun ? login : host) ?? {};
-    const problem =
-      node === undefined ? "it is not in the cluster" : isBegun ? undefined : nodeProblem(node);
+    let problem: string | undefined;
+    if (node === undefined) problem = "it is not in the cluster";
+    else if (!isBegun) problem = nodeProblem(node);
     if (node !== undefined && ssh !== undefined && problem === undefined) {
       if (node.ManagerStatus !== undefined) run.managers.add(ssh.client);
       candidates.push({ node, ssh, isLocal: (await readBootId(ssh)) === localBootId });
@@ -139,16 +146,19 @@ async function selectHosts(
     const remedy = isBegun
       ? "The earlier reboot has stopped there. Repeat the command once the host is up, or has been removed."
       : "To leave it out, name the other hosts.";
-    problems.push(`${name} cannot be rebooted: ${problem ?? obstacle}\n${remedy}`);
+    problems.push(`${name} cannot be rebooted: ${problem ?? whyNoHost}\n${remedy}`);
   }
   refuseFor(problems);
   return candidates;
 }
 
-/** In the order of their turns. Volumes go to finished hosts, from which they need not move again. */
+/**
+ * Plans the drain of each host, and returns the hosts in the order of their turns. Volumes go to
+ * finished hosts, from which they need not move again.
+ */
 async function planTurns(
   run: Run,
-  hosts: readonly Candidate[],
+  hosts: readonly SelectedHost[],
   { Done, Turn }: RebootProgress,
 ): Promise<Planned[]> {
   const { fleet, managers } = run;
@@ -158,29 +168,35 @@ async function planTurns(
     const drain = new Drain(fleet, managers, [node], { ...run, prefer: Done });
     planned.push({ ...host, node, drain, plan: await drain.plan() });
   }
-  return planned.sort(
+  planned.sort(
     (a, b) =>
-      Number(b.node.ID === Turn?.NodeID) - Number(a.node.ID === Turn?.NodeID) ||
-      Number(a.isLocal) - Number(b.isLocal) ||
       rankOf(a.node, a.plan) - rankOf(b.node, b.plan) ||
       compareNaturally(nameOf(a.node), nameOf(b.node)),
   );
+  // An interrupted turn is finished first. This machine is last, because its reboot ends the command.
+  const begun = planned.filter(({ node }) => node.ID === Turn?.NodeID);
+  const others = planned.filter((host) => !begun.includes(host));
+  return [
+    ...begun,
+    ...others.filter(({ isLocal }) => !isLocal),
+    ...others.filter(({ isLocal }) => isLocal),
+  ];
 }
 
 /** Tasks and roles move with each turn, so the rest is planned again. */
 async function takeTurns(
   run: Run,
   lease: Lease,
-  hosts: readonly Candidate[],
+  hosts: readonly SelectedHost[],
   shown: readonly Planned[],
 ): Promise<void> {
   for (;;) {
     const left = hosts.filter(({ node }) => !lease.progress.Done.includes(node.ID));
     const [next] = await planTurns(run, left, lease.progress);
     if (next === undefined) return;
-    const known = shown.flatMap(({ node, plan }) =>
-      node.ID === next.node.ID ? interruptions(plan) : [],
-    );
+    const known = shown
+      .filter(({ node }) => node.ID === next.node.ID)
+      .flatMap(({ plan }) => interruptions(plan));
     const announce = (plan: DrainPlan): void => {
       for (const line of interruptions(plan))
         if (!known.includes(line)) run.fleet.print(`${nameOf(next.node)}: ${line}`);

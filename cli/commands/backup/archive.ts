@@ -62,7 +62,11 @@ export const archiveCommand = defineCommand({
   },
 });
 
-/** The cluster verifies each new span by itself. @throws PartialFailureError */
+/**
+ * Waits until the archive has been restored once as a test, which the cluster does by itself for
+ * each new span.
+ * @throws PartialFailureError
+ */
 async function untilRestored(
   context: CommandContext,
   volume: string,
@@ -76,9 +80,9 @@ async function untilRestored(
     if (Problem !== undefined)
       throw new PartialFailureError([printable(`the archive is turned on, but fails: ${Problem}`)]);
     const span = Spans.find(({ To }) => To === undefined);
-    const ID = span && verificationSince(status, span.From);
-    if (ID !== undefined) {
-      await follow(context, status.Name, { ID });
+    const id = span && verificationSince(status, span.From);
+    if (id !== undefined) {
+      await follow(context, status.Name, { ID: id });
       return;
     }
     await poller.wait();

@@ -14,7 +14,9 @@ export const TIME_FLAGS = {
   ),
 } satisfies FlagSet;
 
-/** @returns RFC 3339 @throws UsageError, BadValueError */
+/**
+ * @returns the time in RFC 3339, or undefined without these flags @throws UsageError, BadValueError
+ */
 export async function chosenTime(
   context: CommandContext,
   { at, "before-release": release }: FlagValues<typeof TIME_FLAGS>,
@@ -39,7 +41,8 @@ async function startOfRelease(
       "--before-release needs a volume whose policy is that of a stack's service",
     );
   const releases = await findReleases(client, stack);
-  // A release that was only found has not run, and an undo comes after the release that did the harm.
+  // `last` skips a release that Skep only found running, because nobody deployed it, and an undo,
+  // because that comes after the release that did the harm.
   const release =
     wanted === "last"
       ? releases.findLast(({ Outcome, UndoOf }) => Outcome !== "found" && UndoOf === undefined)

@@ -42,7 +42,7 @@ export function findStatus(
 
 /**
  * Prints the warnings of an operation, and follows it. Each line names all of its volumes.
- * @throws PartialFailureError the operation has failed
+ * @throws PartialFailureError if the operation has failed
  */
 export async function report(
   context: CommandContext,
@@ -63,8 +63,9 @@ export function printWarnings({ stderr }: CommandContext, warnings: readonly str
 class VanishedOperationError extends UsageError {}
 
 /**
- * Prints the steps and the result, unless `output` is `quiet`. The same goes for the verification of a first backup.
- * @throws PartialFailureError the operation or that verification has failed
+ * Prints the steps and the result, unless `output` is `quiet`. After a first backup, it also
+ * follows the verification of that backup.
+ * @throws PartialFailureError if the operation or its verification has failed
  */
 export async function follow(
   context: CommandContext,
@@ -124,7 +125,8 @@ async function statusOf(client: Client, volume: string, id: string): Promise<Ope
   try {
     return await client.request("GET /skep/v1/volume-operations/:id", { id });
   } catch (error) {
-    // A route that a manager does not know is for administrators.
+    // A manager requires the role admin for a route that it does not know, so other roles get
+    // "permission-denied" instead of "not-found".
     const isUnknown =
       error instanceof DaemonResponseError &&
       ["not-found", "permission-denied"].includes(error.code);
@@ -132,7 +134,7 @@ async function statusOf(client: Client, volume: string, id: string): Promise<Ope
   }
   const { Volumes } = await listBackups(client);
   const { History = [], Running } = Volumes.find(({ Name }) => Name === volume) ?? {};
-  const listed = [...History, Running].find((one) => one?.ID === id);
+  const listed = [...History, Running].find((operation) => operation?.ID === id);
   if (listed === undefined)
     throw new VanishedOperationError(`the operation on ${volume} has ended without a result`);
   return listed;

@@ -23,7 +23,8 @@ export async function forEachGroup(
   groups: readonly Group[],
   operate: (group: Group) => Promise<BegunOperation>,
 ): Promise<void> {
-  const [pending, failures] = [[...groups], new Set<string>()];
+  const pending = [...groups];
+  const failures = new Set<string>();
   for (const group of pending) {
     try {
       const { Volumes = [] } = await operate(group);

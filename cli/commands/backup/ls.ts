@@ -17,7 +17,7 @@ import type { ListView } from "../../output/table.js";
 import { findStatus, follow, listBackups } from "./follow.js";
 import { printPointsInTime } from "./points-in-time.js";
 
-/** As restic shows it. */
+/** restic shows this many characters of an id. */
 const ID_WIDTH = 8;
 
 export const listCommand = defineCommand({

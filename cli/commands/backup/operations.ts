@@ -41,14 +41,12 @@ export const runCommand = defineCommand({
   flags: { ...DETACH_FLAG, ...IGNORE_MINIMUM_FLAG },
   async run(context, { args, flags }) {
     const { Volumes } = await listBackups(context.client);
-    const all = [
-      ...Volumes.flatMap(({ Name, ServiceID }) => (ServiceID ? Name : [])),
-      CLUSTER_BACKUP,
-    ];
-    // The name of a volume also stands for those of the other replicas.
+    const withPolicy = Volumes.filter(({ ServiceID }) => ServiceID).map(({ Name }) => Name);
+    const all = [...withPolicy, CLUSTER_BACKUP];
+    // The name of a volume also stands for the volumes of the other replicas.
     const named = args.flatMap((name) => {
       const keys = all.filter((key) => key === name || key.startsWith(`${name}@`));
-      return keys.length > 0 ? keys : name;
+      return keys.length > 0 ? keys : [name];
     });
     if (args.length === 0) await warnOfLeftOut(context, all);
     else warnOfShortNames(context, args, Volumes);
@@ -102,8 +100,8 @@ export const restoreCommand = defineCommand({
         id,
         query: { ...choice, with: others },
       });
-      const Warnings = (begun.Warnings ?? []).filter((warning) => !shown.includes(warning));
-      await report(context, id, { ...begun, Warnings }, flags);
+      const warnings = (begun.Warnings ?? []).filter((warning) => !shown.includes(warning));
+      await report(context, id, { ...begun, Warnings: warnings }, flags);
       return begun;
     });
   },

@@ -20,7 +20,10 @@ export function warnOfShortNames(
   }
 }
 
-/** Managers accept such a name, because the repository may have backups that they have not listed. */
+/**
+ * An unknown name gets only a warning, because the repository may have backups that the managers
+ * have not listed.
+ */
 export function warnOfUnknownNames(
   context: CommandContext,
   given: readonly string[],
@@ -51,7 +54,7 @@ function volumeName(key: string): string {
   return key.replace(/(?<=.)@.*/, "");
 }
 
-/** @param keys of the volumes that have a policy */
+/** @param keys the keys of the volumes that have a policy */
 export async function warnOfLeftOut(
   context: CommandContext,
   keys: readonly string[],

@@ -1,4 +1,6 @@
-/** `skep client-cert NAME`: a new certificate, in a folder that `docker` takes as it is. */
+/**
+ * `skep client-cert NAME`: writes a new certificate into a folder that `docker` can use directly.
+ */
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 

@@ -5,7 +5,7 @@ import { compareNaturally, humanDuration } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
 
-/** As many characters as `revoke` needs. */
+/** `revoke` needs this many characters of an id. */
 export const ID_WIDTH = 12;
 
 interface Row extends ShownClientCertificate {
@@ -35,7 +35,7 @@ export const listCommand = defineCommand({
     const certificates = await client.request("GET /skep/v1/client-certs");
     const rows = certificates
       .toSorted((a, b) => compareNaturally(a.Name, b.Name))
-      .map((one) => ({ ...one, nowMs: clock.wallMs() }));
+      .map((certificate) => ({ ...certificate, nowMs: clock.wallMs() }));
     await printList(stdout, VIEW, rows, { format: flags.format, ids: "with-columns" });
   },
 });

@@ -9,8 +9,8 @@ import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";
 import { line, page, pairLines, section } from "../../output/page.js";
 
 export function inspectCommand(kind: "secret" | "config"): Command {
-  const [type, noun] =
-    kind === "secret" ? (["Secret", "SECRET"] as const) : (["Config", "CONFIG"] as const);
+  const type = kind === "secret" ? "Secret" : "Config";
+  const noun = kind.toUpperCase();
   return defineCommand({
     name: "inspect",
     summary: `Display detailed information on one or more ${kind}s`,

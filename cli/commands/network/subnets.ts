@@ -15,7 +15,7 @@ function texts(summary: string): Flag<string[]> {
   return {
     valueType: "strings",
     summary,
-    parse: (input, before = []) => [...before, ...csvFields(input).map((one) => one.trim())],
+    parse: (input, before = []) => [...before, ...csvFields(input).map((field) => field.trim())],
   };
 }
 

@@ -42,12 +42,11 @@ export function findTarget(
   const name = host.toLowerCase();
   for (const network of networks) {
     const bare = name.endsWith(`.${network.name}`) ? name.slice(0, -network.name.length - 1) : name;
-    // As in DNS, the name of a service counts before an equal alias.
-    const isNamed = ([service]: [string, unknown]): number =>
-      Number(service.toLowerCase() === bare);
-    for (const [service, info] of Object.entries(network.services).sort(
-      (a, b) => isNamed(b) - isNamed(a),
-    )) {
+    // As in DNS, the name of a service takes precedence over an equal alias.
+    const services = Object.entries(network.services);
+    const named = services.filter(([service]) => service.toLowerCase() === bare);
+    const others = services.filter((entry) => !named.includes(entry));
+    for (const [service, info] of [...named, ...others]) {
       const found = targetInService(network, service, info, bare);
       if (found !== undefined) return found;
     }
@@ -63,41 +62,46 @@ function targetInService(
 ): TraceTarget | undefined {
   // Release 0.1.0 sends all addresses in one field.
   const vips = info.VirtualIPs ?? (info.VIP ?? "").split(" ").filter((vip) => vip !== "");
-  const own = [service, ...(info.Aliases ?? [])].map((one) => one.toLowerCase());
-  const vip = vips.find((one) => one === name) ?? (own.includes(name) ? vips[0] : undefined);
-  const stopsIn = (family: string, tasks = info.Tasks ?? []): TaskEndpoint[] =>
-    tasks.map((task) => stopOf(task, (address) => isIpv6(address) === isIpv6(family)));
+  const own = [service, ...(info.Aliases ?? [])].map((known) => known.toLowerCase());
+  const vip =
+    vips.find((address) => address === name) ?? (own.includes(name) ? vips[0] : undefined);
+  const endpointsIn = (family: string, tasks = info.Tasks ?? []): TaskEndpoint[] =>
+    tasks.map((task) => endpointOf(task, (address) => isIpv6(address) === isIpv6(family)));
   const { Alias, VirtualIPs = [] } = info.Primary ?? {};
-  const ofPrimary = VirtualIPs.find((one) => one === vip || one === name || Alias === name);
-  if (ofPrimary !== undefined) {
-    const description = `${ofPrimary} is the virtual address of the primary of ${service} on ${network.name}`;
+  const primaryVip = VirtualIPs.find(
+    (address) => address === vip || address === name || Alias === name,
+  );
+  if (primaryVip !== undefined) {
+    const description = `${primaryVip} is the virtual address of the primary of ${service} on ${network.name}`;
     const primary = info.Tasks?.filter(({ Info }) => Info?.["Role"] === "primary");
-    return { network, description, vip: ofPrimary, endpoints: stopsIn(ofPrimary, primary) };
+    return { network, description, vip: primaryVip, endpoints: endpointsIn(primaryVip, primary) };
   }
   if (vip !== undefined) {
     const description = `${vip} is the virtual address of service ${service} on ${network.name}`;
-    return { network, description, vip, endpoints: stopsIn(vip) };
+    return { network, description, vip, endpoints: endpointsIn(vip) };
   }
-  if (own.some((one) => name === one || name === `tasks.${one}`)) {
+  if (own.some((known) => name === known || name === `tasks.${known}`)) {
     const description = `${name} is each task of service ${service} on ${network.name}`;
-    return { network, description, endpoints: stopsIn(ANY_IPV4) };
+    return { network, description, endpoints: endpointsIn(ANY_IPV4) };
   }
-  const endpoints = stopsIn(name).filter((one) =>
-    [one.name, one.hostname, one.address].some((known) => known?.toLowerCase() === name),
+  const endpoints = endpointsIn(name).filter((endpoint) =>
+    [endpoint.name, endpoint.hostname, endpoint.address].some(
+      (known) => known?.toLowerCase() === name,
+    ),
   );
   if (endpoints.length === 0) return undefined;
-  const tasks = endpoints.map((one) => one.name).join(", ");
+  const tasks = endpoints.map((endpoint) => endpoint.name).join(", ");
   return { network, description: `${name} is task ${tasks} on ${network.name}`, endpoints };
 }
 
-/** Any IPv4 address: selects the address family. */
+/** This address only selects the family IPv4. */
 const ANY_IPV4 = "0.0.0.0";
 
 function isIpv6(address: string): boolean {
   return address.includes(":");
 }
 
-function stopOf(
+function endpointOf(
   task: NonNullable<NetworkServiceInfo["Tasks"]>[number],
   isRequested: (address: string) => boolean,
 ): TaskEndpoint {
@@ -109,12 +113,12 @@ function stopOf(
 
 /** Devices and host on the path from a task on `fromHost`. */
 export function describePath(
-  stop: TaskEndpoint,
+  endpoint: TaskEndpoint,
   fromHost: string,
   { vni, peers }: TracedNetwork,
 ): string {
-  if (stop.host === fromHost) return `same host, over the bridge skep${vni}`;
-  const underlay = peers.find(({ Name: name }) => name === stop.host)?.IP;
-  if (underlay === undefined) return `${stop.host} is not a peer of this network: unreachable`;
-  return `${stop.host} (${underlay}), over the bridge skep${vni} and the VXLAN device skvx${vni} (VNI ${vni})`;
+  if (endpoint.host === fromHost) return `same host, over the bridge skep${vni}`;
+  const underlay = peers.find(({ Name: name }) => name === endpoint.host)?.IP;
+  if (underlay === undefined) return `${endpoint.host} is not a peer of this network: unreachable`;
+  return `${endpoint.host} (${underlay}), over the bridge skep${vni} and the VXLAN device skvx${vni} (VNI ${vni})`;
 }

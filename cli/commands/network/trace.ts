@@ -47,10 +47,10 @@ export const traceCommand = defineCommand({
         `${host} is not on any network of the task (${names}): the resolvers of ${fromHost} answer the query`,
       );
     printLine(stdout, `name     ${target.description}`);
-    for (const stop of target.endpoints)
+    for (const endpoint of target.endpoints)
       printLine(
         stdout,
-        `task     ${stop.name}, ${stop.address}, ${stop.state}: ${describePath(stop, fromHost, target.network)}`,
+        `task     ${endpoint.name}, ${endpoint.address}, ${endpoint.state}: ${describePath(endpoint, fromHost, target.network)}`,
       );
     const lines = await runProbes(client, task, target, port);
     for (const { text } of lines) printLine(stdout, text);
@@ -70,7 +70,7 @@ function targetOf(text: string): { readonly host: string; readonly port: number 
   return { host: text.slice(0, at), port };
 }
 
-/** A service stands for its running task on the daemon's own host, or else for its first. */
+/** A service stands for its running task on the daemon's own host, or else for its first task. */
 async function taskOf(client: Client, reference: string): Promise<Task> {
   const tasks = await runningTasks(client, reference);
   if (tasks?.[0] !== undefined) {
@@ -88,7 +88,7 @@ async function taskOf(client: Client, reference: string): Promise<Task> {
   return await client.request("GET /tasks/:id", { id });
 }
 
-/** In the order in which the task searches them for a name. */
+/** Returns the task's networks in the order in which the task searches them for a name. */
 async function networksOf(client: Client, task: Task): Promise<readonly TracedNetwork[]> {
   const service = await unless(
     "missing",
@@ -133,7 +133,9 @@ async function runProbes(
   };
   return [
     ...(vip === undefined ? [] : [ruleLine(vip, Backends)]),
-    ...Connections.map((one, index) => packetLine(`${addresses[index] ?? ""}:${port}`, one)),
+    ...Connections.map((connection, index) =>
+      packetLine(`${addresses[index] ?? ""}:${port}`, connection),
+    ),
     ...(all.length > addresses.length ? [untested] : []),
   ];
 }

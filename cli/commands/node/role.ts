@@ -34,7 +34,8 @@ function roleCommand({ name, summary, role, done }: RoleChange): Command {
     completion: namesOf("node"),
     flags: {},
     async run({ client, stdout }, { args }) {
-      // One at a time, stopping at the first failure: each role change changes the Raft quorum.
+      // Nodes change one at a time, and a failure ends the loop, because each changes the Raft
+      // quorum.
       for (const reference of args) {
         const outcome = await updateNode(client, reference, (node) => {
           if (node.Spec.Role !== role) return { ...node.Spec, Role: role };

@@ -11,7 +11,7 @@ export async function nodeReference(client: Client, reference: string): Promise<
   const info = await client.request("GET /info");
   const id = info.Swarm?.NodeID ?? "";
   if (id !== "") return id;
-  // A request for managers only fails with the reason why there is no id.
+  // A request that only managers answer fails with the reason why this node has no id.
   await client.request("GET /nodes");
   throw new UsageError("node ID not found in /info: use the node's name instead of self");
 }
@@ -19,5 +19,5 @@ export async function nodeReference(client: Client, reference: string): Promise<
 export async function resolveSelf(client: Client, filters: Filters): Promise<Filters> {
   const nodes = filters["node"];
   if (nodes === undefined) return filters;
-  return { ...filters, node: await Promise.all(nodes.map((one) => nodeReference(client, one))) };
+  return { ...filters, node: await Promise.all(nodes.map((node) => nodeReference(client, node))) };
 }

@@ -35,7 +35,7 @@ export const updateCommand = defineCommand({
     await updateNode(client, reference, ({ Spec: spec }) => ({
       ...spec,
       ...omitUndefined({
-        // Validated by the daemon, which lists the valid values in its error.
+        // The daemon validates these values, and lists the valid values in its error.
         Role: flags.role as NodeSpec["Role"] | undefined,
         Availability: flags.availability as NodeSpec["Availability"] | undefined,
       }),

@@ -4,7 +4,9 @@ import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError } from "../../errors.js";
 import { unless } from "../../optional-answer.js";
 
-/** One sentence per volume; none for a node that the request itself will report as unknown. */
+/**
+ * Returns a sentence for each volume. An unknown node gives none: the request itself reports it.
+ */
 export async function volumeEffects(
   client: Client,
   reference: string,
@@ -18,14 +20,16 @@ export async function volumeEffects(
     if (all.length === 0) return [];
     const { ID } = await client.request("GET /nodes/:id", { id: reference });
     const own = all.filter(({ NodeID, Role }) => NodeID === ID && Role !== "scratch");
-    if (change === "drain") return own.flatMap(ofDrain);
+    if (change === "drain") return own.flatMap(drainEffects);
     if (own.length === 0) return [];
     const backups = await unless("missing", client.request("GET /skep/v1/backups"));
     const saved = backups?.Volumes.filter(({ LastGoodAt }) => LastGoodAt).map(({ Name }) => Name);
     // Managers of earlier releases send no keys, and no times of backups with the copies.
     const isSaved = ({ Key, LastBackupAt, Name }: ClusterVolume): boolean =>
       Key === undefined ? saved?.includes(Name) === true : LastBackupAt !== undefined;
-    return own.flatMap((volume) => (isSaved(volume) ? ofSavedRemoval(volume) : ofRemoval(volume)));
+    return own.flatMap((volume) =>
+      isSaved(volume) ? removalEffectsWithBackup(volume) : removalEffects(volume),
+    );
   } catch (error) {
     // A daemon without volumes gives this answer, too.
     if (error instanceof DaemonResponseError && error.code === "not-found") return [];
@@ -33,7 +37,7 @@ export async function volumeEffects(
   }
 }
 
-function ofDrain(volume: ClusterVolume): string[] {
+function drainEffects(volume: ClusterVolume): string[] {
   const { Bound: bound = [], Hostname: host, Name: name } = volume;
   if (bound.length === 0) return startsEmpty(unbound(volume), volume);
   return [
@@ -42,7 +46,7 @@ function ofDrain(volume: ClusterVolume): string[] {
   ];
 }
 
-function ofRemoval(volume: ClusterVolume): string[] {
+function removalEffects(volume: ClusterVolume): string[] {
   const { Bound: bound = [], Hostname: host, Name: name, Slot: slot, Tasks: tasks } = volume;
   if (volume.Role === "kept")
     return [`The cluster loses the kept copy "${name}" on ${host}, unless that host joins again.`];
@@ -51,15 +55,18 @@ function ofRemoval(volume: ClusterVolume): string[] {
   return [`The cluster loses volume "${name}" on ${host}, which was created for ${slot}.`];
 }
 
-function ofSavedRemoval(volume: ClusterVolume): string[] {
+function removalEffectsWithBackup(volume: ClusterVolume): string[] {
   const { Bound: bound = [], Hostname: host, Name: name } = volume;
-  if (bound.length === 0) return ofRemoval(volume);
+  if (bound.length === 0) return removalEffects(volume);
   return [
     `${bound.join(", ")} will lose volume "${name}" on ${host}, and wait for its backup: skep backup restore ${volume.Key ?? name}`,
   ];
 }
 
-/** Tasks that move without their volume. Those of global services end with a node's id, and do not move. */
+/**
+ * Names the tasks that move without their volume. The tasks of global services, whose names end
+ * with a node's id, do not move.
+ */
 function unbound({
   Bound: bound = [],
   Stopping: isStopping,
@@ -67,7 +74,7 @@ function unbound({
 }: ClusterVolume): string[] {
   return isStopping === true
     ? []
-    : tasks.filter((one) => /\.\d+$/.test(one) && !bound.includes(one));
+    : tasks.filter((task) => /\.\d+$/.test(task) && !bound.includes(task));
 }
 
 function startsEmpty(

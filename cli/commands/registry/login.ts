@@ -84,7 +84,9 @@ async function checkedLogin(
   return { ...others, identitytoken: token };
 }
 
-/** @throws DaemonResponseError the registry refuses the login, or the engine cannot reach it */
+/**
+ * @throws DaemonResponseError if the registry refuses the login, or if the engine cannot reach it
+ */
 async function identityToken(client: Client, body: RegistryAuth): Promise<string> {
   try {
     const reply = await client.request("POST /auth", { body });

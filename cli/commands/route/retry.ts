@@ -10,7 +10,7 @@ import { listRoutes } from "../../operations/routes.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
 
-/** Enough for the record of a DNS challenge to spread. */
+/** This is enough time for the record of a DNS challenge to spread. */
 const WAIT_MINUTES = 10;
 
 interface Outcome {
@@ -28,9 +28,9 @@ export const retryCommand = defineCommand({
   flags: {
     detach: toggle("Exit immediately instead of waiting for the certificates", { short: "d" }),
   },
-  async run(context, { args: [Name], flags }) {
+  async run(context, { args: [given], flags }) {
     const { client, stdout } = context;
-    const body = Name === undefined ? {} : { Name };
+    const body = given === undefined ? {} : { Name: given };
     const answer = await unless("missing", client.request("POST /skep/v1/routes/retry", { body }));
     if (answer === undefined)
       throw new UsageError("the managers cannot retry certificates yet: update their skepd");

@@ -36,7 +36,7 @@ type TaskSetting = ImageSetting | "constraints";
 interface SettingsChange {
   readonly former: SwarmSpec;
   readonly sent: SwarmSpec;
-  /** From before the change. */
+  /** The routes as they were before the change. */
   readonly routes: RouteList;
   readonly progress: "quiet" | "shown";
 }
@@ -82,7 +82,7 @@ export const updateCommand = defineCommand({
     if (keepalived !== undefined && addresses.length > 0 && isUnwatched("floatingImage"))
       await waitForTasks(context, keepalived, "floatingImage", change);
     const removed = routerSettings(Spec).floatingAddresses.filter(
-      (one) => !addresses.includes(one),
+      (address) => !addresses.includes(address),
     );
     // A command that is repeated after a failure changes nothing, and must not succeed for that reason.
     if (Object.keys(flags).some((name) => /^(?:floating|constraint)-/.test(name)))
@@ -98,7 +98,7 @@ function valueOf(setting: TaskSetting, spec: SwarmSpec, routes: RouteList): stri
   return setting === "image" ? routerImage(spec, routes) : String(routerSettings(spec)[setting]);
 }
 
-/** Only images and constraints replace tasks. The other settings reach those that run. */
+/** Only images and constraints replace tasks. The other settings reach the running tasks. */
 async function waitForTasks(
   context: CommandContext,
   before: Service,

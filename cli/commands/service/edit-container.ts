@@ -99,11 +99,12 @@ function editedDns(before: DNSConfig, flags: UpdateFlags): DNSConfig | undefined
 function editedHosts(before: readonly string[], flags: UpdateFlags): string[] | undefined {
   const { "host-add": added, "host-rm": removed } = flags;
   if (added === undefined && removed === undefined) return undefined;
-  const kept = before.flatMap((line) => {
+  const kept: string[] = [];
+  for (const line of before) {
     const [address = "", ...names] = line.split(/\s+/);
     const left = names.filter((name) => !isRemoved(name, address, removed ?? []));
-    return left.length === 0 ? [] : [[address, ...left].join(" ")];
-  });
+    if (left.length > 0) kept.push([address, ...left].join(" "));
+  }
   return [...new Set([...kept, ...(added ?? [])])];
 }
 
@@ -114,13 +115,18 @@ function isRemoved(name: string, address: string, removals: readonly string[]): 
   });
 }
 
+/** An empty command gives an empty test, which restores the image's own. */
+function healthTest(command: string): string[] {
+  return command === "" ? [] : ["CMD-SHELL", command];
+}
+
 function editedHealth(
   before: HealthConfig | undefined,
   flags: UpdateFlags,
 ): HealthConfig | undefined {
   const command = flags["health-cmd"];
   const changed = undefinedIfEmpty({
-    Test: command === undefined ? undefined : command === "" ? [] : ["CMD-SHELL", command],
+    Test: command === undefined ? undefined : healthTest(command),
     Interval: flags["health-interval"],
     Timeout: flags["health-timeout"],
     Retries: flags["health-retries"],

@@ -10,7 +10,7 @@ export interface Edit<T> {
   readonly remove?: readonly string[] | undefined;
 }
 
-/** Neither flag was given: the list keeps its entries and their order. */
+/** If neither flag was given, the list keeps its entries and their order. */
 function isUnchanged({ add, remove }: Edit<unknown>): boolean {
   return add === undefined && remove === undefined;
 }
@@ -47,7 +47,7 @@ export function editByKey<T>(
   return [...byKey.values()];
 }
 
-/** `NAME=value` or `NAME` → `NAME` */
+/** Returns `NAME` for both `NAME=value` and `NAME`. */
 export function keyOfPair(pair: string): string {
   return cut(pair, "=")[0];
 }

@@ -115,7 +115,9 @@ function editedGeneric(
   if (missing !== undefined) {
     throw new UsageError(`could not find generic-resource \`${missing}\` to remove it`);
   }
-  return editByKey(before, kindOf, { add }).filter((one) => !remove.includes(kindOf(one)));
+  return editByKey(before, kindOf, { add }).filter(
+    (resource) => !remove.includes(kindOf(resource)),
+  );
 }
 
 function kindOf(resource: GenericResource): string {
@@ -130,7 +132,9 @@ function editedPlacement(before: Placement, flags: UpdateFlags): Placement | und
     Constraints: ifEdited(constraints, (edit) => editSet(before.Constraints, edit)),
     // Order matters: tasks are spread over the first preference, then the next.
     Preferences: ifEdited(preferences, ({ add = [], remove = [] }) => [
-      ...(before.Preferences ?? []).filter((one) => !remove.includes(descriptorOf(one))),
+      ...(before.Preferences ?? []).filter(
+        (preference) => !remove.includes(descriptorOf(preference)),
+      ),
       ...add,
     ]),
     MaxReplicas: flags["replicas-max-per-node"],

@@ -15,14 +15,14 @@ import { LogLineFormatter } from "../../output/log-line.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
 
 export interface LogTarget {
-  /** `replica`: all tasks in the slot of the task with this id. */
+  /** A `replica` stands for all tasks in the slot of the task with this id. */
   readonly kind: "replica" | "service" | "task";
   readonly id: string;
   readonly hasTerminal: boolean;
   readonly isReplicatedJob?: boolean;
   /** The highest slot. */
   readonly lastSlot: number;
-  /** Its services are shown by their short names. */
+  /** The services of this stack are shown by their short names. */
   readonly stack?: string;
 }
 
@@ -82,7 +82,7 @@ export async function printLogs(
     names,
     timestamps,
     details,
-    taskIds: flags["no-task-ids"] === true ? "none" : flags["no-trunc"] === true ? "full" : "short",
+    taskIds: taskIdStyle(flags),
     slotWidth: String(lastSlot).length,
     stack,
     isReplicatedJob,
@@ -96,6 +96,11 @@ export async function printLogs(
     output.write(raw ? line : await formatter.format(line));
     if (!(await isStillRead(output))) return;
   }
+}
+
+function taskIdStyle(flags: FlagValues<typeof LOG_FLAGS>): "full" | "none" | "short" {
+  if (flags["no-task-ids"] === true) return "none";
+  return flags["no-trunc"] === true ? "full" : "short";
 }
 
 async function requestLogs(
@@ -114,7 +119,7 @@ async function requestLogs(
     grep,
     since: since === undefined ? undefined : unixTime("since", since, clock.wallMs()),
     until: until === undefined ? undefined : unixTime("until", until, clock.wallMs()),
-    // The formatted output takes the names from them.
+    // The details have the ids from which the formatted output gets its names.
     details: details || !raw,
   };
   const route = kind === "service" ? "GET /services/:id/logs" : "GET /tasks/:id/logs";

@@ -98,16 +98,11 @@ export async function withOptionFlags(
     gpus: flags.gpus,
     ...lists,
   });
-  const hasOptions = (one: TaskSpec): boolean =>
-    Object.keys(containerOptions(one.ContainerSpec)).length > 0;
+  const hasOptions = (template: TaskSpec): boolean =>
+    Object.keys(containerOptions(template.ContainerSpec)).length > 0;
   if (hasOptions(edited) && !hasOptions(task)) await checkManagers(context);
-  const ContainerSpec = withSettingFlags(
-    context,
-    edited.ContainerSpec ?? {},
-    CHECK_SETTINGS,
-    flags,
-  );
-  return { ...edited, ContainerSpec };
+  const container = withSettingFlags(context, edited.ContainerSpec ?? {}, CHECK_SETTINGS, flags);
+  return { ...edited, ContainerSpec: container };
 }
 
 function editedLists(
@@ -119,18 +114,24 @@ function editedLists(
   const tmpfs = { add: flags.tmpfs ?? flags["tmpfs-add"], remove: flags["tmpfs-rm"] };
   const mounts = flags.mount ?? flags["mount-add"];
   const selinux = {
-    add: mounts?.flatMap(({ Target = "", selinux }) => (selinux ? `${Target}:${selinux}` : [])),
+    add: mounts
+      ?.filter(({ selinux }) => selinux !== undefined)
+      .map(({ Target = "", selinux = "" }) => `${Target}:${selinux}`),
     remove: [...(flags["mount-rm"] ?? []), ...(mounts ?? []).map(({ Target = "" }) => Target)],
   };
   const security = {
-    add: (flags["security-opt"] ?? flags["security-opt-add"])?.map((one) =>
-      withSeccompProfile(one, (path) => context.readText(path)),
+    add: (flags["security-opt"] ?? flags["security-opt-add"])?.map((option) =>
+      withSeccompProfile(option, (path) => context.readText(path)),
     ),
-    remove: flags["security-opt-rm"]?.map((one) => securityKey(canonicalSecurityOption(one))),
+    remove: flags["security-opt-rm"]?.map((option) => securityKey(canonicalSecurityOption(option))),
   };
   return {
     devices: ifEdited(devices, (edit) =>
-      editByKey(before.devices, (one) => (one.startsWith("/") ? targetOf(one) : one), edit),
+      editByKey(
+        before.devices,
+        (device) => (device.startsWith("/") ? targetOf(device) : device),
+        edit,
+      ),
     ),
     tmpfs: ifEdited(tmpfs, (edit) => editByKey(before.tmpfs, targetOf, edit)),
     selinux: editByKey(before.selinux, targetOf, selinux),
@@ -154,16 +155,16 @@ function withPlainMounts(task: TaskSpec, flags: OptionFlags): TaskSpec {
   const mounts: readonly ParsedMount[] | undefined = task.ContainerSpec?.Mounts;
   if (mounts === undefined) return task;
   const removed = [...(flags["tmpfs-rm"] ?? []), ...(flags["tmpfs-add"] ?? []).map(targetOf)];
-  const Mounts = mounts
+  const plainMounts = mounts
     .filter(({ Type, Target = "" }) => Type !== "tmpfs" || !removed.includes(Target))
     .map(({ selinux: _, ...mount }) => mount);
-  return { ...task, ContainerSpec: { ...task.ContainerSpec, Mounts } };
+  return { ...task, ContainerSpec: { ...task.ContainerSpec, Mounts: plainMounts } };
 }
 
 /** A leader of an earlier release would accept the labels, and ignore them. */
 async function checkManagers({ client }: CommandContext): Promise<void> {
   const nodes = await client.request("GET /nodes");
   const managers = nodes.filter(({ ManagerStatus }) => ManagerStatus !== undefined);
-  const obstacle = managersObstacle(managers.map(({ Description }) => Description));
-  if (obstacle !== undefined) throw new UsageError(obstacle);
+  const refusal = managersObstacle(managers.map(({ Description }) => Description));
+  if (refusal !== undefined) throw new UsageError(refusal);
 }

@@ -37,7 +37,7 @@ interface FoundServices {
 
 async function findServices(client: Client, references: readonly string[]): Promise<FoundServices> {
   const listed = async (key: "id" | "name"): Promise<readonly Service[]> => {
-    const filters = references.reduce((all, one) => withFilter(all, key, one), {});
+    const filters = references.reduce((all, reference) => withFilter(all, key, reference), {});
     return client.request("GET /services", { query: { filters: filterQuery(filters) } });
   };
   const [byId, byName] = await Promise.all([listed("id"), listed("name")]);

@@ -54,12 +54,12 @@ async function waitForEnd(
       await poller.wait();
       poller.adjustInterval("same");
       const explained = await context.client.request("GET /skep/v1/services/:id/explain", { id });
-      const run = explained.Schedule?.Runs.find(({ Number }) => Number === started.Number);
+      const run = explained.Schedule?.Runs.find((listed) => listed.Number === started.Number);
       if (run === undefined)
         throw new PartialFailureError([`run ${started.Number} is not listed any more`]);
       if (run.State !== "running") return run;
       const { waitingLines } = await import("../../output/plan-page.js");
-      const waiting = explained.Waiting.flatMap((one) => waitingLines(one, "waits")).join("\n");
+      const waiting = explained.Waiting.flatMap((wait) => waitingLines(wait, "waits")).join("\n");
       if (waiting !== "" && waiting !== shown) printLine(context.stderr, waiting);
       shown = waiting;
     }

@@ -56,7 +56,7 @@ export function specFromFlags(flags: CreateFlags, command: ContainerCommand): Se
   };
 }
 
-/** Validated by the daemon, which lists the valid values in its error. */
+/** The value is not checked here, because the daemon's error lists the valid values. */
 export function endpointMode(input: string): "vip" | "dnsrr" {
   return input.toLowerCase() as "vip" | "dnsrr";
 }
@@ -176,7 +176,7 @@ export function restartPolicyFrom(
   flags: FlagValues<typeof SHARED_FLAGS>,
 ): RestartPolicy | undefined {
   return undefinedIfEmpty({
-    // Validated by the daemon, which lists the valid values in its error.
+    // The daemon validates the value, and lists the valid values in its error.
     Condition: flags["restart-condition"] as RestartPolicy["Condition"] | undefined,
     Delay: flags["restart-delay"],
     MaxAttempts: flags["restart-max-attempts"],

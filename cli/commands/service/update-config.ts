@@ -32,7 +32,7 @@ export function updateConfigFrom(
     Parallelism: flags["update-parallelism"],
     Delay: flags["update-delay"],
     Monitor: flags["update-monitor"],
-    // Validated by the daemon, which lists the valid values in its error.
+    // The daemon validates the value, and lists the valid values in its error.
     FailureAction: flags["update-failure-action"] as UpdateConfig["FailureAction"] | undefined,
     MaxFailureRatio: flags["update-max-failure-ratio"],
     Order: flags["update-order"] as UpdateConfig["Order"] | undefined,

@@ -72,13 +72,18 @@ export const updateCommand = defineCommand({
   },
 });
 
-/** The override alone releases what is waiting, which may be a rollback. */
+/**
+ * `--ignore-min-available` without other changes only lets a waiting update go on, and that update
+ * may be a rollback.
+ */
 function endsInRollback(
   { before, ignoreMinAvailable, rollback }: ServiceUpdate,
   flags: UpdateFlags,
 ): boolean {
-  const isRelease = ignoreMinAvailable === true && !editsSpec(flags);
-  return rollback !== undefined || (isRelease && before.UpdateStatus?.State === "rollback_started");
+  const onlyContinues = ignoreMinAvailable === true && !editsSpec(flags);
+  return (
+    rollback !== undefined || (onlyContinues && before.UpdateStatus?.State === "rollback_started")
+  );
 }
 
 function editsSpec(flags: UpdateFlags): boolean {

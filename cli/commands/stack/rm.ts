@@ -53,9 +53,9 @@ async function removeStack(
     readonly ID: string;
     readonly Spec: { readonly Name?: string };
   }) => ({ id, name: spec.Name ?? id });
-  const ofServices = await removeObjects(context, "service", services.map(named));
+  const serviceFailures = await removeObjects(context, "service", services.map(named));
   const failures = [
-    ...ofServices,
+    ...serviceFailures,
     ...(await removeObjects(context, "secret", secrets.map(named))),
     ...(await removeObjects(context, "config", configs.map(named))),
     ...(await removeObjects(
@@ -65,7 +65,7 @@ async function removeStack(
     )),
   ];
   // The tasks of a service that could not be removed would never stop.
-  if (detach === false && ofServices.length === 0)
+  if (detach === false && serviceFailures.length === 0)
     for (const { ID } of services) await waitForTasks(context, ID);
   return failures;
 }

@@ -82,8 +82,12 @@ async function requestRotation(
 ): Promise<void> {
   const { Version: version, Spec: spec } = await client.request("GET /swarm");
   const { "ca-cert": certificate, "ca-key": key, "cert-expiry": expiry } = flags;
-  // As Docker's command line does: without a certificate, an authority is that of the present root.
-  const external = flags["external-ca"]?.map((one) => ({ CACert: certificate ?? "", ...one }));
+  // As with Docker's command line, an external authority without a certificate is an authority for
+  // the present root.
+  const external = flags["external-ca"]?.map((authority) => ({
+    CACert: certificate ?? "",
+    ...authority,
+  }));
   const isOwn = certificate !== undefined || key !== undefined;
   const ca: CAConfig = {
     ...spec.CAConfig,

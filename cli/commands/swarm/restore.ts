@@ -87,7 +87,8 @@ async function restoreFile(
 /** The backup does not know which certificates were revoked after it was taken. */
 async function printClients({ client, clock, stdout }: CommandContext): Promise<void> {
   const listing = client.request("GET /skep/v1/client-certs");
-  const all = (await unless("missing", listing)) ?? []; // release 0.1.0 has none
+  // Release 0.1.0 lacks this route.
+  const all = (await unless("missing", listing)) ?? [];
   const valid = all.filter(
     ({ ExpiresAt, RevokedAt }) => RevokedAt === undefined && Date.parse(ExpiresAt) > clock.wallMs(),
   );
@@ -103,7 +104,10 @@ async function printClients({ client, clock, stdout }: CommandContext): Promise<
   );
 }
 
-/** The backup as the daemon sent it. @throws UsageError its key or passphrase is missing or wrong. */
+/**
+ * Decrypts the backup if it is encrypted.
+ * @throws UsageError if its key or passphrase is missing or wrong
+ */
 async function openBackup(
   input: Readable,
   file: string,
@@ -138,7 +142,10 @@ async function passphraseOf(
   );
 }
 
-/** A pipe can be read only once. */
+/**
+ * Reads the start of the input, and returns it with the whole content, because a pipe can be read
+ * only once.
+ */
 async function withStart(
   input: Readable,
 ): Promise<{ readonly start: Uint8Array; readonly content: AsyncIterable<Uint8Array> }> {

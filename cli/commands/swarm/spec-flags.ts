@@ -99,7 +99,7 @@ export function withSettings(before: SwarmSpec, flags: FlagValues<typeof SPEC_FL
   });
   const orchestration = undefinedIfEmpty({
     TaskHistoryRetentionLimit: flags["task-history-limit"],
-    // Validated by the daemon, which lists the valid values in its error.
+    // The daemon validates the value, and lists the valid values in its error.
     PlacementStrategy: flags["placement-strategy"] as PlacementStrategy | undefined,
     RestartBackOff: backOff && { ...before.Orchestration?.RestartBackOff, ...backOff },
     NodeAvoidance: avoidance && { ...before.Orchestration?.NodeAvoidance, ...avoidance },
@@ -137,7 +137,7 @@ export function withSettings(before: SwarmSpec, flags: FlagValues<typeof SPEC_FL
   };
 }
 
-/** `protocol=cfssl,url=https://…,cacert=/path/to/pem` @throws BadValueError */
+/** Parses `protocol=cfssl,url=https://…,cacert=/path/to/pem`. @throws BadValueError */
 function parseExternalCa(input: string): ExternalCA {
   const ca: { Options: Record<string, string>; Protocol?: "cfssl"; URL?: string; CACert?: string } =
     { Options: {} };

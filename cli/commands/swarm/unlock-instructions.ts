@@ -13,8 +13,8 @@ export async function printUnlockKey(
   const fetchKey = async (): Promise<string> =>
     (await client.request("GET /swarm/unlockkey")).UnlockKey;
   let shown = "";
-  // The manager answers again once it has recorded that the key was shown. Each answer counts as
-  // shown, so that of a rotation in between is printed, too.
+  // The manager answers the second request once it has recorded that the key was shown. Every
+  // answer counts as shown, so a key from a rotation in between is printed too.
   for (let key = await fetchKey(); key !== "" && key !== shown;) {
     stdout.write(format(key));
     shown = key;

@@ -37,10 +37,10 @@ export const upgradeCommand = defineCommand({
   async run({ client, stderr, stdout }, { flags }) {
     const nodes = await client.request("GET /nodes");
     const raft = await client.request("GET /skep/v1/swarm/raft");
-    const { hosts, obstacles } = upgradeState(nodes, raft, { Version: SKEP_VERSION });
+    const { hosts, blockers } = upgradeState(nodes, raft, { Version: SKEP_VERSION });
     await printList(stdout, VIEW, hosts, { format: flags.format, ids: "with-columns" });
-    if (flags.check === true && obstacles.length > 0) throw new PartialFailureError(obstacles);
-    for (const obstacle of obstacles) printLine(stderr, `WARNING: ${obstacle}`);
+    if (flags.check === true && blockers.length > 0) throw new PartialFailureError(blockers);
+    for (const blocker of blockers) printLine(stderr, `WARNING: ${blocker}`);
     printRouterWarnings({ stderr }, await unless("failed", client.request("GET /skep/v1/routes")));
   },
 });

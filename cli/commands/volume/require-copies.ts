@@ -2,7 +2,7 @@
 import { UsageError } from "../../errors.js";
 import { isUnknownRoute } from "../../optional-answer.js";
 
-/** @throws UsageError the manager, or the leader behind it, lacks the route */
+/** @throws UsageError if the manager, or the leader behind it, lacks the route */
 export async function requireCopies<T>(purpose: string, answer: Promise<T>): Promise<T> {
   try {
     return await answer;

@@ -34,8 +34,8 @@ export const revertCommand = defineCommand({
       "revert a volume",
       context.client.request("POST /skep/v1/volumes/:id/revert", { id: name, query }),
     );
-    const Warnings = (begun.Warnings ?? []).filter((warning) => !plan?.Warnings.includes(warning));
-    await report(context, name, { ...begun, Warnings }, flags);
+    const warnings = (begun.Warnings ?? []).filter((warning) => !plan?.Warnings.includes(warning));
+    await report(context, name, { ...begun, Warnings: warnings }, flags);
   },
 });
 

@@ -7,9 +7,9 @@ interface Word {
   readonly end: number;
 }
 
-/** Its text is without quotes and variables. */
+/** The name of an image in a Dockerfile. Its `text` has quotes removed and variables replaced. */
 export interface ImageUse extends Word {
-  /** That of `FROM --platform`, or empty. */
+  /** The value of `FROM --platform`, or an empty string. */
   readonly platform: string;
 }
 
@@ -31,7 +31,10 @@ interface Stage extends BuildInputs {
   readonly name: string | undefined;
 }
 
-/** Only the stages that the target needs count, because services may build different ones of the same file. */
+/**
+ * Only the stages that the target needs count, because services may build different stages of the
+ * same file.
+ */
 export function inputsOf(dockerfile: string, settings: DockerfileSettings): BuildInputs {
   const { args, contexts, target } = settings;
   const stages = stagesOf(dockerfile, args);

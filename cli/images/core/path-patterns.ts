@@ -4,7 +4,7 @@
  */
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 
-/** That of Linux. */
+/** The longest path that Linux allows. */
 const PATH_LENGTH_MAX = 4_096;
 
 /** Paths are relative to the context, without `./`. */
@@ -14,22 +14,27 @@ export interface IgnoreRules {
   ignores(path: string): boolean;
 }
 
-/** @param file for messages @throws InvalidArgumentError */
+/** @param file the name of the file in messages @throws InvalidArgumentError */
 export function parseIgnoreRules(text: string, file: string): IgnoreRules {
-  const rules = text.split("\n").flatMap((line, index) => {
+  const rules: { pattern: RegExp; isException: boolean }[] = [];
+  for (const [index, line] of text.split("\n").entries()) {
     const rule = line.trim();
-    if (line.startsWith("#") || rule === "") return [];
+    if (line.startsWith("#") || rule === "") continue;
     const pattern = rule === "!" ? undefined : pathPattern(rule.replace(/^!\s*/, ""));
-    if (pattern !== undefined) return { pattern, isException: rule.startsWith("!") };
-    throw new InvalidArgumentError(`${file}:${index + 1}: ${rule} is no valid pattern`);
-  });
+    if (pattern === undefined)
+      throw new InvalidArgumentError(`${file}:${index + 1}: ${rule} is no valid pattern`);
+    rules.push({ pattern, isException: rule.startsWith("!") });
+  }
   return {
     hasExceptions: rules.some(({ isException }) => isException),
     ignores: (path) => rules.findLast(({ pattern }) => pattern.test(path))?.isException === false,
   };
 }
 
-/** It also matches what a matching folder contains. @returns undefined if it is malformed */
+/**
+ * The result also matches everything within a matching folder.
+ * @returns undefined if the pattern is malformed
+ */
 export function pathPattern(pattern: string): RegExp | undefined {
   if (pattern.length > PATH_LENGTH_MAX) return undefined;
   // Before plain text, a leading `**` also matches a part of a name.
@@ -38,7 +43,7 @@ export function pathPattern(pattern: string): RegExp | undefined {
     if (token.startsWith("**")) return at + token.length === whole.length ? ".*" : "(?:.*/)?";
     if (token === "*") return "[^/]*";
     if (token === "?") return "[^/]";
-    // In a pattern with wildcards, Docker passes it to its regular expression.
+    // In a pattern with wildcards, Docker passes `|` unescaped to its regular expression.
     if (token === "|" && /[*?[]/.test(whole.replace(/^\*\*|\*\*$/g, ""))) return token;
     if (token.startsWith("[")) return token.replaceAll(/\\./gsu, literal);
     return literal(token);

@@ -11,7 +11,11 @@ import type { SettingValues } from "../schema/settings.js";
 import { objectName } from "./file-objects.js";
 import { settingTexts } from "./settings.js";
 
-/** @returns undefined if the volume has no policy, or no service that is deployed mounts it @throws InvalidArgumentError */
+/**
+ * Chooses the service whose labels hold the backup policy of a volume.
+ * @returns undefined if the volume has no policy, or if no deployed service mounts it
+ * @throws InvalidArgumentError
+ */
 export function serviceOfBackup(model: ComposeFile, volume: string): string | undefined {
   const backup = model.volumes?.get(volume)?.["x-backup"];
   if (backup === undefined) return undefined;
@@ -35,20 +39,22 @@ export function serviceOfBackup(model: ComposeFile, volume: string): string | un
   return service ?? users[0];
 }
 
-/** @param owners by volume, the service that has its policy */
+/** @param owners maps each volume to the service whose labels hold its policy */
 export function backupLabels(
   stack: string,
   service: string,
   model: ComposeFile,
   owners: ReadonlyMap<string, string | undefined>,
 ): Record<string, string> {
-  const labels = [...(model.volumes ?? [])].flatMap(([key, { "x-backup": backup = {} }]) => {
-    if (owners.get(key) !== service) return [];
-    const entries = Object.entries(settingsOf(backup));
+  const labels: Record<string, string> = {};
+  for (const [key, { "x-backup": backup = {} }] of model.volumes ?? []) {
+    if (owners.get(key) !== service) continue;
+    const settings = settingsOf(backup);
     const name = objectName(stack, key, model.volumes);
-    return entries.map(([setting, value]) => [backupLabel(name, setting), value] as const);
-  });
-  return Object.fromEntries(labels);
+    for (const [setting, value] of Object.entries(settings))
+      labels[backupLabel(name, setting)] = value;
+  }
+  return labels;
 }
 
 function settingsOf(backup: SettingValues): BackupSettings {

@@ -7,7 +7,7 @@ import type { ComposeService } from "../schema/service.js";
 
 type Deploy = NonNullable<ComposeService["deploy"]>;
 
-/** `until-complete`: another service waits for the end of this one, or it has a schedule. */
+/** A service is `until-complete` if it has a schedule, or if another service waits for its end. */
 export type Lifetime = "unlimited" | "until-complete";
 
 export function serviceMode(

@@ -48,12 +48,15 @@ export function generatedSpecs(stack: string, secrets: Definitions): SecretSpec[
   return [...(secrets ?? [])]
     .filter(([, secret]) => needsValue(secret))
     .map(([key, { labels }]) => {
-      const { [STACK_LABEL]: _stack, ...Labels } = stackLabels(stack, labels);
-      return { Name: objectName(stack, key, secrets), Labels };
+      const { [STACK_LABEL]: _stack, ...otherLabels } = stackLabels(stack, labels);
+      return { Name: objectName(stack, key, secrets), Labels: otherLabels };
     });
 }
 
-/** Any other source takes precedence, so that a project can give an included file its own password. */
+/**
+ * Returns whether Skep generates the secret's value. Any other source takes precedence over
+ * `x-generate`, so that a project can give an included file its own password.
+ */
 function needsValue(secret: ComposeFileObject): boolean {
   const source = secret.file ?? secret.content ?? secret.environment ?? secret.driver;
   return secret["x-generate"] === true && secret.external !== true && source === undefined;
@@ -71,9 +74,9 @@ function dataOf({ file, content, environment }: ComposeFileObject, sources: Data
 }
 
 /**
- * By name, and in its order: another order in the file changes nothing.
+ * Sorts the references by name, so that reordering them in the file changes nothing.
  *
- * @throws ComposeFileError if one is not defined
+ * @throws ComposeFileError if a secret or config is not defined
  */
 export function fileReferences(
   stack: string,

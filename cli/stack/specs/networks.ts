@@ -9,7 +9,7 @@ import { scopedName, stackLabels } from "./stack-names.js";
 /** The network of services that name no network. */
 const DEFAULT_NETWORK = "default";
 
-/** Networks of each host, which exist always and know no aliases. */
+/** Every host has these networks, and they do not support aliases. */
 const PREDEFINED = ["host", "none", "bridge", "default"];
 
 export interface StackNetworks {

@@ -6,6 +6,9 @@ import { plainOptions, withOptions, withSeccompProfile } from "../../flags/conta
 import { ComposeFileError } from "../core/problems.js";
 import type { ComposeService } from "../schema/service.js";
 
+/** The `count` of a request that is for all devices, as in Docker's API. */
+const ALL_DEVICES = -1;
+
 /** @throws ComposeFileError, BadValueError */
 export function withComposeOptions(
   task: TaskSpec,
@@ -21,9 +24,9 @@ export function withComposeOptions(
     pull: pullOf(service),
     "security-opt": service.security_opt?.map((option) => withSeccompProfile(option, readText)),
     selinux: ifAny(
-      service.volumes?.flatMap(({ bind, target = "" }) =>
-        bind?.selinux === undefined ? [] : `${target}:${bind.selinux}`,
-      ),
+      service.volumes
+        ?.filter(({ bind }) => bind?.selinux !== undefined)
+        .map(({ bind, target = "" }) => `${target}:${bind?.selinux ?? ""}`),
     ),
   });
 }
@@ -34,8 +37,8 @@ function ifAny(values: string[] = []): string[] | undefined {
 }
 
 /**
- * The other policies need no option, because each deployment looks for a newer image. Nodes always
- * have to fetch an image that the deployment builds.
+ * Turns `pull_policy` into a container option. Policies such as `daily` need none, because each
+ * deployment looks for a newer image. A built image gets none, because nodes must always fetch it.
  */
 function pullOf(service: ComposeService): string | undefined {
   if ("build" in service) return undefined;
@@ -57,7 +60,7 @@ function requestedDevices({
     if (count !== undefined && ids.length > 0)
       throw new ComposeFileError("a request for devices has either count or device_ids");
     const isGpu = driver === "nvidia" || capabilities.includes(GPU);
-    // Like the engine, a request without a driver means Nvidia's.
+    // As in Docker's engine, a request without a driver means Nvidia's driver.
     const names = ids.map((id) =>
       isGpu && !isCdiName(id) ? `${driver ?? "nvidia"}.com/${GPU}=${id}` : id,
     );
@@ -66,8 +69,9 @@ function requestedDevices({
         "a request for devices needs the capability gpu, or CDI names such as vendor.com/class=name as device_ids",
       );
     devices.push(...names);
-    if (ids.length === 0) counts.push(count ?? -1);
+    if (ids.length === 0) counts.push(count ?? ALL_DEVICES);
   }
+  if (counts.includes(ALL_DEVICES)) return { devices, gpus: "all" };
   const total = counts.reduce((sum, count) => sum + count, 0);
-  return { devices, gpus: counts.includes(-1) ? "all" : total > 0 ? String(total) : undefined };
+  return { devices, gpus: total > 0 ? String(total) : undefined };
 }

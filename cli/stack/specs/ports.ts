@@ -23,8 +23,9 @@ export function publishedPorts(ports: Ports): EndpointPortConfig[] {
 }
 
 /**
- * Empty if all ports answer on every address.
- * @param given the same label in the file, for further ports
+ * Returns the label that binds ports to addresses, or no label if all ports answer on every
+ * address.
+ * @param given the value that the file gives this label, which may name further ports
  */
 export function addressLabel(ports: Ports, given: string | undefined): Record<string, string> {
   const open = new Set(ports.filter(({ host_ip }) => !host_ip).map(keyOf));

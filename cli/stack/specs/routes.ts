@@ -11,7 +11,7 @@ export function labelledRoutes({ deploy }: ComposeService): string[] {
 
 /**
  * A route of `x-route` replaces that of the label with the same host and path.
- * @throws UsageError if one of them has a host and path twice
+ * @throws UsageError if `x-route` or the label has the same host and path twice
  */
 export function routeLabel(
   stack: string,
@@ -21,7 +21,7 @@ export function routeLabel(
   const labelled = withRoutes(undefined, labelledRoutes(service));
   const routes = withRoutes(labelled, service["x-route"])?.[ROUTE_LABEL];
   if (routes === undefined) return {};
-  // A name that is no key of the file is that of an object of the cluster.
+  // A name that the file does not define refers to an existing object of the cluster.
   const named = (_: string, option: string, key: string): string => {
     const definitions = option === "caddy" ? model.configs : model.secrets;
     return `,${option}=${definitions?.has(key) ? objectName(stack, key, definitions) : key}`;

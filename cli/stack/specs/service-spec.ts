@@ -42,7 +42,7 @@ export interface ServiceContext {
 }
 
 /**
- * Without secrets and configs, whose ids only the daemon knows.
+ * The spec has no secrets and configs yet, because only the daemon knows their ids.
  *
  * @throws ComposeFileError if values do not fit each other
  */
@@ -115,8 +115,7 @@ function containerSpec(
   );
   return omitUndefined({
     Image: service.image,
-    // The API takes an empty list for none, and an empty word removes the image's entrypoint.
-    Command: entrypoint?.length === 0 ? [""] : entrypoint ? [...entrypoint] : undefined,
+    Command: entrypointWords(entrypoint),
     Args: command ? [...command] : undefined,
     Hostname: service.hostname,
     Env: variables.length === 0 ? undefined : variables.toSorted(),
@@ -145,6 +144,12 @@ function containerSpec(
     Ulimits: service.ulimits && [...service.ulimits].map(ulimit),
     OomScoreAdj: service.oom_score_adj,
   } satisfies EveryField<ContainerSpec, "Configs" | "Privileges" | "Secrets">);
+}
+
+/** The API reads an empty list as "not set", whereas one empty word removes the image's entrypoint. */
+function entrypointWords(entrypoint: ComposeService["entrypoint"]): string[] | undefined {
+  if (!entrypoint) return undefined;
+  return entrypoint.length === 0 ? [""] : [...entrypoint];
 }
 
 function nanoseconds(duration: string | undefined): number | undefined {
@@ -231,6 +236,7 @@ function restartPolicy(service: ComposeService, lifetime: Lifetime): RestartPoli
       "restart",
     );
   }
-  // Without the key, the tasks of a service are restarted as with Docker; those of a job are not.
+  // Without `restart`, the tasks of a service are restarted as with Docker, but not the tasks of a
+  // job.
   return restart === "no" || lifetime === "until-complete" ? { Condition: "none" } : undefined;
 }

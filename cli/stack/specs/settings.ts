@@ -30,16 +30,18 @@ export function settingTexts(
   at: readonly string[] = [],
 ): [Setting, string][] {
   const values = { ...group.compose?.implied, ...given };
-  return group.settings.flatMap((setting): [Setting, string][] => {
+  const texts: [Setting, string][] = [];
+  for (const setting of group.settings) {
     const { id, key = "", syntax } = setting;
     const value = values[key];
     if (value === undefined && id === group.main)
       throw new ComposeFileError(`${key} is missing: it must be ${syntax.expected}`, ...at);
-    if (value === undefined || isOff(setting, value)) return [];
+    if (value === undefined || isOff(setting, value)) continue;
     const problem = valueProblem(setting, String(value));
     if (problem !== undefined) throw new ComposeFileError(`${key}: ${problem}`, ...at);
-    return [[setting, String(value)]];
-  });
+    texts.push([setting, String(value)]);
+  }
+  return texts;
 }
 
 function labelsIn(
@@ -49,10 +51,10 @@ function labelsIn(
   at: readonly string[] = [],
 ): [string, string][] {
   return groupsIn(section).flatMap((group) => {
-    const [key, other] = keysOf(group).filter((one) => one in mapping);
+    const [key, other] = keysOf(group).filter((spelling) => spelling in mapping);
     if (key === undefined || group.place !== place) return [];
     if (other !== undefined) throw new ComposeFileError(`it has both ${key} and ${other}`, ...at);
-    // The group's shape has read it.
+    // The cast is safe, because the group's shape has read this value.
     const texts = settingTexts(group, mapping[key] as SettingValues, [...at, key]);
     return texts.map(([{ label }, text]): [string, string] => [label, text]);
   });

@@ -12,7 +12,7 @@ export function stackLabels(
   return { ...Object.fromEntries(own), [STACK_LABEL]: stack };
 }
 
-/** A valid name of a volume, a config or a secret. */
+/** Turns any text into a valid name for a volume, a config or a secret. */
 export function slug(text: string): string {
   return text.replaceAll(/[^\w.-]/g, "-").replace(/^[_.-]+/, "") || "data";
 }

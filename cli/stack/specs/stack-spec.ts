@@ -29,11 +29,11 @@ import { serviceSpec } from "./service-spec.js";
 
 export interface ServiceRequest extends Dependent {
   readonly spec: ServiceSpec;
-  /** It has failed if it exits with 0 again and again. */
+  /** If true, the service counts as failed if it keeps exiting, even with exit code 0. */
   readonly isLongRunning?: boolean;
 }
 
-/** The ids of secrets and configs are known once these exist. */
+/** A service refers to its secrets and configs by name, because they may have no ids yet. */
 export interface StackService extends ServiceRequest, DeclaredDependent {
   readonly secrets: readonly FileReference[];
   readonly configs: readonly FileReference[];
@@ -44,10 +44,12 @@ export interface StackSpec {
   readonly name: string;
   readonly networks: StackNetworks;
   readonly secrets: readonly SecretSpec[];
-  /** Without data. They are among `secrets` only while a deployment creates them. */
+  /**
+   * The generated secrets, without data. `secrets` has them only while a deployment creates them.
+   */
   readonly generatedSecrets: readonly SecretSpec[];
   readonly configs: readonly SecretSpec[];
-  /** Each after the services that it depends on. */
+  /** Each service comes after the services that it depends on. */
   readonly services: readonly StackService[];
 }
 
@@ -57,20 +59,18 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
   const { model } = project;
   const report: Report = (path, build) => {
     try {
-      return [build()];
+      return build();
     } catch (error) {
       if (!(error instanceof InvalidArgumentError)) throw error;
       const exact = error instanceof ComposeFileError ? [...path, ...error.keys] : path;
       problems.error(positionOf(project.root, exact), `${exact.join(".")}: ${error.message}`);
-      return [];
+      return undefined;
     }
   };
   const fileObjects = (section: "secrets" | "configs"): SecretSpec[] =>
-    [...(model[section] ?? [])].flatMap((entry) =>
-      report([section, entry[0]], () => fileObjectSpec(stack, entry, sources)).flatMap(
-        (spec) => spec ?? [],
-      ),
-    );
+    [...(model[section] ?? [])]
+      .map((entry) => report([section, entry[0]], () => fileObjectSpec(stack, entry, sources)))
+      .filter((spec) => spec !== undefined);
   const services = stackServices(stack, project, sources, report);
   const spec = {
     name: stack,
@@ -85,8 +85,8 @@ export function stackSpec(stack: string, project: Project, sources: DataSources)
   return spec;
 }
 
-/** Calls `build`, and reports what it refuses; the result is then empty. */
-type Report = <T>(path: readonly string[], build: () => T) => T[];
+/** Calls `build`. If that refuses a value, the error is recorded and the result is undefined. */
+type Report = <T>(path: readonly string[], build: () => T) => T | undefined;
 
 function stackServices(
   stack: string,
@@ -100,28 +100,27 @@ function stackServices(
   const backups = new Map(
     [...(model.volumes?.keys() ?? [])].map((key) => [
       key,
-      report(["volumes", key, "x-backup"], () => serviceOfBackup(model, key))[0],
+      report(["volumes", key, "x-backup"], () => serviceOfBackup(model, key)),
     ]),
   );
   return services.map(([name, service]) => {
     const path = ["services", name];
     const isJob = ending.has(name) || "x-schedule" in service;
     const lifetime = isJob ? "until-complete" : "unlimited";
-    const specs = report(path, () =>
-      serviceSpec(name, service, { stack, model, lifetime, readText }),
-    );
-    const references = (["secrets", "configs"] as const).map((section) =>
-      report([...path, section], () => fileReferences(stack, service[section], model[section])),
-    );
-    const [secrets = [], configs = []] = references.map((found) => found.flat());
+    // After an error the spec is empty, so that the dependencies can still be checked.
+    const spec =
+      report(path, () => serviceSpec(name, service, { stack, model, lifetime, readText })) ?? {};
+    const referencesTo = (section: "secrets" | "configs"): FileReference[] =>
+      report([...path, section], () => fileReferences(stack, service[section], model[section])) ??
+      [];
+    const secrets = referencesTo("secrets");
+    const configs = referencesTo("configs");
     report([...path, "deploy", "labels", ROUTE_LABEL], () =>
       labelledRoutes(service).map(parseRoute),
     );
     const credentials = report([...path, "credential_spec"], () =>
       credentialSpec(stack, service, model.configs),
     );
-    // Empty after an error: the dependencies are checked nevertheless.
-    const [spec = {}] = specs;
     const at = positionOf(root, [...path, "depends_on"]);
     const dependencies = dependenciesOf(service);
     return omitUndefined({
@@ -129,7 +128,7 @@ function stackServices(
       spec: { ...spec, Labels: { ...spec.Labels, ...backupLabels(stack, name, model, backups) } },
       secrets,
       configs,
-      credentials: credentials[0],
+      credentials,
       isLongRunning: longRunning?.includes(name),
       dependencies,
       at,
@@ -175,9 +174,12 @@ function checkNetworkNames({ root, model }: Project, problems: Problems): void {
   }
 }
 
-/** A service that shares a volume follows the first one to its node, so the constrained one is first. */
+/**
+ * Puts services with volumes and constraints first. The first service that mounts a volume decides
+ * the volume's node, and services that share the volume follow it there.
+ */
 function constrainedFirst(services: readonly StackService[]): StackService[] {
-  const isFirst = ({ spec: { TaskTemplate: task = {} } }: StackService): number =>
-    Number(localVolumes(task).length > 0 && task.Placement?.Constraints !== undefined);
-  return services.toSorted((a, b) => isFirst(b) - isFirst(a));
+  const decidesNode = ({ spec: { TaskTemplate: task = {} } }: StackService): boolean =>
+    localVolumes(task).length > 0 && task.Placement?.Constraints !== undefined;
+  return [...services.filter(decidesNode), ...services.filter((service) => !decidesNode(service))];
 }
