@@ -22,6 +22,8 @@ export type Probe = PortProbe | CommandProbe;
 export interface CommandProbe {
   readonly kind: "command";
   readonly command: readonly string[];
+  /** What the description of a failure calls the command. The default is "its check". */
+  readonly subject?: string;
   /** Receives the end of the command's output when it has ended. Passwords in it are not masked. */
   readonly onOutput?: (output: string) => void;
 }
@@ -59,8 +61,8 @@ export function readinessCheck(
 ): ReadinessCheck | undefined {
   const routed = distinctPorts(routePorts);
   const { cmd, path, port = routed[0], ...timing } = READY.read(ContainerSpec?.Labels);
-  const probes = routed.flatMap((one): Probe[] =>
-    one === port ? [] : [{ kind: "tcp", port: one }],
+  const probes = routed.flatMap((routedPort): Probe[] =>
+    routedPort === port ? [] : [{ kind: "tcp", port: routedPort }],
   );
   if (port !== undefined)
     probes.unshift(

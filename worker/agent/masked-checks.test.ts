@@ -61,7 +61,7 @@ test("a check that prints its arguments", async () => {
   const readiness = await readinessWith(
     ({ mask }) =>
       () =>
-        Promise.resolve(commandEnded(1, QUOTED, mask)),
+        Promise.resolve(commandEnded({}, 1, QUOTED, mask)),
   );
   expect(readiness).toHaveProperty("error", `not ready: its check exits with 1: ${MASKED}`);
 });
@@ -94,7 +94,9 @@ class AdoptedTask {
       prober:
         ({ mask }) =>
         () =>
-          Promise.resolve(commandEnded(this.#failingCheck === "readiness" ? 1 : 0, QUOTED, mask)),
+          Promise.resolve(
+            commandEnded({}, this.#failingCheck === "readiness" ? 1 : 0, QUOTED, mask),
+          ),
     };
     const stop = new AbortController();
     onTestFinished(() => stop.abort());

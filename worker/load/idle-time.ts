@@ -8,17 +8,18 @@ const MS_PER_TICK = 10;
 const IDLE_AND_IOWAIT = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/;
 
 /**
- * Node's own figures lack the time for packets, the time that a hypervisor has withheld, and the time spent
- * waiting for a disk. Only the last of these is free for another task.
+ * Prefers `/proc/stat`, because Node's `cpus()` omits the time for packets, the time that a
+ * hypervisor has withheld, and the time spent waiting for a disk. The last of these is free for
+ * another task, so it counts as idle.
  */
 export async function readIdleTime(): Promise<{ readonly IdleMs: number; readonly Cpus: number }> {
   const all = cpus();
   // Only Linux has this file.
   const stat = await readFile("/proc/stat", "latin1").catch(() => "");
   const [, idle, iowait] = IDLE_AND_IOWAIT.exec(stat) ?? [];
-  const IdleMs =
+  const idleMs =
     idle === undefined
       ? all.reduce((sum, { times }) => sum + times.idle, 0)
       : (Number(idle) + Number(iowait)) * MS_PER_TICK;
-  return { IdleMs, Cpus: all.length };
+  return { IdleMs: idleMs, Cpus: all.length };
 }

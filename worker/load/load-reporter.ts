@@ -26,12 +26,17 @@ export interface LoadReporterOptions {
   readonly logger: Logger;
 }
 
-/** The leader has given up by then. */
+/**
+ * The time limit of a call to the engine. By then, the leader has stopped waiting for the answer.
+ */
 const ENGINE_LIMIT_MS = 2 * LOAD_COMMAND_LIMIT_MS;
 
 export class LoadReporter {
   readonly #options: LoadReporterOptions;
-  /** A prober starts no command while one that has timed out still runs, so it is kept for its container. */
+  /**
+   * The prober of each task is kept as long as its process and command stay the same, because a
+   * prober starts no command while an earlier one that timed out still runs.
+   */
   readonly #probers = new Map<TaskId, { readonly key: string; readonly prober: Prober }>();
 
   constructor(options: LoadReporterOptions) {
@@ -40,12 +45,15 @@ export class LoadReporter {
 
   async report({ CpuOf }: NodeLoadRequest): Promise<NodeLoadReport> {
     const { clock, router } = this.#options;
-    const [CpuMs, Requests] = await Promise.all([
+    const [cpuMs, requests] = await Promise.all([
       this.#unlessFailing(this.#readCpuTimes(new Set(CpuOf as readonly TaskId[]))),
       router && this.#unlessFailing(router.requestsInFlight()),
     ]);
-    const Host = { ...(await readIdleTime()), AtMs: clock.nowMs() };
-    return { Host, ...(CpuMs && { CpuMs }), ...(Requests && { Requests }) };
+    return {
+      Host: { ...(await readIdleTime()), AtMs: clock.nowMs() },
+      ...(cpuMs && { CpuMs: cpuMs }),
+      ...(requests && { Requests: requests }),
+    };
   }
 
   /** @throws EngineUnavailableError */
@@ -59,12 +67,12 @@ export class LoadReporter {
     let output = "";
     const onOutput = (text: string): void => void (output = text);
     const failure = await prober(
-      { kind: "command", command, onOutput },
+      { kind: "command", command, subject: "the command", onOutput },
       LOAD_COMMAND_LIMIT_MS,
       signal,
     );
     if (failure === undefined) return printedNumber(output, mask);
-    return { Failure: failure.detail.replace(/^its check/, "the command") };
+    return { Failure: failure.detail };
   }
 
   async #readCpuTimes(taskIds: ReadonlySet<TaskId>): Promise<Record<string, number>> {
@@ -100,7 +108,7 @@ export class LoadReporter {
     return maskOutput(output, variables, assignment);
   }
 
-  /** An engine that is away must not hide the router's requests, nor the reverse. */
+  /** Logs a failed reading and leaves it out, so that the other readings are still reported. */
   async #unlessFailing<T>(reading: Promise<T>): Promise<T | undefined> {
     try {
       return await reading;

@@ -6,9 +6,9 @@ import { RoleTracker } from "./role.js";
 
 const RESULTS = {
   yes: undefined,
-  no: commandEnded(1, "", String),
+  no: commandEnded({}, 1, "", String),
   refused: refused(80, []),
-  slow: commandTimedOut(1_000),
+  slow: commandTimedOut({}, 1_000),
   silent: { reason: "no-answer", detail: "" },
 } as const;
 
@@ -46,7 +46,7 @@ test("a standby whose output keeps changing causes few reports in an hour", () =
   const tracker = trackerOf();
   const reports = new Set();
   for (let nowMs = 0; nowMs < 3_600_000; nowMs += 500) {
-    tracker.failed(commandEnded(1, `${nowMs}`, String)!, nowMs);
+    tracker.failed(commandEnded({}, 1, `${nowMs}`, String)!, nowMs);
     reports.add(tracker.current);
   }
   expect(reports.size).toBe(11);

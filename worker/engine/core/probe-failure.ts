@@ -1,6 +1,7 @@
 /** Why a probe has failed, in words that name the likely mistake. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { endOfOutput } from "../../../shared/model/container-health.js";
+import type { CommandProbe } from "../../../shared/model/readiness.js";
 import type { NotReady } from "../../../shared/model/task.js";
 
 export interface ProbeFailure {
@@ -23,44 +24,59 @@ export interface Listener {
   readonly port: number;
 }
 
-/** More than is shown, because white space is dropped. */
+/** More output is kept than is shown, because white space is dropped before it is shown. */
 export const OUTPUT_LENGTH_KEPT = 4_096;
-/** The resolvers of Skep and of the engine have such ports on the loopback address of each task. */
+/**
+ * The first ephemeral port. The DNS resolvers of Skep and of the engine listen on such ports on
+ * each task's loopback address, and are not the task's own listeners.
+ */
 const EPHEMERAL_MIN = 32_768;
 const LOOPBACK = /^(?:127\.|\[::1\])/;
 const PORTS_SHOWN = 5;
 
-/** @param listeners of the task, which has refused a connection to `port` */
+/** Explains why a task has refused a connection to `port`, from the sockets on which it listens. */
 export function refused(port: number, listeners: readonly Listener[]): ProbeFailure {
-  const same = listeners.find((one) => one.port === port);
+  const same = listeners.find((listener) => listener.port === port);
   if (same !== undefined)
     return {
       reason: "other-address",
       detail: `it listens on ${same.host}:${port} only, and must listen on 0.0.0.0`,
     };
-  const own = listeners.filter((one) => one.port < EPHEMERAL_MIN || !LOOPBACK.test(one.host));
-  const ports = [...new Set(own.map((one) => one.port))].sort((a, b) => a - b);
+  const own = listeners.filter(
+    (listener) => listener.port < EPHEMERAL_MIN || !LOOPBACK.test(listener.host),
+  );
+  const ports = [...new Set(own.map((listener) => listener.port))].sort((a, b) => a - b);
   if (ports.length === 0)
     return { reason: "not-listening", detail: `nothing listens on port ${port}` };
   const shown = `${ports.length === 1 ? "port" : "ports"} ${ports.slice(0, PORTS_SHOWN).join(", ")}`;
   return { reason: "other-port", detail: `it listens on ${shown}, not on ${port}` };
 }
 
-/** @returns undefined for a command that has succeeded */
+type Command = Pick<CommandProbe, "subject">;
+
+/** @returns undefined if the command has succeeded */
 export function commandEnded(
+  command: Command,
   status: number | string,
   output: string,
   mask: Mask,
 ): ProbeFailure | undefined {
   if (status === 0) return undefined;
   const text = endOfOutput(mask(output).replaceAll(/\p{Cc}/gu, " "));
-  return { reason: "command", detail: `its check exits with ${status}${text && `: ${text}`}` };
+  return commandFailure(command, `exits with ${status}${text && `: ${text}`}`);
 }
 
-export function commandTimedOut(timeoutMs: number): ProbeFailure {
+export function commandTimedOut(command: Command, timeoutMs: number): ProbeFailure {
   return {
-    reason: "command",
-    detail: `its check takes more than ${timeoutMs / SECOND_MS}s`,
+    ...commandFailure(command, `takes more than ${timeoutMs / SECOND_MS}s`),
     isUnfinished: true,
   };
+}
+
+export function commandNotStarted(command: Command, cause: string): ProbeFailure {
+  return { ...commandFailure(command, `does not start: ${cause}`), isUnfinished: true };
+}
+
+function commandFailure({ subject = "its check" }: Command, problem: string): ProbeFailure {
+  return { reason: "command", detail: `${subject} ${problem}` };
 }

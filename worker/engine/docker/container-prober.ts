@@ -9,6 +9,7 @@ import type { CommandProbe } from "../../../shared/model/readiness.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import {
   commandEnded,
+  commandNotStarted,
   commandTimedOut,
   OUTPUT_LENGTH_KEPT,
   type ProbeFailure,
@@ -60,7 +61,7 @@ class ContainerCommands {
   ): Promise<ProbeFailure | undefined> {
     try {
       if (this.#lateId !== undefined && (await this.#kill(this.#lateId, signal)) === "ran")
-        return commandTimedOut(timeoutMs);
+        return commandTimedOut(probe, timeoutMs);
       this.#lateId = undefined;
       const path = `/containers/${this.#task.containerId}/exec`;
       const body = { Cmd: probe.command, AttachStdout: true, AttachStderr: true };
@@ -72,17 +73,13 @@ class ContainerCommands {
     } catch (error) {
       if (!(error instanceof EngineResponseError)) throw error;
       this.#lateId = undefined;
-      return {
-        reason: "command",
-        detail: `its check does not start: ${this.#task.mask(error.message)}`,
-        isUnfinished: true,
-      };
+      return commandNotStarted(probe, this.#task.mask(error.message));
     }
   }
 
   async #runExec(
     id: string,
-    { onOutput }: CommandProbe,
+    probe: CommandProbe,
     timeoutMs: number,
     signal: AbortSignal,
   ): Promise<ProbeFailure | undefined> {
@@ -94,32 +91,36 @@ class ContainerCommands {
       let output = "";
       for await (const { text } of logFrames(stream))
         output = (output + text.toString()).slice(-OUTPUT_LENGTH_KEPT);
-      onOutput?.(output);
+      probe.onOutput?.(output);
       for (;;) {
         const { ExitCode, Running } = await this.#inspect(id, signal);
-        if (!Running && ExitCode !== null) return commandEnded(ExitCode, output, this.#task.mask);
+        if (!Running && ExitCode !== null)
+          return commandEnded(probe, ExitCode, output, this.#task.mask);
         await this.#clock.sleep(EXIT_POLL_MS, limit.signal);
       }
     } catch (error) {
       if (signal.aborted || !limit.signal.aborted) throw error;
       this.#lateId = id;
       await this.#kill(id, signal);
-      return commandTimedOut(timeoutMs);
+      return commandTimedOut(probe, timeoutMs);
     } finally {
       timer.cancel();
     }
   }
 
-  /** The engine has no call for this. The runtime makes each command the leader of a process group. */
+  /**
+   * Kills a command, for which the engine has no call. The runtime makes each command the leader of
+   * a process group.
+   */
   async #kill(id: string, signal: AbortSignal): Promise<"ran" | "ended"> {
     const { Pid, Running } = await this.#inspect(id, signal);
     if (!Running) return "ended";
     try {
-      // The number means another process if the engine is in a virtual machine.
+      // If the engine is in a virtual machine, the pid belongs to another process on this host.
       const groups = await readFile(`/proc/${Pid}/cgroup`, "utf8");
       if (Pid > 1 && groups.includes(this.#task.containerId)) process.kill(-Pid, "SIGKILL");
     } catch {
-      // It has just ended, or only root can end it.
+      // The process has just ended, or only root can end it.
     }
     return "ran";
   }

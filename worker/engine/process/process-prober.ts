@@ -45,13 +45,13 @@ export function processProber(folder: TaskFolder, clock: Clock, mask: Mask): Pro
         string,
       ];
       probe.onOutput?.(output);
-      return commandEnded(code ?? killedBy, output, mask);
+      return commandEnded(probe, code ?? killedBy, output, mask);
     } catch (error) {
       if (!limit.signal.aborted) throw error;
       killGroup(child.pid as number);
       child.stdout.destroy();
       signal.throwIfAborted();
-      return commandTimedOut(timeoutMs);
+      return commandTimedOut(probe, timeoutMs);
     } finally {
       timer.cancel();
     }
