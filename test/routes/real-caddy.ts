@@ -84,7 +84,10 @@ export async function startCaddy() {
   /** They take precedence over `pools`. As in the router's DNS, an unknown name of another version has the broadcast address. */
   const names = new Map<string, readonly string[]>();
   let index: NameIndex | undefined;
+  /** Each name that Caddy has looked up, in order. */
+  const lookups: string[] = [];
   const resolver = await startResolver((name) => {
+    lookups.push(name);
     const answer = index?.answer("127.0.0.1", { name, type: "A" }, 0);
     if (answer?.kind === "addresses") return answer.addresses;
     if (name.startsWith("other.") || names.has(name)) return names.get(name) ?? ["255.255.255.255"];
@@ -104,6 +107,7 @@ export async function startCaddy() {
     address,
     admin,
     folder,
+    lookups,
     names,
     pools,
     ports: PORTS,

@@ -1,6 +1,5 @@
 /** A real Caddy between two versions of an application. */
 import type { IncomingMessage } from "node:http";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import { expect, test } from "vitest";
 
@@ -14,7 +13,6 @@ import {
   poolName,
   preferredName,
 } from "../../worker/network/dns/core/router-names.js";
-import { REFRESH_MS } from "../../worker/router/core/caddy-proxy.js";
 import { waitFor } from "../setup/wait-for.js";
 import { describeWithCaddy, served, startCaddy, startReplicas, startTask } from "./real-caddy.js";
 
@@ -87,8 +85,14 @@ describeWithCaddy("two versions", () => {
     expect(await ask("/broken.js")).toBe("404 new");
 
     // As in the moment in which a version's last task leaves, the first attempt finds no task.
-    caddy.names.set(preferredName(poolName("web" as ServiceId, "main")), [STOPPED]);
-    await sleep(REFRESH_MS);
+    const preferred = preferredName(poolName("web" as ServiceId, "main"));
+    caddy.names.set(preferred, [STOPPED]);
+    caddy.lookups.length = 0;
+    // Caddy looks the name up again with the first request after its cached answer has expired.
+    await waitFor(async () => {
+      await ask("/new");
+      expect(caddy.lookups).toContain(preferred);
+    });
     expect(await ask("/old.js")).toBe("200 old");
   });
 });
