@@ -20,7 +20,8 @@ export function changesOf(release: Release, previous: Release | undefined): stri
     return kept === undefined ? rollback : `${rollback}, except for ${kept.join(", ")}`;
   }
   if (Outcome === "running" || IsTooLarge || (previous === undefined && Number > 1)) return "";
-  const [before, after] = [versionsOf(previous), versionsOf(release)];
+  const before = versionsOf(previous);
+  const after = versionsOf(release);
   const names = [...new Set([...after.keys(), ...before.keys()])]
     .filter((name) => before.get(name) !== after.get(name))
     .map(

@@ -45,7 +45,8 @@ export function findDifferences(before: unknown, after: unknown): Difference[] {
   const now = leavesOf(after, entryText);
   const all = [...new Map([...old, ...now])].sort(([a], [b]) => (a < b ? -1 : 1));
   return all.flatMap(([key, { place }]) => {
-    const [Before, After] = [old.get(key)?.value, now.get(key)?.value];
+    const Before = old.get(key)?.value;
+    const After = now.get(key)?.value;
     if (Before === After) return [];
     return {
       ...place,

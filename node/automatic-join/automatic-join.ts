@@ -90,7 +90,8 @@ async function joinAutomatically(
   let logged = { reason: "", atMs: 0 };
   const onFailure = (error: unknown): void => {
     if (!(error instanceof ClusterError)) throw error;
-    const [reason, atMs] = [error.message, clock.nowMs()];
+    const reason = error.message;
+    const atMs = clock.nowMs();
     if (reason === logged.reason && atMs - logged.atMs < REMINDER_MS) return;
     logged = { reason, atMs };
     logger.warn({ source: source.name, reason }, "not in a cluster yet; retrying");

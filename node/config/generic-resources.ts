@@ -11,7 +11,7 @@ const WHOLE_NUMBER = /^-?\d+$/;
  */
 export function parseGenericResources(flags: readonly string[]): GenericResource[] {
   const parsed = flags.flatMap((list) => list.split(",")).map(parseOne);
-  for (const [i, one] of parsed.entries()) expectConsistent(one, parsed.slice(0, i));
+  for (const [i, resource] of parsed.entries()) expectConsistent(resource, parsed.slice(0, i));
   // The resources are sorted, so that equal resources give equal node descriptions.
   return genericResources(genericShares(parsed));
 }
@@ -33,8 +33,8 @@ function parseOne(text: string): GenericResource {
   return { DiscreteResourceSpec: { Kind: kind, Value: count } };
 }
 
-function expectConsistent(one: GenericResource, earlier: readonly GenericResource[]): void {
-  const { NamedResourceSpec: named, DiscreteResourceSpec: discrete } = one;
+function expectConsistent(resource: GenericResource, earlier: readonly GenericResource[]): void {
+  const { NamedResourceSpec: named, DiscreteResourceSpec: discrete } = resource;
   const kind = named?.Kind ?? discrete?.Kind ?? "";
   for (const other of earlier) {
     if (discrete !== undefined && other.DiscreteResourceSpec?.Kind === kind) {

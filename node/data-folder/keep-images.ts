@@ -21,7 +21,8 @@ export function keptImagesFolder({ dataDir, identity }: ManagerHost): string {
 
 /** @param view the last state of the manager, which must have stopped; without it, all images are kept */
 export async function keepImages(host: ManagerHost, view?: StoreView): Promise<void> {
-  const [from, to] = [imageFolder(managerFolder(host.dataDir)), keptImagesFolder(host)];
+  const from = imageFolder(managerFolder(host.dataDir));
+  const to = keptImagesFolder(host);
   const digests = blobsToKeep(view, host.identity.node.nodeId, await digestsIn(from));
   if (digests.length === 0) return;
   await linkBlobs(digests, { from, to });

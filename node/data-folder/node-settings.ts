@@ -107,7 +107,8 @@ function howToReplace(path: string): string {
 
 /** Unchanged settings need no free space, so that a node starts on a full disk. */
 export async function writeNodeSettings(dataDir: string, settings: NodeSettings): Promise<void> {
-  const [path, text] = [join(dataDir, FILE), encodeStored(settings)];
+  const path = join(dataDir, FILE);
+  const text = encodeStored(settings);
   const stored = await readReplaceableJson(path, undefined);
   if (isDeepStrictEqual(stored, JSON.parse(text))) await syncFolder(dataDir);
   else await replaceFile(path, text, "durable");

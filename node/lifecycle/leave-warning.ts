@@ -15,7 +15,8 @@ export function leaveWarning(manager: Pick<Manager, "managers" | "managerStatus"
   const up = managers.filter(
     ({ nodeId }) => manager.managerStatus(nodeId)?.reachability === "reachable",
   );
-  const [reachable, unreachable] = [up.length, managers.length - up.length];
+  const reachable = up.length;
+  const unreachable = managers.length - up.length;
   if (managers.length <= 1) {
     return `${INTRODUCTION}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `;
   }

@@ -42,7 +42,8 @@ export class ManagerClient {
   async call<Answer>(ask: (client: RpcClient) => Promise<Answer>): Promise<Answer> {
     const { addresses, callTimeout, clock, identity, logger } = this.#options;
     const trust = { kind: "member", identity } as const;
-    const [startedMs, callTimeoutMs] = [clock.nowMs(), callTimeout.ms];
+    const startedMs = clock.nowMs();
+    const callTimeoutMs = callTimeout.ms;
     try {
       return await firstReachable([...new Set(addresses())], logger, async (address) => {
         const client = new RpcClient({ address, trust, clock, callTimeoutMs });

@@ -23,6 +23,6 @@ export async function runConcurrently(
     }
   });
   const ends = await Promise.allSettled(running);
-  const failed = ends.find((one) => one.status === "rejected");
+  const failed = ends.find((end) => end.status === "rejected");
   if (failed !== undefined) throw failed.reason;
 }

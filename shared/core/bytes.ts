@@ -8,7 +8,8 @@ const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 
 /** Converts to the largest unit of which there is at least one. The caller rounds the result. */
 export function inLargestUnit(bytes: number): { readonly size: number; readonly unit: string } {
-  let [size, index] = [bytes, 0];
+  let size = bytes;
+  let index = 0;
   while (size >= KIB && index < UNITS.length - 1) [size, index] = [size / KIB, index + 1];
   return { size, unit: UNITS[index] ?? "" };
 }

@@ -55,7 +55,8 @@ export function goDuration(durationNs: number): string {
   if (durationNs < NS_PER_US) return `${durationNs}ns`;
   if (durationNs < NS_PER_MS) return `${durationNs / NS_PER_US}µs`;
   if (durationNs < SECOND_NS) return `${durationNs / NS_PER_MS}ms`;
-  const [hours, minutes] = [Math.floor(durationNs / HOUR_NS), Math.floor(durationNs / MINUTE_NS)];
+  const hours = Math.floor(durationNs / HOUR_NS);
+  const minutes = Math.floor(durationNs / MINUTE_NS);
   const larger = `${hours > 0 ? `${hours}h` : ""}${minutes > 0 ? `${minutes % 60}m` : ""}`;
   return `${larger}${(durationNs % MINUTE_NS) / SECOND_NS}s`;
 }

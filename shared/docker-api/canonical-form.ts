@@ -59,7 +59,7 @@ function isAbsent(property: TSchema, propertyValue: unknown): boolean {
 
 function isChoice(schema: TSchema): boolean {
   if (KindGuard.IsLiteral(schema)) return true;
-  return KindGuard.IsUnion(schema) && schema.anyOf.every((one) => KindGuard.IsLiteral(one));
+  return KindGuard.IsUnion(schema) && schema.anyOf.every((choice) => KindGuard.IsLiteral(choice));
 }
 
 /**
@@ -69,7 +69,7 @@ function isChoice(schema: TSchema): boolean {
 export function choicesOf(schema: TSchema): readonly unknown[] {
   if (KindGuard.IsLiteral(schema)) return [schema.const];
   if (!KindGuard.IsUnion(schema)) return [];
-  return schema.anyOf.flatMap((one) => (KindGuard.IsLiteral(one) ? [one.const] : []));
+  return schema.anyOf.flatMap((choice) => (KindGuard.IsLiteral(choice) ? [choice.const] : []));
 }
 
 /** Lower-case spelling → property name, computed once per schema. */

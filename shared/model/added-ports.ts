@@ -12,13 +12,14 @@ export function addedPorts(
   const earlier = new Map(
     before.EndpointSpec?.Ports?.map((port) => [publishedPortKey(port), port]),
   );
-  const [bound, boundBefore] = [boundPorts(frame), boundPorts(before)];
+  const bound = boundPorts(frame);
+  const boundBefore = boundPorts(before);
   const isAdded = (port: EndpointPortConfig): boolean => {
     const former = earlier.get(publishedPortKey(port));
     if (former === undefined || former.PublishMode !== port.PublishMode) return true;
     const addresses = boundBefore(former);
     const known = new Set(addresses);
-    return addresses !== undefined && bound(port)?.every((one) => known.has(one)) !== true;
+    return addresses !== undefined && bound(port)?.every((binding) => known.has(binding)) !== true;
   };
   const added = (frame.EndpointSpec?.Ports ?? []).filter(isFixed).filter(isAdded);
   return new Map(added.map((port) => [publishedPortKey(port), port]));

@@ -57,5 +57,7 @@ export interface DetachRequest {
 
 /** Whether it has addresses on all of its networks. */
 export function isAllocated({ addresses = [], networks }: Attachment): boolean {
-  return networks.every(({ networkId }) => addresses.some((one) => one.networkId === networkId));
+  return networks.every(({ networkId }) =>
+    addresses.some((assigned) => assigned.networkId === networkId),
+  );
 }

@@ -79,7 +79,7 @@ export function backupPolicyOf(
 export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
   const labels: Record<string, string> = {};
   for (const [name, text] of Object.entries(settings)) {
-    const setting = BACKUP.settings.find((one) => one.name === name);
+    const setting = BACKUP.settings.find((setting) => setting.name === name);
     if (setting === undefined) refuse(`there is no setting "${name}"`);
     const problem = valueProblem(setting, text);
     if (problem !== undefined) refuse(`${name}: ${problem}`);

@@ -15,14 +15,33 @@ export const MAP_FIELDS: ReadonlySet<string> = new Set([
 
 /** For these fields, zero or an empty object means something else than their absence. */
 const PRESENCE_FIELDS: ReadonlySet<string> = new Set([
-  ...["Init", "MemorySwappiness", "SwapBytes", "File", "Runtime"],
-  ...["Global", "GlobalJob", "Replicated", "ReplicatedJob", "Replicas"],
+  "Init",
+  "MemorySwappiness",
+  "SwapBytes",
+  "File",
+  "Runtime",
+  "Global",
+  "GlobalJob",
+  "Replicated",
+  "ReplicatedJob",
+  "Replicas",
 ]);
 
 /** The order of these lists has no meaning. Clients make some from mappings, each in its own order. */
 const SET_FIELDS: ReadonlySet<string> = new Set([
-  ...["Aliases", "CapabilityAdd", "CapabilityDrop", "Configs", "Constraints", "GenericResources"],
-  ...["Groups", "Mounts", "Platforms", "Ports", "Secrets", "hostPorts", "HostAddresses"],
+  "Aliases",
+  "CapabilityAdd",
+  "CapabilityDrop",
+  "Configs",
+  "Constraints",
+  "GenericResources",
+  "Groups",
+  "Mounts",
+  "Platforms",
+  "Ports",
+  "Secrets",
+  "hostPorts",
+  "HostAddresses",
 ]);
 
 /** In these lists, only the order of the entries with the same name counts: one takes precedence. */

@@ -27,7 +27,7 @@ export function containerOptions({ Labels }: Labelled = {}): ContainerOptions {
 export function containerOptionsProblem({ Labels = {} }: Labelled = {}): string | undefined {
   for (const label of Object.keys(Labels)) {
     if (!label.startsWith(`${OPTION.labelPrefix}.`)) continue;
-    const setting = OPTION.settings.find((one) => one.label === label);
+    const setting = OPTION.settings.find((setting) => setting.label === label);
     const problem = setting
       ? valueProblem(setting, Labels[label])
       : "this release of Skep has no such option";
@@ -67,9 +67,9 @@ export function privilegedOption(options: ContainerOptions): string | undefined 
   if (options.privileged !== undefined) return "privileged";
   if (options.pid === "host") return "pid=host";
   if (options.ipc === "host") return "ipc=host";
-  const device = options.devices?.find((one) => !isCdiName(one));
+  const device = options.devices?.find((device) => !isCdiName(device));
   if (device !== undefined) return `device=${device}`;
-  return options["security-opt"]?.find((one) => one === "systempaths=unconfined");
+  return options["security-opt"]?.find((option) => option === "systempaths=unconfined");
 }
 
 /** Splits an entry of `tmpfs` or `selinux`. */

@@ -27,7 +27,7 @@ export function withDefaultOrder(spec: ServiceSpec): ServiceSpec {
   const { RollbackConfig: rollback, UpdateConfig: update } = spec;
   if (!isRouted(spec) || isJob(spec) || writtenMount(spec.TaskTemplate) !== undefined) return spec;
   const unnamed = Object.entries({ update, rollback }).filter(
-    ([, one]) => one?.Order === undefined,
+    ([, config]) => config?.Order === undefined,
   );
   // Two versions that must not overlap in an update must not do so in a rollback either.
   if (unnamed.length === 0 || update?.Order === "stop-first") return spec;

@@ -51,7 +51,7 @@ export function handOverWarnings(change: SpecChange, removed: readonly string[])
 /** The sources of this spec that the one of the same name among `others` lacks. */
 function onlyOf(spec: ServiceSpec, others: readonly ServiceSpec[]): string[] {
   const shared = others.filter(({ Name }) => Name === spec.Name).flatMap(sourcesOf);
-  return sourcesOf(spec).filter((one) => !shared.includes(one));
+  return sourcesOf(spec).filter((source) => !shared.includes(source));
 }
 
 function sourcesOf({ Mode, TaskTemplate }: ServiceSpec): string[] {

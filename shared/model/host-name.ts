@@ -15,7 +15,9 @@ const NAME = /^(?:[a-z0-9.-]|\P{ASCII})+$/u;
  */
 export function canonicalHost(typed: string): string {
   const wildcard = typed.startsWith("*.") ? "*." : "";
-  const name = typed.slice(wildcard.length).replaceAll(/[A-Z]/g, (one) => one.toLowerCase());
+  const name = typed
+    .slice(wildcard.length)
+    .replaceAll(/[A-Z]/g, (letters) => letters.toLowerCase());
   const url = `http://${name}`;
   const isInternational = /\P{ASCII}/u.test(name) && NAME.test(name) && !/\s/.test(name);
   const ascii = isInternational && URL.canParse(url) ? new URL(url).hostname : name;

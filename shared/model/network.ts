@@ -96,7 +96,9 @@ export function isOnNetwork(
 ): boolean {
   if (networks.length === 0) return false;
   const targets = overlayTargets(template);
-  return networks.some((one) => targets.includes(one.id) || (isIngress(one) && mesh !== undefined));
+  return networks.some(
+    (network) => targets.includes(network.id) || (isIngress(network) && mesh !== undefined),
+  );
 }
 
 /** Routers reach a task on its first network, or on the ingress network if it has no other. */
@@ -132,11 +134,11 @@ export function networkName({ Name: name = "" }: NetworkCreateRequest): string {
 }
 
 export function isSameAddresses(
-  one: NetworkAddresses,
+  first: NetworkAddresses,
   other: NetworkAddresses | undefined,
 ): boolean {
   return (
-    one === other ||
-    (one.networkId === other?.networkId && one.addresses.join() === other.addresses.join())
+    first === other ||
+    (first.networkId === other?.networkId && first.addresses.join() === other.addresses.join())
   );
 }

@@ -38,7 +38,8 @@ export class Differ {
     if (!isObject(before) || !isObject(after)) return { set: after };
     const fields: Record<string, Patch | null> = {};
     for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
-      const [former, next] = [fieldOf(before, name), fieldOf(after, name)];
+      const former = fieldOf(before, name);
+      const next = fieldOf(after, name);
       const patch = next === undefined && former !== undefined ? null : this.between(former, next);
       if (patch !== undefined) setField(fields, name, patch);
     }
@@ -53,7 +54,8 @@ export class Differ {
   #edit(before: readonly unknown[], after: readonly unknown[]): Patch | undefined {
     const edits: Edit[] = [];
     let positions: Map<unknown, number> | undefined;
-    let [at, kept] = [0, 0];
+    let at = 0;
+    let kept = 0;
     let added: unknown[] | undefined;
     const append = (edit: Edit): void => {
       if (kept > 0) edits.push({ keep: kept });
@@ -66,7 +68,7 @@ export class Differ {
         at < before.length && (before[at] === element || this.#keyOf(before[at]) === key);
       const position = isNext
         ? at
-        : ((positions ??= new Map(before.map((one, i) => [this.#keyOf(one), i]))).get(key) ?? -1);
+        : ((positions ??= new Map(before.map((item, i) => [this.#keyOf(item), i]))).get(key) ?? -1);
       if (position < at) {
         if (added === undefined) append({ add: (added = []) });
         added.push(element);

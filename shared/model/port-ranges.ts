@@ -35,7 +35,9 @@ export function portRanges(ports: readonly EndpointPortConfig[], bound?: BoundPo
 /** `*:8080->80/tcp`: the host ports of a single task. */
 export function hostPorts(ports: readonly HostPortConfig[]): string {
   return ports
-    .flatMap((port) => (port.HostAddresses ?? ["*"]).map((one) => shown(toRange(port, one))))
+    .flatMap((port) =>
+      (port.HostAddresses ?? ["*"]).map((address) => shown(toRange(port, address))),
+    )
     .join(",");
 }
 

@@ -63,7 +63,7 @@ export function rankedRole(
     return { ...role, rank: 0 };
   const highest = view
     .tasksOfService(serviceId)
-    .reduce((max, one) => Math.max(max, rankOf(one)), 0);
+    .reduce((max, task) => Math.max(max, rankOf(task)), 0);
   return { ...role, rank: highest + 1 };
 }
 

@@ -39,7 +39,8 @@ export function limitedTo(
   registry: string,
   { auth, previousAuth = "", ...rest }: RegistryCredential,
 ): RegistryCredential | undefined {
-  const [isCurrent, isPrevious] = [isFor(registry, auth), isFor(registry, previousAuth)];
+  const isCurrent = isFor(registry, auth);
+  const isPrevious = isFor(registry, previousAuth);
   if (!isCurrent && !isPrevious) return undefined;
   return { ...rest, auth: isCurrent ? auth : "", ...(isPrevious && { previousAuth }) };
 }

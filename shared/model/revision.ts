@@ -76,13 +76,13 @@ export type RevisionDifference = "none" | "placement" | "container";
 
 /** The one meaning of "unchanged": by their effect, however a client has spelled them. */
 export function compareRevisions(
-  one: Revision | undefined,
+  first: Revision | undefined,
   other: Revision | undefined,
 ): RevisionDifference {
-  if (one?.hash === other?.hash) return "none";
-  if (one === undefined || other === undefined) return "container";
-  if (hashWithoutPlacement(one) !== hashWithoutPlacement(other)) return "container";
-  const [a, b] = [one, other].map(({ template: { Placement } }) => comparableHash({ Placement }));
+  if (first?.hash === other?.hash) return "none";
+  if (first === undefined || other === undefined) return "container";
+  if (hashWithoutPlacement(first) !== hashWithoutPlacement(other)) return "container";
+  const [a, b] = [first, other].map(({ template: { Placement } }) => comparableHash({ Placement }));
   return a === b ? "none" : "placement";
 }
 

@@ -37,7 +37,8 @@ function changedAfterSwitch(
   for (const name of needed) for (const other of dependencies.get(name) ?? []) needed.add(other);
   const later = new Set<string>();
   for (const [name, others] of dependencies) {
-    const waits = moves.some(({ From }) => From === name) || others.some((one) => later.has(one));
+    const waits =
+      moves.some(({ From }) => From === name) || others.some((other) => later.has(other));
     if (waits && !needed.has(name)) later.add(name);
   }
   return later;

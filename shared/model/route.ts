@@ -101,7 +101,8 @@ export function parseRoute(text: string): Route {
   if (!PATH.test(path)) refuse("a path is a prefix of letters, digits and . _ ~ @ + = -");
   if (early !== undefined && late !== undefined) refuse("it has two ports");
   const options = parseOptions(words, refuse);
-  const [auth, caddy] = [options.get("auth"), options.get("caddy")];
+  const auth = options.get("auth");
+  const caddy = options.get("caddy");
   const route = {
     host,
     path,

@@ -16,18 +16,18 @@ export function worstFirst(a: Judgement, b: Judgement): number {
 
 /** The worst verdict, with the longest outage and the greatest loss. */
 export function worstOf(all: readonly Judgement[]): Judgement {
-  const has = (verdict: Verdict): boolean => all.some((one) => one.Verdict === verdict);
+  const has = (verdict: Verdict): boolean => all.some((part) => part.Verdict === verdict);
   const Verdict = WORST_FIRST.find(has) ?? "survives";
   if (Verdict !== "returns") return { Verdict };
   const highest = (field: "After" | "LostWrites"): number =>
-    all.reduce((max, one) => Math.max(max, one[field] ?? 0), 0);
-  const isPartial = has("unchecked") || all.some((one) => one.PartlyUnchecked);
+    all.reduce((max, part) => Math.max(max, part[field] ?? 0), 0);
+  const isPartial = has("unchecked") || all.some((part) => part.PartlyUnchecked);
   return {
     Verdict,
     After: highest("After"),
-    ...(all.some((one) => one.TakesLonger) && { TakesLonger: true }),
-    ...(all.some((one) => one.LostWrites !== undefined) && { LostWrites: highest("LostWrites") }),
-    ...(all.some((one) => one.LosesVolume) && { LosesVolume: true }),
+    ...(all.some((part) => part.TakesLonger) && { TakesLonger: true }),
+    ...(all.some((part) => part.LostWrites !== undefined) && { LostWrites: highest("LostWrites") }),
+    ...(all.some((part) => part.LosesVolume) && { LosesVolume: true }),
     ...(isPartial && { PartlyUnchecked: true }),
   };
 }

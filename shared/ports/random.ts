@@ -14,7 +14,9 @@ const UINT32 = 0x1_0000_0000;
 /** A reproducible stream (sfc32, PractRand 0.94) for simulation and tests, never for secrets. */
 export function seededRandom(seed: number | string): Random {
   const text = String(seed);
-  let [a, b, c] = [fnv1a(text, 1), fnv1a(text, 2), fnv1a(text, 3)];
+  let a = fnv1a(text, 1);
+  let b = fnv1a(text, 2);
+  let c = fnv1a(text, 3);
   let counter = 1;
   const next = (): number => {
     const sum = (a + b + counter) >>> 0;

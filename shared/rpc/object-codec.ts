@@ -205,21 +205,21 @@ class Converters {
   #fieldsOf(fullName: string): readonly FieldConverter[] {
     const { field, nestedType } = messageDescriptor(fullName);
     const { fields = {}, optionalLists = [] } = this.#rules[fullName] ?? {};
-    return field.map((one) => {
-      const { label, name, typeName } = one;
+    return field.map((descriptor) => {
+      const { label, name, typeName } = descriptor;
       const isMap = nestedType.some((nested) => nested.name === typeName);
       const isList = label === "LABEL_REPEATED" && !isMap;
-      const value = isMap ? SAME : this.#valueOf(fullName, one);
+      const value = isMap ? SAME : this.#valueOf(fullName, descriptor);
       const derived = {
-        property: isJson(one) ? name.slice(0, -"Json".length) : name,
+        property: isJson(descriptor) ? name.slice(0, -"Json".length) : name,
         read: isList && value !== SAME ? each(value.read) : value.read,
         write: isList && value !== SAME ? each(value.write) : value.write,
       };
-      const isOptional = optionalLists.includes(name) || isLaterField(fullName, one);
+      const isOptional = optionalLists.includes(name) || isLaterField(fullName, descriptor);
       const rule = { ...derived, ...fields[name] };
       const append = isMap
-        ? appendMap(one)
-        : this.#appendField(fullName, one, fields[name]?.write ?? value.write);
+        ? appendMap(descriptor)
+        : this.#appendField(fullName, descriptor, fields[name]?.write ?? value.write);
       return { name, isOptional, ...rule, append: isList ? appendEach(append) : append };
     });
   }

@@ -136,8 +136,10 @@ function load(): Definitions {
 }
 
 function typesIn(namespace: protobuf.NamespaceBase): protobuf.ReflectionObject[] {
-  return namespace.nestedArray.flatMap((one) => [
-    one,
-    ...(one instanceof protobuf.Namespace || one instanceof protobuf.Type ? typesIn(one) : []),
+  return namespace.nestedArray.flatMap((child) => [
+    child,
+    ...(child instanceof protobuf.Namespace || child instanceof protobuf.Type
+      ? typesIn(child)
+      : []),
   ]);
 }

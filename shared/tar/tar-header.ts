@@ -70,7 +70,8 @@ export function padding(size: number): Buffer {
 export function decodeHeader(block: Buffer): RawHeader | undefined {
   if (block.every((byte) => byte === 0)) return undefined;
   if (!hasValidChecksum(block)) throw new InvalidArgumentError("this is not a tar archive");
-  const [name, prefix] = [textAt(block, 0, NAME_BYTES), textAt(block, 345, 155)];
+  const name = textAt(block, 0, NAME_BYTES);
+  const prefix = textAt(block, 345, 155);
   // GNU tar uses the field of the prefix for times.
   const isPosix = block.toString("latin1", 257, 263) === "ustar\0";
   return {

@@ -87,7 +87,7 @@ export class AttachedNamespaces {
       node.networks.flatMap(({ subnets }) => subnets.map(({ gateway }) => gateway)),
     );
     const names = {
-      resolvers: resolvers.filter((one) => !clusterResolvers.has(one)),
+      resolvers: resolvers.filter((resolver) => !clusterResolvers.has(resolver)),
       search: [],
       options: [],
     };

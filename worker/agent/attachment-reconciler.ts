@@ -307,7 +307,8 @@ export class AttachmentReconciler {
       const { attachments: networks } = await containers.networks.prepare(task, names, signal);
       const isAssigned = assigned.every(({ addresses, networkId }) =>
         networks.some(
-          (one) => one.networkId === networkId && one.addresses.join() === addresses.join(),
+          (network) =>
+            network.networkId === networkId && network.addresses.join() === addresses.join(),
         ),
       );
       if (isAssigned) return networks;

@@ -34,7 +34,8 @@ export class HostCheck {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, checkReachable } = this.#options;
     signal.throwIfAborted();
-    const [startedMs, timeoutMs] = [clock.nowMs(), this.#timeout.ms];
+    const startedMs = clock.nowMs();
+    const timeoutMs = this.#timeout.ms;
     using connection = childController(signal);
     const accepted = checkReachable(this.#address, connection.signal);
     let timeOut: () => void;

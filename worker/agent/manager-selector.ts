@@ -162,7 +162,8 @@ export class ManagerSelector {
     const addresses = [...new Set(this.#candidates())];
     for (let i = addresses.length - 1; i > 0; i--) {
       const other = this.#random.below(i + 1);
-      const [a, b] = [addresses[i], addresses[other]];
+      const a = addresses[i];
+      const b = addresses[other];
       if (a !== undefined && b !== undefined) [addresses[i], addresses[other]] = [b, a];
     }
     return addresses;

@@ -184,7 +184,8 @@ export class TaskRunner {
 
   /** Checks run from the moment at which the container is healthy, for as long as it should serve. */
   #followChecks(container: TaskObservation, signal: AbortSignal): void {
-    const [assignment, reported] = [this.#assignment, this.#ports.status(this.taskId)];
+    const assignment = this.#assignment;
+    const reported = this.#ports.status(this.taskId);
     const isWanted =
       this.#desired !== "gone" && shouldRun(this.#desired) && !isTerminal(reported.state);
     const isChecked = isWanted && container.kind === "running" && container.health !== "starting";

@@ -45,10 +45,12 @@ Promise.all(hosts.map(probe)).then((all) => process.stdout.write(JSON.stringify(
  */
 export async function probeNamespace(pid: number, query: string): Promise<ProbeResponse> {
   const parameters = new URLSearchParams(query);
-  const addresses = (parameters.get("addresses") ?? "").split(",").filter((one) => one !== "");
+  const addresses = (parameters.get("addresses") ?? "")
+    .split(",")
+    .filter((address) => address !== "");
   const vip = parameters.get("vip");
   const port = parsePort(query)?.port;
-  const isValid = [...addresses, vip ?? "::"].every((one) => isIP(one) !== 0);
+  const isValid = [...addresses, vip ?? "::"].every((address) => isIP(address) !== 0);
   if (port === undefined || !isValid || addresses.length > PROBED_ADDRESSES_MAX)
     throw new InvalidArgumentError(`expected a port and up to ${PROBED_ADDRESSES_MAX} addresses`);
   if (pid === 0) throw new FailedPreconditionError("the container does not run");

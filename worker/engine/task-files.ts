@@ -66,10 +66,20 @@ function storedFiles(
 ): readonly StoredFile[] {
   const references = [
     ...Secrets.map(({ File, SecretID: id, SecretName: name }) => {
-      return { kind: "secret", File, name, object: secrets.find((one) => one.id === id) } as const;
+      return {
+        kind: "secret",
+        File,
+        name,
+        object: secrets.find((secret) => secret.id === id),
+      } as const;
     }),
     ...Configs.map(({ File, ConfigID: id, ConfigName: name }) => {
-      return { kind: "config", File, name, object: configs.find((one) => one.id === id) } as const;
+      return {
+        kind: "config",
+        File,
+        name,
+        object: configs.find((config) => config.id === id),
+      } as const;
     }),
   ];
   return references.flatMap(({ kind, File: target, name = "", object }) => {

@@ -78,7 +78,8 @@ export class Keepalived {
         throw new TaskRefusedError("the managers have not sent the floating addresses");
       await this.#options.clock.sleep(RETRY_MS, signal);
     }
-    const [config, folder] = [this.#config, taskFolder(this.#prefix, taskId)];
+    const config = this.#config;
+    const folder = taskFolder(this.#prefix, taskId);
     try {
       await rm(folder, { recursive: true, force: true });
       await mkdir(folder, { mode: 0o700 });
@@ -127,8 +128,8 @@ export class Keepalived {
   /** A task that was refused has no file, and `ip` fails for an address that this host does not have. */
   async #releaseAddresses(taskId: TaskId): Promise<void> {
     const config = await readFile(this.#fileOf(taskId), "utf8").catch(() => "");
-    for (const one of configuredAddresses(config))
-      await this.#options.kernel.run(["ip", "address", "delete", ...one.split(" ")]);
+    for (const address of configuredAddresses(config))
+      await this.#options.kernel.run(["ip", "address", "delete", ...address.split(" ")]);
   }
 
   #fileOf(taskId: TaskId): string {

@@ -21,9 +21,9 @@ import { HealthFiles } from "./health-files.js";
 import type { RouterPorts } from "./router-ports.js";
 
 export const MOUNTED = "caddy";
-/** In the folder: the process and the hash of the configuration that Caddy has, for the next `skepd`. */
+/** This file has the pid of Caddy and the hash of its configuration, for the next `skepd`. */
 const LOADED = "loaded";
-/** In the folder: the directives that each route has, for the next `skepd` and the next Caddy. */
+/** This file has the directives of each route, for the next `skepd` and the next Caddy. */
 export const SERVED = "directives.json";
 const JSON_TYPE = "application/json";
 const REQUEST_LIMIT_MS = 30_000;
@@ -45,13 +45,15 @@ interface AdminRequest {
 
 export class Caddy {
   readonly health: HealthFiles;
-  /** The table that it serves, once this process has made sure of that. */
+  /** The table that Caddy serves. It is undefined until this process has loaded or verified one. */
   table: RouteTable | undefined;
-  /** A container that is restarted has another, and no configuration. */
+  /** A restarted container has a new pid, and has lost its configuration. */
   readonly pid: number;
   readonly #folder: string;
   readonly #ports: RouterPorts;
-  /** By the address of the route. They stay in use while newer ones are refused. */
+  /**
+   * The directives in use, by the address of their route. They stay while newer ones are refused.
+   */
   #served: ReadonlyMap<string, Directives> | undefined;
   /** The problems of directives by their text, and of certificates by their id. */
   readonly #refused = new Map<string, string>();
@@ -67,11 +69,13 @@ export class Caddy {
   }
 
   get refused(): RouterReport["refused"] {
-    return (this.table?.routes ?? []).flatMap((route) => {
+    const refused = [];
+    for (const route of this.table?.routes ?? []) {
       const problem =
         this.#refused.get(route.directives ?? "") ?? this.#refused.get(route.certificateId ?? "");
-      return problem === undefined ? [] : [{ address: routeAddress(route), problem }];
-    });
+      if (problem !== undefined) refused.push({ address: routeAddress(route), problem });
+    }
+    return refused;
   }
 
   /**
@@ -79,10 +83,11 @@ export class Caddy {
    * @throws UnavailableError Caddy does not answer; InvalidArgumentError it refuses the whole table
    */
   async serve(table: RouteTable): Promise<void> {
-    const used = new Set(table.routes.flatMap((one) => [one.directives, one.certificateId]));
+    const used = new Set(table.routes.flatMap((route) => [route.directives, route.certificateId]));
     for (const key of this.#refused.keys()) if (!used.has(key)) this.#refused.delete(key);
     const served = await this.#directivesOf(table);
-    while (!(await this.#load(table, served)));
+    let isLoaded = false;
+    while (!isLoaded) isLoaded = await this.#load(table, served);
     this.#served = served;
     await replaceFile(join(this.#folder, SERVED), JSON.stringify([...served]), "soon");
     await this.health.saveDrainDelay(table.drainDelayMs ?? 0);
@@ -120,14 +125,15 @@ export class Caddy {
   }
 
   async #removeFlag(): Promise<void> {
-    await unlink(this.#flag).catch(() => undefined); // there is none
+    // The file may not exist.
+    await unlink(this.#flag).catch(() => undefined);
   }
 
   async #directivesOf({ routes }: RouteTable): Promise<ReadonlyMap<string, Directives>> {
     const stored = (): Promise<string> =>
       readFile(join(this.#folder, SERVED), "utf8").catch(() => "[]");
     const former = this.#served ?? new Map(JSON.parse(await stored()) as [string, Directives][]);
-    const usable = new Map([...former.values()].map((one) => [one.text, one]));
+    const usable = new Map([...former.values()].map((directives) => [directives.text, directives]));
     const served = new Map<string, Directives>();
     for (const route of routes) {
       const text = route.directives;
@@ -157,7 +163,10 @@ export class Caddy {
     return { text, handler };
   }
 
-  /** Go refuses certificates that OpenSSL reads. @returns false if it has just found one */
+  /**
+   * Loads the table without the refused certificates: Go refuses some that OpenSSL reads.
+   * @returns false if Caddy has just refused another certificate, so the load must be repeated
+   */
   async #load(table: RouteTable, served: ReadonlyMap<string, Directives>): Promise<boolean> {
     const certificates = table.certificates.filter(({ id }) => !this.#refused.has(id));
     const config = caddyConfig(
@@ -181,7 +190,8 @@ export class Caddy {
     const hash = `${this.pid} ${createHash("sha256").update(config).digest("hex")}`;
     const loaded = await readFile(path, "utf8").catch(() => undefined);
     if (loaded === hash) {
-      await this.#removeFlag(); // left by a `skepd` that was killed
+      // A `skepd` that was killed may have left the flag.
+      await this.#removeFlag();
       return;
     }
     const load = (): Promise<string> => this.#post("/load", JSON_TYPE, config);

@@ -12,10 +12,13 @@ import { judgePartition, peersToProbe } from "./core/partition.js";
 export interface PartitionWatchOptions {
   readonly nodeId: NodeId;
   readonly networks: () => readonly Pick<OverlayNetwork, "endpoints" | "peers">[];
-  /** Their `host:port`. */
+  /** Returns the `host:port` of each manager. */
   readonly managers: () => readonly string[];
   readonly isManager: () => boolean;
-  /** The cluster's port on this host. A peer with another one refuses it, which is an answer too. */
+  /**
+   * The cluster's port on this host. A peer that uses another port refuses the connection, which
+   * also shows that it is reachable.
+   */
   readonly probePort: number;
   /** See `probeHost`. */
   readonly probe: (addresses: readonly HostPort[]) => Promise<boolean>;
@@ -52,8 +55,8 @@ export class PartitionWatch {
     const { clock, hasRouter, onVerdict } = this.#options;
     let reason: string | undefined;
     while (!signal.aborted) {
-      const isInDoubt = this.#isDue || this.#leader === "silent" || reason !== undefined;
-      if (!isInDoubt || !hasRouter()) {
+      const needsCheck = this.#isDue || this.#leader === "silent" || reason !== undefined;
+      if (!needsCheck || !hasRouter()) {
         await this.#wakeup.wait(signal);
         continue;
       }
@@ -69,12 +72,12 @@ export class PartitionWatch {
     const { isManager, nodeId, probe } = this.#options;
     const networks = this.#options.networks();
     const peers = peersToProbe(nodeId, networks);
-    const down = networks.flatMap((one) => one.peers).filter(({ node }) => node === "down");
-    const managers = this.#options.managers().filter((at) => !down.some((one) => isAt(one, at)));
+    const down = networks.flatMap((network) => network.peers).filter(({ node }) => node === "down");
+    const managers = this.#options.managers().filter((at) => !down.some((peer) => isAt(peer, at)));
     const workers = peers.filter((peer) => !managers.some((at) => isAt(peer, at)));
     const ownManagers = isManager() ? 1 : 0;
     const judge = (lost: ReadonlySet<NodeId>, reachedManagers: number): string | undefined => {
-      const lostWorkers = workers.filter((one) => lost.has(one.nodeId)).length;
+      const lostWorkers = workers.filter((peer) => lost.has(peer.nodeId)).length;
       const counts = {
         managers: { reached: reachedManagers, lost: managers.length - reachedManagers },
         workers: { reached: workers.length - lostWorkers + 1 - ownManagers, lost: lostWorkers },

@@ -4,7 +4,10 @@ import { connect, type Socket } from "node:net";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { HostPort } from "../../shared/rpc/host-port.js";
 
-/** Each opens a connection of its own, because the kernel would repeat a lost SYN only after a second. */
+/**
+ * Each attempt opens a connection of its own, because the kernel would repeat a lost SYN only after
+ * a second.
+ */
 const ATTEMPTS = 8;
 const INTERVAL_MS = 50;
 

@@ -12,7 +12,7 @@ import { REFRESH_MS } from "./core/caddy-proxy.js";
 
 interface RequestDrainOptions {
   readonly networks: () => readonly Pick<OverlayNetwork, "endpoints">[];
-  /** Also those that are stopping, because they finish their requests. */
+  /** Returns all Caddies, including those that are stopping and still finish their requests. */
   readonly caddies: () => readonly Pick<Caddy, "busyAddresses">[];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -21,17 +21,20 @@ interface RequestDrainOptions {
 /** Confirms a network state, with the tasks that still have requests under way. */
 type Confirm = (busy: readonly TaskId[]) => void;
 
-/** For the DNS server to read its new state, and for requests that have just chosen their task. */
+/**
+ * The time for the DNS server to read its new state, and for requests that have just chosen a task.
+ */
 const MARGIN_MS = 100;
 const POLL_MS = 200;
-/** For a browser to request the assets of the last page that a version has served. */
+/** The time for a browser to request the assets of the last page that a version has served. */
 const ASSETS_MS = 2_000;
 
 export class RequestDrain {
   readonly #options: RequestDrainOptions;
   readonly #wakeup = new Wakeup();
-  /** The tasks to which requests go, and the time from which none goes to a former one. */
+  /** The tasks to which the routers send new requests. */
   #reached: ReadonlySet<TaskId> = new Set();
+  /** The time from which no new request goes to a task that has left `#reached`. */
   #leftMs = 0;
   /** Until when the last tasks of a replaced version count as busy. */
   readonly #assetsUntilMs = new Map<TaskId, number>();
@@ -111,7 +114,8 @@ export class RequestDrain {
       clock.nowMs() < (this.#assetsUntilMs.get(taskId) ?? 0);
     return left
       .filter(
-        ({ addresses, taskId }) => servesAssets(taskId) || addresses.some((one) => busy.has(one)),
+        ({ addresses, taskId }) =>
+          servesAssets(taskId) || addresses.some((address) => busy.has(address)),
       )
       .map(({ taskId }) => taskId);
   }

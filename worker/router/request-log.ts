@@ -20,7 +20,9 @@ export class RequestLog {
     this.#path = path;
   }
 
-  /** The lines that were completed since the last call. Without any, it costs one system call. */
+  /**
+   * Returns the lines completed since the last call. If there are none, it costs one system call.
+   */
   async read(): Promise<string[]> {
     const current = await stat(this.#path).catch(() => undefined);
     let text = this.#unfinished;

@@ -13,9 +13,9 @@ import { isIpv6, type OverlayNetwork } from "../../shared/model/node-networks.js
 import type { ServedRoute } from "../../shared/model/route-table.js";
 import { HTTP_PORT, HTTPS_PORT } from "../../shared/model/router.js";
 
-/** Longer than a router looks for a task. */
+/** The probe waits longer than a router looks for a task. */
 const ANSWER_LIMIT_MS = 10_000;
-/** For the request that only finds the cause of a failure. */
+/** The limit for the request that only finds the cause of a failure. */
 const CAUSE_LIMIT_MS = 3_000;
 const UNAVAILABLE = [502, 503, 504];
 const USER_AGENT = "skep-route-probe";
@@ -31,7 +31,7 @@ interface Destination {
   readonly port: number;
   readonly path: string;
   readonly headers: OutgoingHttpHeaders;
-  /** Set for HTTPS. */
+  /** The name for the TLS handshake. It is absent for plain HTTP. */
   readonly servername?: string;
 }
 
@@ -84,7 +84,10 @@ export async function probeRoute(
   return failed(`the router ${result.Problem}, and ${subject} ${cause}`);
 }
 
-/** Directives may answer by themselves, or turn away this host's address. */
+/**
+ * Whether a request to the router would reach the application. Directives may answer by themselves,
+ * or turn away this host's address.
+ */
 function isOpen(route: ServedRoute): boolean {
   const { accounts, certificateId, directives, maintenanceId, scheme } = route;
   return (
@@ -116,11 +119,11 @@ function request(destination: Destination, limitMs: number): Promise<RouteProbe>
     get(
       { ...destination, agent: false, rejectUnauthorized: false, maxHeaderSize: MIB, signal },
       (response) => {
-        const { statusCode: Status = 0 } = response;
+        const { statusCode: status = 0 } = response;
         resolve(
-          UNAVAILABLE.includes(Status)
-            ? failed(`answers ${Status}`)
-            : { Outcome: "answered", Status },
+          UNAVAILABLE.includes(status)
+            ? failed(`answers ${status}`)
+            : { Outcome: "answered", Status: status },
         );
         response.destroy();
       },
@@ -156,6 +159,6 @@ function silent(limitMs: number): RouteProbe {
   return failed(`does not answer within ${limitMs / SECOND_MS} s`);
 }
 
-function failed(Problem: string): RouteProbe {
-  return { Outcome: "failed", Problem };
+function failed(problem: string): RouteProbe {
+  return { Outcome: "failed", Problem: problem };
 }

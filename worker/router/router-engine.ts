@@ -56,10 +56,10 @@ async function startRouter(
   let observed = await engine.start(taskId, signal);
   while (observed.kind === "running") {
     await router.adopt(taskId, observed.pid);
-    const obstacle = await router.obstacleOf(taskId);
-    if (obstacle === undefined) break;
+    const problem = await router.whyNotServing(taskId);
+    if (problem === undefined) break;
     if (clock.nowMs() > deadlineMs)
-      throw new TaskRefusedError(`the router does not start: ${obstacle}`);
+      throw new TaskRefusedError(`the router does not start: ${problem}`);
     await clock.sleep(POLL_MS, signal);
     observed = await engine.observe(taskId, signal);
   }

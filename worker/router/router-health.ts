@@ -19,16 +19,25 @@ export interface RouterHealthOptions extends Omit<
   "hasRouter" | "onVerdict"
 > {
   readonly caddies: ReadonlyMap<TaskId, { readonly health: Files }>;
-  /** Whether the task must stop while its service remains. With the last route, no visitor is left. */
+  /**
+   * Whether the task must stop while the router's service remains. The service goes with the last
+   * route, and then there are no visitors to drain.
+   */
   readonly isRetired: (taskId: TaskId) => boolean;
   readonly onChange: () => void;
   readonly logger: Logger;
 }
 
-/** It outlasts a restart of `skepd`, and the time from its end to that of the engine in a shutdown. */
+/**
+ * The marker of an unhealthy router outlasts a restart of `skepd`, and in a shutdown the time
+ * between the end of `skepd` and the end of the engine.
+ */
 const MARKER_LIFETIME_MS = MINUTE_MS;
 const REFRESH_MS = 1_000;
-/** After a partition, the tasks may have moved. If no leader says where by then, there is none. */
+/**
+ * After a partition, the router waits this long for the new state of the networks, because tasks
+ * may have moved. If none arrives, there is no leader.
+ */
 const CATCH_UP_MS = 5_000;
 /** systemd kills a daemon that has not stopped after 90 s. */
 const DEPARTURE_LIMIT_MS = MINUTE_MS;
@@ -46,8 +55,11 @@ export class RouterHealth {
   #departureMs = Infinity;
   /** Until the first verdict, the marker of an earlier `skepd` stays. */
   #hasVerdict = false;
+  /** Why the host is cut off from the cluster; undefined if it is not. */
   #cutOff: string | undefined;
-  /** `inherited`: whatever an earlier `skepd` has left in the kernel. */
+  /**
+   * The state of the networks in the kernel. `inherited` is whatever an earlier `skepd` has left.
+   */
   #networks: "current" | "inherited" | "missing" | "outdated" = "inherited";
   #isWithdrawn = false;
   #catchUpEndMs = 0;
@@ -74,7 +86,7 @@ export class RouterHealth {
     ]);
   }
 
-  /** A network state from the leader is in the kernel. */
+  /** Call this when a network state from the leader is in the kernel. */
   networksApplied(): void {
     if (this.#networks === "current") return;
     this.#networks = "current";
@@ -88,7 +100,9 @@ export class RouterHealth {
     void this.#publish();
   }
 
-  /** A Caddy is about to be created. After a reboot, the kernel has no networks yet. */
+  /**
+   * Call this when a Caddy is about to be created. After a reboot, the kernel has no networks yet.
+   */
   preparing(): void {
     if (this.#networks === "inherited" && this.#options.caddies.size === 0)
       this.#networks = "missing";
@@ -156,9 +170,10 @@ export class RouterHealth {
     if (caddies.size === 0) return "";
     if ([...caddies.keys()].every((id) => this.#leaving.has(id))) return "it is about to stop";
     if (this.#isWithdrawn) return "the network of its node does not work";
+    if (this.#cutOff !== undefined) return this.#cutOff;
     const isBehind = this.#networks === "outdated" && clock.nowMs() < this.#catchUpEndMs;
-    const lacksNetworks = isBehind || this.#networks === "missing";
-    return this.#cutOff ?? (lacksNetworks ? "it waits for the state of the networks" : "");
+    if (isBehind || this.#networks === "missing") return "it waits for the state of the networks";
+    return "";
   }
 
   async #refresh(signal: AbortSignal): Promise<void> {

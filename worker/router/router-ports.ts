@@ -25,7 +25,10 @@ const WAIT_LIMIT_MS = 4_000;
 /** The ports open again after this time, even if `skepd` is killed meanwhile. It covers two waits and a reload. */
 const HOLD_LIMIT_S = 10;
 
-/** The checks of keepalived pass, because all hosts reload at once, and would all give up a floating address. */
+/**
+ * These rules hold back new connections. The checks of keepalived pass, because all hosts reload at
+ * once, and would all give up a floating address.
+ */
 const HOLD = `add table ${TABLE}
 delete table ${TABLE}
 table ${TABLE} {
@@ -38,7 +41,10 @@ table ${TABLE} {
 }
 `;
 
-/** Between two holds, so that a client's repeated packet gets through however often routes change. */
+/**
+ * The ports stay open at least this long between two holds, so that a client's repeated packet gets
+ * through however often routes change.
+ */
 const OPEN_MS = 1_200;
 const POLL_MS = 50;
 const NEVER = new AbortController().signal;
@@ -58,7 +64,8 @@ export class RouterPorts {
   }
 
   /**
-   * Another Caddy would not even make the router fail: both would share the connections.
+   * Refuses to start the router if a program listens on its ports. Binding does not show that: if
+   * the program is another Caddy, both would share the connections.
    * @throws TaskRefusedError
    */
   async checkFree(): Promise<void> {

@@ -40,7 +40,7 @@ async function servingRouter() {
   });
   await router.adopt(TASK, 1);
   router.setTable({ ...TABLE, sequence: 1 });
-  expect(await router.obstacleOf(TASK)).toBeUndefined();
+  expect(await router.whyNotServing(TASK)).toBeUndefined();
   return router;
 }
 
@@ -53,7 +53,7 @@ describeIf("the directory of a router", NO_MEMORY, () => {
       expect(await router.tasks()).toEqual([TASK]);
 
       router.setTable({ ...TABLE, sequence: 2 });
-      const served = router.obstacleOf(TASK);
+      const served = router.whyNotServing(TASK);
       for (let turn = 0; turn < turns; turn++) await setImmediate();
       await router.remove(TASK);
       await served;

@@ -55,10 +55,10 @@ export class Router {
   readonly #options: RouterOptions;
   readonly #ports: RouterPorts;
   readonly #prefix: string;
-  /** Those that were started and are not stopping. */
+  /** The Caddies that were started and are not stopping. */
   readonly #caddies = new Map<TaskId, Caddy>();
   readonly #stopping = new Map<TaskId, Caddy>();
-  /** One reload, stop or removal at a time. */
+  /** Only one reload, stop or removal runs at a time. */
   readonly #changes = new Limiter(1);
   readonly #wakeup = new Wakeup();
   #table: RouteTable | undefined;
@@ -140,7 +140,8 @@ export class Router {
         cause,
       });
     }
-    // Copying fails for one that has served nothing.
+    // The new Caddy inherits the directives in use. A Caddy that has served nothing has no such
+    // file.
     const formers = [...this.#caddies.keys()].map((id) => join(this.#folderOf(id), SERVED));
     for (const former of formers)
       await copyFile(former, join(folder, SERVED)).catch(() => undefined);
@@ -156,7 +157,7 @@ export class Router {
     return tasksWithFolder(this.#prefix);
   }
 
-  /** The task runs, and may have been started by an earlier `skepd`. */
+  /** Starts to drive the Caddy of a running task, which an earlier `skepd` may have started. */
   async adopt(taskId: TaskId, pid: number): Promise<void> {
     const folder = this.#folderOf(taskId);
     await this.traffic.follow(taskId, join(folder, MOUNTED));
@@ -168,7 +169,7 @@ export class Router {
   }
 
   /** @returns why the task does not serve the routes; undefined once it does */
-  async obstacleOf(taskId: TaskId): Promise<string | undefined> {
+  async whyNotServing(taskId: TaskId): Promise<string | undefined> {
     if (this.#table === undefined) return "the managers have not sent the routes";
     await this.#serveAll();
     return this.#caddies.get(taskId)?.table === undefined ? this.#problem : undefined;
@@ -185,9 +186,8 @@ export class Router {
     };
     this.#caddies.delete(taskId);
     this.#stopping.set(taskId, caddy);
-    return await (
-      await this.#changes.run(() => caddy.whileQuiet(begin), NEVER)
-    ).stopped;
+    const { stopped } = await this.#changes.run(() => caddy.whileQuiet(begin), NEVER);
+    return await stopped;
   }
 
   async remove(taskId: TaskId): Promise<void> {

@@ -4,7 +4,10 @@ import { join } from "node:path";
 
 import type { TaskId } from "../../shared/model/ids.js";
 
-/** It is in memory. All files in these folders belong to root, so logind does not remove them. */
+/**
+ * This file system is in memory. All files in these folders belong to root, so logind does not
+ * remove them.
+ */
 const ROOT = "/dev/shm";
 
 export function taskFolder(prefix: string, taskId: TaskId): string {

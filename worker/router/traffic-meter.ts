@@ -53,7 +53,7 @@ export class TrafficMeter {
     this.#wakeup.wake();
   }
 
-  /** Counts the last lines. */
+  /** Counts the remaining lines of a task's log, and closes it. */
   async unfollow(taskId: TaskId): Promise<void> {
     const log = this.#logs.get(taskId);
     if (log === undefined) return;

@@ -42,7 +42,7 @@ export class VersionFiles {
     await this.#inEachFolder(writeFiles);
   }
 
-  /** It never fails, because a router without the files still serves, from both versions. */
+  /** This never fails, because a router without the files still serves, from both versions. */
   async #inEachFolder(change: (folder: string, files: Files) => Promise<void>): Promise<void> {
     const { folders, logger, networks } = this.#options;
     await this.#changes.run(async () => {

@@ -10,7 +10,9 @@ const BY_LABEL = new Map(
   }),
 );
 const BY_LETTERS = new Map(SETTINGS.map((setting) => [lettersOf(setting.label), setting]));
-const BY_PREFIX = new Map(GROUPS.map((one) => [one.labelPrefix.replace(`.${VOLUME}`, ""), one]));
+const BY_PREFIX = new Map(
+  GROUPS.map((group) => [group.labelPrefix.replace(`.${VOLUME}`, ""), group]),
+);
 
 /** Two words, the name of a volume, which may have dots, and the name of a setting. */
 const WITH_VOLUME = /^([^.]+\.[^.]+)\.(?:.*\.)?([^.]*)$/s;
@@ -39,7 +41,7 @@ export function respelledSetting(label: string): Setting | undefined {
 /** Also allows for typing errors. It compares with every setting, so call it for few labels. */
 export function similarSetting(label: string): Setting | undefined {
   const [found = ""] = [label, withAnyVolume(label)].flatMap(
-    (one) => nearest(lettersOf(one), [...BY_LETTERS.keys()]) ?? [],
+    (spelling) => nearest(lettersOf(spelling), [...BY_LETTERS.keys()]) ?? [],
   );
   return respelledSetting(label) ?? BY_LETTERS.get(found);
 }

@@ -158,7 +158,7 @@ export function valueForAdmins(setting: Setting, label: string | undefined): str
   const { harmless = [], role, syntax } = setting;
   const text = givenText(setting, label);
   if (role !== "admin" || text === undefined) return undefined;
-  return (syntax.items?.(text) ?? [text]).find((one) => !harmless.includes(one));
+  return (syntax.items?.(text) ?? [text]).find((item) => !harmless.includes(item));
 }
 
 /** The label as the manual and the messages write it. */

@@ -146,7 +146,7 @@ function firstProblem(item: Syntax<string>, texts: readonly string[]): string | 
 function parseTexts(json: string): readonly string[] | undefined {
   try {
     const items: unknown = JSON.parse(json);
-    return Array.isArray(items) && items.every((one) => typeof one === "string")
+    return Array.isArray(items) && items.every((item) => typeof item === "string")
       ? items
       : undefined;
   } catch {

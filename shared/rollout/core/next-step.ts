@@ -69,9 +69,12 @@ function rowOf(
   const state = stateOf(name);
   switch (state.kind) {
     case "waiting": {
-      const open = dependencies.filter((one) => !isMet(one, stateOf(one.name)));
+      const open = dependencies.filter(
+        (dependency) => !isMet(dependency, stateOf(dependency.name)),
+      );
       const names = open.map(
-        (one) => `${shown(one.name)} (${one.condition.replace("service_", "")})`,
+        (dependency) =>
+          `${shown(dependency.name)} (${dependency.condition.replace("service_", "")})`,
       );
       const verb = blocked.has(name) ? "not deployed, because it needs" : "waits for";
       return { id: name, text: `${verb} ${names.join(", ")}` };

@@ -178,7 +178,7 @@ class Evaluation {
 
   #set({ name, operator }: Variable, value: unknown): void {
     const scope =
-      operator === ":=" ? this.#scopes.at(-1) : this.#scopes.findLast((one) => one.has(name));
+      operator === ":=" ? this.#scopes.at(-1) : this.#scopes.findLast((scope) => scope.has(name));
     if (scope === undefined) throw new TemplateError(`undefined variable "${name}"`);
     scope.set(name, value);
   }
@@ -249,7 +249,7 @@ class Evaluation {
   }
 
   #variable(name: string): unknown {
-    const scope = this.#scopes.findLast((one) => one.has(name));
+    const scope = this.#scopes.findLast((scope) => scope.has(name));
     if (scope === undefined) throw new TemplateError(`undefined variable "${name}"`);
     return scope.get(name);
   }

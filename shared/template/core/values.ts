@@ -74,7 +74,8 @@ export function formatValue(value: unknown): string {
 
 /** @throws TemplateError if the values have no common order */
 export function compare(first: unknown, second: unknown): number {
-  const [a, b] = [plain(first), plain(second)];
+  const a = plain(first);
+  const b = plain(second);
   if (typeof a === "number" && typeof b === "number") return a - b;
   if (typeof a === "string" && typeof b === "string") return a < b ? -1 : a > b ? 1 : 0;
   throw new TemplateError(
@@ -84,7 +85,8 @@ export function compare(first: unknown, second: unknown): number {
 
 /** @throws TemplateError for basic values of different types, such as `1` and `"1"` */
 export function sameValue(first: unknown, second: unknown): boolean {
-  const [a, b] = [plain(first), plain(second)];
+  const a = plain(first);
+  const b = plain(second);
   if (isBasic(a) && isBasic(b) && typeof a !== typeof b)
     throw new TemplateError(
       `incompatible types for comparison: ${JSON.stringify(a)} and ${JSON.stringify(b)}`,

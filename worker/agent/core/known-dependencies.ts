@@ -21,8 +21,8 @@ export function addDependencies(
 ): KnownDependencies {
   if (secrets.length + configs.length === 0) return known;
   return {
-    secrets: new Map([...known.secrets, ...secrets.map((one) => [one.id, one] as const)]),
-    configs: new Map([...known.configs, ...configs.map((one) => [one.id, one] as const)]),
+    secrets: new Map([...known.secrets, ...secrets.map((secret) => [secret.id, secret] as const)]),
+    configs: new Map([...known.configs, ...configs.map((config) => [config.id, config] as const)]),
   };
 }
 
@@ -58,9 +58,9 @@ export function isIncomplete(
 export function onlyDependencies(
   needed: Iterable<TaskDependencies | undefined>,
 ): KnownDependencies {
-  const all = [...needed].filter((one) => one !== undefined);
+  const all = [...needed].filter((item) => item !== undefined);
   return addDependencies(NO_DEPENDENCIES, {
-    secrets: all.flatMap((one) => one.secrets),
-    configs: all.flatMap((one) => one.configs),
+    secrets: all.flatMap((dependencies) => dependencies.secrets),
+    configs: all.flatMap((dependencies) => dependencies.configs),
   });
 }

@@ -60,7 +60,10 @@ function withGenerics(
   if (overrides.length === 0) return described;
   const known = new Set(overrides.map(kindOf));
   const others = described.Resources?.GenericResources ?? [];
-  const GenericResources = [...overrides, ...others.filter((one) => !known.has(kindOf(one)))];
+  const GenericResources = [
+    ...overrides,
+    ...others.filter((resource) => !known.has(kindOf(resource))),
+  ];
   return { ...described, Resources: { ...described.Resources, GenericResources } };
 }
 

@@ -32,7 +32,7 @@ export function planAttachments<Container extends ObservedContainer>(
   registeredNetworks: RegisteredAttachments,
   busy: ReadonlySet<TaskId>,
 ): AttachmentPlan<Container> {
-  const present = new Map(seen.map((one) => [one.attachmentId, one]));
+  const present = new Map(seen.map((container) => [container.attachmentId, container]));
   const release = [...registeredNetworks]
     .filter(([attachmentId]) => !busy.has(attachmentId))
     .flatMap(([attachmentId, registered]) => {
@@ -68,7 +68,7 @@ export function servingAttachments(
 ): ReadonlySet<TaskId> {
   const ownAttachments = networks
     .flatMap(({ endpoints }) => endpoints)
-    .filter((one) => one.kind === "attachment" && one.nodeId === nodeId);
+    .filter((endpoint) => endpoint.kind === "attachment" && endpoint.nodeId === nodeId);
   return new Set(
     ownAttachments.filter(({ state }) => state === "serving").map(({ taskId }) => taskId),
   );

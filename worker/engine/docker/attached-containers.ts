@@ -122,7 +122,7 @@ export class AttachedContainers {
         this.#inspects.run(() => this.#inspect(Id, networkIds, signal), signal),
       ),
     );
-    return inspected.filter((one) => one !== undefined);
+    return inspected.filter((container) => container !== undefined);
   }
 
   /** Yields once at the start and after every event of such a container; ends by throwing. */
@@ -164,14 +164,16 @@ export class AttachedContainers {
       name: Name.replace(/^\//, ""),
       pid: State.Running ? State.Pid : 0,
       resolvers: HostConfig?.Dns ?? [],
-      networks: Object.entries(NetworkSettings?.Networks ?? {}).flatMap(([engineName, one]) => {
-        const networkId = networkIds.get(engineName);
-        if (networkId === undefined) return [];
-        const { IPv4Address, IPv6Address } = one.IPAMConfig ?? {};
-        const addresses = [IPv4Address, IPv6Address].filter((address) => address !== undefined);
-        const aliases = aliasesByNetwork[networkId] ?? one.Aliases ?? [];
-        return [{ networkId, engineName, addresses, aliases }];
-      }),
+      networks: Object.entries(NetworkSettings?.Networks ?? {}).flatMap(
+        ([engineName, endpoint]) => {
+          const networkId = networkIds.get(engineName);
+          if (networkId === undefined) return [];
+          const { IPv4Address, IPv6Address } = endpoint.IPAMConfig ?? {};
+          const addresses = [IPv4Address, IPv6Address].filter((address) => address !== undefined);
+          const aliases = aliasesByNetwork[networkId] ?? endpoint.Aliases ?? [];
+          return [{ networkId, engineName, addresses, aliases }];
+        },
+      ),
     };
   }
 }

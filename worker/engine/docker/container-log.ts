@@ -56,7 +56,8 @@ function queryOf(
     position === undefined
       ? { ...(tail !== undefined && { tail }), ...(since !== undefined && { since }) }
       : { since: unixSeconds(position.time) };
-  const [stdout, stderr] = [streams.includes("stdout"), streams.includes("stderr")];
+  const stdout = streams.includes("stdout");
+  const stderr = streams.includes("stderr");
   return { stdout, stderr, follow, timestamps: true, details: true, ...begin };
 }
 

@@ -59,7 +59,9 @@ export function descriptionOf(
 
 /** The GPUs among the CDI devices are generic resources, unless the host declares its GPUs itself. */
 function withGpus(declared: GenericResources, devices: readonly string[]): GenericResources {
-  const kinds = declared.map((one) => (one.NamedResourceSpec ?? one.DiscreteResourceSpec)?.Kind);
+  const kinds = declared.map(
+    (resource) => (resource.NamedResourceSpec ?? resource.DiscreteResourceSpec)?.Kind,
+  );
   const gpus = kinds.includes(GPU) ? [] : gpusAmong(devices);
   return [...declared, ...gpus.map((Value) => ({ NamedResourceSpec: { Kind: GPU, Value } }))];
 }

@@ -35,7 +35,8 @@ export class FileMounts {
     root: Owner,
   ): Promise<readonly FileMount[]> {
     const files = taskFiles(run, values).map((file, index) => {
-      const [uid, gid] = [root.uid + file.uid, root.gid + file.gid];
+      const uid = root.uid + file.uid;
+      const gid = root.gid + file.gid;
       return { ...file, uid, gid, path: String(index) };
     });
     if (files.length === 0) return [];

@@ -183,7 +183,7 @@ export class OverlayNetworks {
     this.#present.add(attachment.networkId);
     const docker = dockerodeOf(this.#client, signal);
     const present = await this.#list(attachment, signal);
-    const existing = present.find((one) => isSubnetOf(one, attachment));
+    const existing = present.find((network) => isSubnetOf(network, attachment));
     if (existing !== undefined && isUpToDate(existing, attachment)) return existing.Name;
     if (existing !== undefined) {
       try {
@@ -196,7 +196,7 @@ export class OverlayNetworks {
         );
       }
     }
-    const taken = new Set(present.filter((one) => one !== existing).map(bridgeOf));
+    const taken = new Set(present.filter((network) => network !== existing).map(bridgeOf));
     const bridge = attachment.bridges.find((name) => !taken.has(name));
     if (bridge === undefined)
       throw new TaskRefusedError(
@@ -348,7 +348,7 @@ function endpointsConfig(
     ...(api.minor < ENDPOINTS_SINCE_MINOR && { MacAddress: first.mac }),
     NetworkingConfig: {
       EndpointsConfig: Object.fromEntries(
-        atCreate.map((one) => [one.engineName, endpointConfig(one, api)]),
+        atCreate.map((attachment) => [attachment.engineName, endpointConfig(attachment, api)]),
       ),
     },
   };

@@ -75,7 +75,7 @@ export class TaskContainers {
     const known = [...this.#observed.keys()];
     const listed = new Map(
       (await this.#list(ownLabels(this.#identity), signal)).map(
-        (one) => [taskOf(one.Labels, this.#identity), one] as const,
+        (container) => [taskOf(container.Labels, this.#identity), container] as const,
       ),
     );
     return known.filter((taskId) => {

@@ -45,10 +45,12 @@ export function configuredAddresses(config: string): string[] {
 }
 
 function instanceOf({ address, id, members }: FloatingGroup, nodeId: NodeId): string | undefined {
-  const rank = members.findIndex((one) => one.nodeId === nodeId);
+  const rank = members.findIndex((member) => member.nodeId === nodeId);
   const own = members[rank];
   if (own === undefined) return undefined;
-  const peers = new Set(members.map((one) => one.address).filter((one) => one !== own.address));
+  const peers = new Set(
+    members.map((member) => member.address).filter((address) => address !== own.address),
+  );
   // Without any peer, keepalived would use multicast, and disturb other users of the id.
   if (peers.size === 0) peers.add(address);
   // The wait before a takeover depends on the priority, so hosts with distant ones do not act at once.

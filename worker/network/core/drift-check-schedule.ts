@@ -63,7 +63,7 @@ export class DriftCheckSchedule {
     const periodic = this.#round % ROUNDS_PER_HOST_CHECK === 0 ? "due" : "unmonitored";
     const host = this.#isHostHinted ? "due" : isFullCheck ? periodic : "not-due";
     const batch = isFullCheck ? this.#nextBatch(running) : [];
-    const taskIds = running.filter((one) => this.#hinted.has(one) || batch.includes(one));
+    const taskIds = running.filter((taskId) => this.#hinted.has(taskId) || batch.includes(taskId));
     this.#isHostHinted = false;
     this.#hinted.clear();
     this.#lastCheckMs = nowMs;

@@ -16,7 +16,7 @@ export interface Attachment {
 /** The task's networks, in the order of the node's list. */
 export function attachmentsOf({ networks }: NodeNetworks, taskId: TaskId): readonly Attachment[] {
   return networks.flatMap((network) => {
-    const endpoint = network.endpoints.find((one) => one.taskId === taskId);
+    const endpoint = network.endpoints.find((endpoint) => endpoint.taskId === taskId);
     return endpoint === undefined ? [] : [{ network, endpoint }];
   });
 }

@@ -56,7 +56,11 @@ export class Forwarder {
         if (chosen === "wait") return;
         for (const timer of timers) timer.cancel();
         sentCount = order.length;
-        resolve(chosen === "none" ? responses.find((one) => one !== undefined) : responses[chosen]);
+        resolve(
+          chosen === "none"
+            ? responses.find((response) => response !== undefined)
+            : responses[chosen],
+        );
       };
       const queryNext = (): void => {
         const at = sentCount++;
@@ -83,8 +87,12 @@ export class Forwarder {
 
   #responsiveFirst(resolvers: readonly string[]): readonly string[] {
     const sinceMs = this.#options.clock.nowMs() - UNRESPONSIVE_MS;
-    const hasFailed = (one: string): boolean => (this.#failedAtMs.get(one) ?? 0) > sinceMs;
-    return [...resolvers.filter((one) => !hasFailed(one)), ...resolvers.filter(hasFailed)];
+    const hasFailed = (resolver: string): boolean =>
+      (this.#failedAtMs.get(resolver) ?? 0) > sinceMs;
+    return [
+      ...resolvers.filter((resolver) => !hasFailed(resolver)),
+      ...resolvers.filter(hasFailed),
+    ];
   }
 
   /** Undefined if there is no response within the limit. */

@@ -85,8 +85,8 @@ export class DnsServerSupervisor {
   /** Stops the server and deletes its state. */
   async remove(): Promise<void> {
     const known = await this.#readProcess();
-    for (const one of [known, known?.predecessor]) {
-      if (one !== undefined) await signalGroup(one, "SIGTERM");
+    for (const server of [known, known?.predecessor]) {
+      if (server !== undefined) await signalGroup(server, "SIGTERM");
     }
     this.#lastWritten = "";
     this.#pid = undefined;

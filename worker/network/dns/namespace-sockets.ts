@@ -51,7 +51,9 @@ export async function openSockets(
   using rules = await TaskRuleset.open(namespace);
   await checkAddresses(namespace, addresses);
   for (const family of ["ip", "ip6"] as const) {
-    const own = [...gateways, ENGINE_RESOLVER].filter((one) => isIpv6(one) === (family === "ip6"));
+    const own = [...gateways, ENGINE_RESOLVER].filter(
+      (address) => isIpv6(address) === (family === "ip6"),
+    );
     if (own.length === 0) continue;
     const ports = { udp: 0, tcp: 0 };
     for (const protocol of PROTOCOLS) {

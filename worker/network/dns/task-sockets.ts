@@ -42,7 +42,9 @@ export class TaskSockets {
 
   /** Opens and closes sockets in the background. */
   update(clients: readonly DnsClient[]): void {
-    const running = new Map(clients.filter(isRunning).map((one) => [one.process.pid, one]));
+    const running = new Map(
+      clients.filter(isRunning).map((client) => [client.process.pid, client]),
+    );
     for (const [pid, listener] of this.#listeners) {
       if (running.has(pid)) continue;
       this.#listeners.delete(pid);
@@ -138,8 +140,8 @@ function isRunning(client: DnsClient): client is RunningClient {
 }
 
 /** Whether the same sockets serve both. */
-function isSame(one: RunningClient, other: RunningClient): boolean {
-  return JSON.stringify(one.process) === JSON.stringify(other.process);
+function isSame(first: RunningClient, other: RunningClient): boolean {
+  return JSON.stringify(first.process) === JSON.stringify(other.process);
 }
 
 function closeAll(sockets: readonly TaskSocket[]): void {

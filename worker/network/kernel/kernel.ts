@@ -109,7 +109,7 @@ export class Kernel {
     const { stdout } = await this.runOrThrow(argv, { namespace });
     const shown = JSON.parse(stdout === "" ? "[]" : stdout) as readonly Shown[];
     // Some versions of iproute2 print an empty object for each entry that a filter left out.
-    return shown.filter((one) => Object.keys(one as object).length > 0);
+    return shown.filter((entry) => Object.keys(entry as object).length > 0);
   }
 
   /**

@@ -11,11 +11,15 @@ import { KernelRefusedError } from "../kernel/kernel.js";
 import { parseReplies } from "./core/netlink.js";
 import { type NetlinkProtocol, openNetlink, type Place } from "./system-calls.js";
 
-const [readLater, writeLater, closeLater] = [promisify(read), promisify(write), promisify(close)];
+const readLater = promisify(read);
+const writeLater = promisify(write);
+const closeLater = promisify(close);
 
-/** One request at a time in the whole process, because the Raft log needs the pool too. */
+/**
+ * The whole process makes one request at a time, because the Raft log needs the thread pool too.
+ */
 const requests = new Limiter(1);
-/** Closing waits for an RCU grace period after a change of rules, so it has a turn of its own. */
+/** Closing waits for an RCU grace period after a change of rules, so it has its own queue. */
 const closings = new Limiter(1);
 /** The kernel sends no more than 32 KiB at once. */
 const datagram = Buffer.alloc(64 * KIB);
@@ -48,7 +52,7 @@ export class NetlinkSocket implements Disposable {
     return this.#exchange((fd) => writeLater(fd, request), receiveNow);
   }
 
-  /** The same without another thread, for a request that is brief and takes no lock of the whole host. */
+  /** Sends on the main thread. The request must be brief, and take no lock of the whole host. */
   sendNow(request: Uint8Array): Promise<Uint8Array[]> {
     return this.#exchange((fd) => writeSync(fd, request), receiveNow);
   }
@@ -75,7 +79,8 @@ export class NetlinkSocket implements Disposable {
     receive: (fd: number) => number | Promise<number>,
   ): Promise<Uint8Array[]> {
     return requests.run(async () => {
-      const [fd, replies]: [number | undefined, Uint8Array[]] = [this.#fd, []];
+      const fd: number | undefined = this.#fd;
+      const replies: Uint8Array[] = [];
       if (fd === undefined) throw new NetlinkError("EBADF");
       try {
         await transmit(fd);
@@ -106,7 +111,7 @@ function discardReplies(fd: number): void {
     try {
       receiveNow(fd);
     } catch (error) {
-      // That code says that replies were dropped, and others may still wait.
+      // `ENOBUFS` means that some replies were dropped. Others may still wait.
       if ((error as NodeJS.ErrnoException).code !== "ENOBUFS") return;
     }
   }

@@ -15,10 +15,14 @@ import { joined, uint32 } from "./core/netlink.js";
 const CLONE_NEWNET = 0x40_00_00_00;
 const DOMAINS = { inet: 2, inet6: 10, netlink: 16 } as const;
 const TYPES = { tcp: 1, udp: 2, raw: 3 } as const;
-const [NONBLOCK, CLOEXEC] = [0x8_00, 0x8_00_00];
+const SOCK_NONBLOCK = 0x8_00;
+const SOCK_CLOEXEC = 0x8_00_00;
 const NETLINK_PROTOCOLS = { route: 0, netfilter: 12 } as const;
-const [SOL_SOCKET, SO_SNDBUF, SO_SNDBUFFORCE] = [1, 7, 32];
-const [SOL_NETLINK, NETLINK_CAP_ACK] = [270, 10];
+const SOL_SOCKET = 1;
+const SO_SNDBUF = 7;
+const SO_SNDBUFFORCE = 32;
+const SOL_NETLINK = 270;
+const NETLINK_CAP_ACK = 10;
 /** A transaction is one datagram. This is only a limit, which allows a million elements. */
 const DATAGRAM_BYTES_MAX = 64 * 2 ** 20;
 
@@ -44,7 +48,10 @@ interface Libc {
 
 let loading: Promise<Libc> | undefined;
 
-/** Not before the first use: a host without networks needs no native code, and may have none that fits. */
+/**
+ * The library is loaded at its first use: a host without networks needs no native code, and may
+ * have none that fits.
+ */
 async function loadLibc(): Promise<Libc> {
   const { default: koffi } = await import("koffi");
   // The process has the functions of its C library, whichever that is.
@@ -62,7 +69,7 @@ async function loadLibc(): Promise<Libc> {
 /** @returns a descriptor that does not block @throws KernelRefusedError, or that the namespace is gone */
 export async function openNetlink(place: Place, protocol: NetlinkProtocol): Promise<number> {
   const libc = await (loading ??= loadLibc());
-  const fd = openSocket(libc, place, [DOMAINS.netlink, TYPES.raw, NETLINK_PROTOCOLS[protocol]]);
+  const fd = openSocket(libc, place, DOMAINS.netlink, TYPES.raw, NETLINK_PROTOCOLS[protocol]);
   const set = (level: number, name: number, value: number): boolean =>
     libc.setsockopt(fd, level, name, uint32(value), 4) === 0;
   // In a user namespace, only the host's limit is allowed.
@@ -84,7 +91,7 @@ export async function openBound(
   // `sockaddr_in` and `sockaddr_in6`, which begin with the domain and the port.
   const rest = domain === DOMAINS.inet ? [bytes, new Uint8Array(8)] : [uint32(0), bytes, uint32(0)];
   const name = joined([uint32(domain), ...rest]);
-  const fd = openSocket(libc, namespace, [domain, TYPES[protocol], 0]);
+  const fd = openSocket(libc, namespace, domain, TYPES[protocol], 0);
   try {
     checked(libc, `bind to ${address}`, libc.bind(fd, name, name.length));
     return fd;
@@ -103,14 +110,16 @@ export async function readSysctl(namespace: Namespace, name: string): Promise<st
 function openSocket(
   libc: Libc,
   place: Place,
-  [domain, type, protocol]: readonly [number, number, number],
+  domain: number,
+  type: number,
+  protocol: number,
 ): number {
   return inside(libc, place, () =>
-    checked(libc, "socket", libc.socket(domain, type | NONBLOCK | CLOEXEC, protocol)),
+    checked(libc, "socket", libc.socket(domain, type | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol)),
   );
 }
 
-/** @param work is synchronous */
+/** Runs `work`, which must be synchronous, with this thread in another namespace. */
 function inside<Result>(libc: Libc, place: Place, work: () => Result): Result {
   const own = openSync("/proc/thread-self/ns/net", "r");
   try {
@@ -120,7 +129,7 @@ function inside<Result>(libc: Libc, place: Place, work: () => Result): Result {
     try {
       return work();
     } finally {
-      // Going on would give a task the connections of this process.
+      // If the thread stayed there, this process would open its connections in a task's namespace.
       if (libc.setns(own, CLONE_NEWNET) !== 0) process.abort();
     }
   } finally {

@@ -18,12 +18,15 @@ import type { Place } from "./system-calls.js";
 
 /** A change of an existing table up to this size is made without another thread. */
 const BRIEF_BYTES_MAX = 8_192;
-/** Tasks on the same networks change the same table in the same way. */
+/**
+ * Encoded transactions are cached, because tasks on the same networks change the same table in the
+ * same way.
+ */
 const transactions = new PairCache<PresentTable, TaskTable, Uint8Array | undefined>();
 
 export class TaskRuleset implements Ruleset<TaskTable>, Disposable {
   readonly #socket: NetlinkSocket;
-  /** The one that the kernel has unless another program has changed the ruleset. */
+  /** The generation that the kernel's ruleset has, unless another program has changed it. */
   #generation = 0;
 
   /** @throws KernelRefusedError, or that the namespace is gone */
@@ -43,7 +46,10 @@ export class TaskRuleset implements Ruleset<TaskTable>, Disposable {
     this.#socket = socket;
   }
 
-  /** Whether another program has changed any table since the last call. Not during a change. */
+  /**
+   * Whether another program has changed any table since the last call. Do not call it during a
+   * change.
+   */
   async takeForeignChange(): Promise<boolean> {
     const expected = this.#generation;
     this.#generation = generationOf(await this.#socket.sendNow(GET_GENERATION));

@@ -82,7 +82,7 @@ export class ConnectionResetter {
     this.stop();
     const { networks = [], ports = [] } = this.#state ?? {};
     const endpoints = networks
-      .flatMap((one) => one.endpoints)
+      .flatMap((network) => network.endpoints)
       .filter(({ node }) => node !== "down");
     // The address of a task that has ended may have a new owner.
     const alive = new Set(endpoints.flatMap(({ addresses }) => addresses));
@@ -173,7 +173,9 @@ export class ConnectionResetter {
     const addresses = gone.map(({ address }) => address);
     const checksFirst = gone.length > 1 && gone.every(({ how }) => how === "ended");
     const open = checksFirst ? await this.#options.kernel.openTcpBackends() : new Set(addresses);
-    await Promise.all(addresses.filter((one) => open.has(one)).map((one) => this.#resetFlows(one)));
+    await Promise.all(
+      addresses.filter((address) => open.has(address)).map((address) => this.#resetFlows(address)),
+    );
   }
 
   async #resetFlows(address: string): Promise<void> {

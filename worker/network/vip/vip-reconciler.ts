@@ -80,7 +80,8 @@ export class VipReconciler {
 
   /** Reads the task's namespace, and restores what was applied last. */
   async repair(node: NodeNetworks, taskId: TaskId): Promise<Repairs> {
-    const [task, tables] = [this.#tasks.get(taskId), this.#tables.byTask.get(taskId)];
+    const task = this.#tasks.get(taskId);
+    const tables = this.#tables.byTask.get(taskId);
     if (task === undefined || tables === undefined) return [];
     return await task.repair(linksOf(node, taskId), tables).catch((cause: unknown) => {
       this.#onFailure(taskId, cause);

@@ -10,10 +10,13 @@ import type { Json } from "./caddy-responses.js";
 const REPLICA_COOKIE = "skep-replica";
 /** Each visitor is in a random bucket, and the canaries have the lowest ones. */
 const BUCKETS = 0x10000;
-/** A part of a regular expression. */
+/** The part of a regular expression that captures a bucket: four hexadecimal digits. */
 export const BUCKET = "(?P<bucket>[0-9a-f]{4})";
 
-/** A shared cache would give one visitor's cookie, or a canary's page, to all. */
+/**
+ * These changes mark a response as private. Otherwise a shared cache would give one visitor's
+ * cookie, or a canary's page, to all.
+ */
 const PRIVATE = {
   add: { "Cache-Control": ["private"] },
   replace: {
@@ -33,7 +36,9 @@ export interface RouteWithCookie extends ServedRoute {
 export function withReplicaCookies(routes: readonly ServedRoute[]): RouteWithCookie[] {
   const groupOf = ({ host, serviceId, target }: ServedRoute): string | undefined =>
     target.kind === "tasks" && target.sticky ? `${host} ${serviceId} ${target.port}` : undefined;
-  const paths = new Map(routes.toSorted(longestPathFirst).map((one) => [groupOf(one), one.path]));
+  const paths = new Map(
+    routes.toSorted(longestPathFirst).map((route) => [groupOf(route), route.path]),
+  );
   paths.delete(undefined);
   return routes.map((route) => {
     const path = paths.get(groupOf(route));
@@ -56,7 +61,7 @@ export const PROTECT_REPLICA_COOKIE: Json = {
   },
 };
 
-/** The result of `choosePool`. */
+/** The placeholder for the pool that `choosePool` has chosen: `main` or `canary`. */
 export const CHOSEN_POOL = "{http.vars.pool}";
 
 type Canary = NonNullable<ServedRoute["canary"]>;
@@ -64,7 +69,7 @@ type Canary = NonNullable<ServedRoute["canary"]>;
 /** Browsers name the purpose of a request in `Sec-Fetch-Dest`. */
 export const ASSET_DESTINATIONS = ["script", "style", "image", "font", "worker", "manifest"];
 
-/** Without a cookie, the version of the asset's page is unknown. */
+/** Matches a request for an asset that has no cookie, so the version of its page is unknown. */
 export const ASSET_WITHOUT_COOKIE: Json = {
   header: { "Sec-Fetch-Dest": ASSET_DESTINATIONS },
   vars: { "{http.regexp.visitor.pool}": [""] },
@@ -77,28 +82,26 @@ export function splitsVisitors({ share = 0 }: Canary): boolean {
 export function choosePool(route: ServedRoute, canary: Canary): Json {
   const { header, share } = canary;
   const preview = header === undefined ? [] : [{ header: { [header.name]: [header.value] } }];
-  const routes = [
-    { handle: [setPool(share === 100 ? "canary" : "main")] },
-    ...(splitsVisitors(canary)
-      ? [{ match: [{ not: preview }], handle: [byCookie(route, canary)] }]
-      : []),
-    ...preview.map((match) => ({ match: [match], handle: [setPool("canary")] })),
-    { match: [{ vars: { pool: ["canary"] } }], handle: [onResponse(PRIVATE)] },
-  ];
+  const routes: Json[] = [{ handle: [setPool(share === 100 ? "canary" : "main")] }];
+  if (splitsVisitors(canary))
+    routes.push({ match: [{ not: preview }], handle: [byCookie(route, canary)] });
+  if (header !== undefined) routes.push({ match: preview, handle: [setPool("canary")] });
+  routes.push({ match: [{ vars: { pool: ["canary"] } }], handle: [onResponse(PRIVATE)] });
   return { handler: "subroute", routes };
 }
 
 /**
- * The cookie is `REVISION.BUCKET.POOL`. With the revision, the next canaries get other visitors. With the
- * bucket, a changed share moves as few as possible. With the pool, it moves them only at their next page.
+ * Chooses the pool by the visitor's cookie, which is `REVISION.BUCKET.POOL`.
+ * - The revision makes the next canaries get other visitors.
+ * - The bucket makes a changed share move as few visitors as possible.
+ * - The pool delays a visitor's move until the next page.
  */
 function byCookie({ scheme, serviceId }: ServedRoute, { revision = 0, share = 0 }: Canary): Json {
   const name = canaryCookie(serviceId);
   const sent = `{http.request.cookie.${name}}`;
-  const [bucket, formerPool] = ["{http.regexp.visitor.bucket}", "{http.regexp.visitor.pool}"];
-  const read = (source: string, pattern: string): Json => ({
-    vars_regexp: { [source]: { name: "visitor", pattern } },
-  });
+  const bucket = "{http.regexp.visitor.bucket}";
+  const formerPool = "{http.regexp.visitor.pool}";
+
   const bound = bucketBound(share / 100);
   const value = `${revision}.${bucket}.${CHOSEN_POOL}`;
   const add = { ...PRIVATE.add, "Set-Cookie": [`${name}=${value}; ${cookieAttributes(scheme)}`] };
@@ -109,10 +112,10 @@ function byCookie({ scheme, serviceId }: ServedRoute, { revision = 0, share = 0 
   const isPage = { headers: { "Content-Type": ["text/html*"] } };
   const routes = [
     {
-      // The first that matches gives the bucket. The id of a request is random.
+      // The bucket comes from the cookie, or else from the id of the request, which is random.
       match: [
-        read(sent, `^${revision}\\.${BUCKET}\\.(?P<pool>main|canary)$`),
-        read("{http.request.uuid}", `^${BUCKET}`),
+        capture("visitor", sent, `^${revision}\\.${BUCKET}\\.(?P<pool>main|canary)$`),
+        capture("visitor", "{http.request.uuid}", `^${BUCKET}`),
       ],
       handle: [onResponse({ require: isPage, add: { Vary: ["Cookie"] } })],
     },
@@ -133,7 +136,10 @@ export function canaryCookie(serviceId: ServiceId): string {
   return `skep-canary-${serviceId}`;
 }
 
-/** The buckets below the result are this share of all. @param share less than 1 */
+/**
+ * Returns the bucket below which this share of all buckets lies.
+ * @param share is less than 1
+ */
 export function bucketBound(share: number): string {
   return Math.floor(share * BUCKETS)
     .toString(16)
@@ -142,6 +148,11 @@ export function bucketBound(share: number): string {
 
 export function cookieAttributes(scheme: ServedRoute["scheme"]): string {
   return `Path=/; HttpOnly; ${scheme === "https" ? "Secure; SameSite=None" : "SameSite=Lax"}`;
+}
+
+/** Builds a matcher for `source`. Later handlers read its groups as `{http.regexp.NAME.GROUP}`. */
+export function capture(name: string, source: string, pattern: string): Json {
+  return { vars_regexp: { [source]: { name, pattern } } };
 }
 
 function setPool(pool: string): Json {

@@ -16,7 +16,10 @@ import {
 } from "./caddy-proxy.js";
 import type { Json } from "./caddy-responses.js";
 
-/** Browsers name the purpose of a request only over HTTPS, and a CDN may not pass it on. */
+/**
+ * Assets are also recognised by their path, because browsers send `Sec-Fetch-Dest` only over HTTPS,
+ * and a CDN may not pass it on.
+ */
 export const ASSET_PATH = "(?i)\\.(m?js|css|map|wasm|woff2?|[ot]tf|svg|png|jpe?g|gif|webp|avif)$";
 /** The first page of a new version must not meet a cached answer that there is no other version. */
 const REFRESH_MS = 1;
@@ -27,7 +30,7 @@ const WAIT_MS = 2_000;
 
 const KEEP_RESPONSE: Json = { handle: [{ handler: "copy_response" }] };
 
-/** Settings of a proxy. */
+/** Builds the settings with which a proxy passes a response with the status 404 to `routes`. */
 export function onNotFound(routes: readonly Json[]): Json {
   return { handle_response: [{ match: { status_code: [404] }, routes }, LOG_ERROR_RESPONSE] };
 }
@@ -42,7 +45,10 @@ export function tryOtherVersion(upstreams: Upstreams): Json[] {
   return [{ handle }];
 }
 
-/** The visitor gets the first response unless the other version has the asset. Similar routes share this one. */
+/**
+ * Builds the named route that asks another version for an asset. If that fails too, the visitor
+ * gets the first response. Routes with similar upstreams share it.
+ */
 export function otherVersionRoute(like: Upstreams): [name: string, route: Json] {
   const upstreams = { ...sharedUpstreams(like), timeoutMs: WAIT_MS };
   const attempt = {

@@ -21,14 +21,15 @@ export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json
   const routes = withReplicaCookies(table.routes).toSorted(mostSpecificFirst);
   const secure = routes.filter(({ scheme }) => scheme === "https");
   const served = (route: ServedRoute): Json => servedRoute(route, directivesOf);
-  const plain = [false, true].flatMap((wildcards) => {
-    const some = routes.filter((route) => isWildcard(route) === wildcards);
-    const own = some.filter(({ scheme }) => scheme === "http");
-    const secured = some.filter(({ scheme }) => scheme === "https");
-    return [...own.map(served), ...securedOverHttp(secured, table, served)];
-  });
+  const overHttp = (group: readonly ServedRoute[]): Json[] => {
+    const plain = group.filter(({ scheme }) => scheme === "http");
+    const secured = group.filter(({ scheme }) => scheme === "https");
+    return [...plain.map(served), ...securedOverHttp(secured, table, served)];
+  };
+  const exactNames = overHttp(routes.filter((route) => !isWildcard(route)));
+  const wildcards = overHttp(routes.filter(isWildcard));
   const placeholder = placeholderFor(secure);
-  const load_pem = table.certificates.map(({ chainPem, id, keyPem }) => ({
+  const certificates = table.certificates.map(({ chainPem, id, keyPem }) => ({
     certificate: chainPem,
     key: keyPem,
     tags: [id],
@@ -40,13 +41,13 @@ export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json
       ...placeholder.apps,
       tls: {
         ...placeholder.tls,
-        certificates: { load_pem, ...placeholder.certificates },
+        certificates: { load_pem: certificates, ...placeholder.certificates },
         disable_ocsp_stapling: true,
         disable_storage_clean: true,
       },
       http: {
         servers: {
-          http: server(HTTP_PORT, table, [challenge(table), ...plain]),
+          http: server(HTTP_PORT, table, [challenge(table), ...exactNames, ...wildcards]),
           https: {
             ...server(HTTPS_PORT, table, [challenge(table), ...secure.map(served)]),
             // The last policy makes the port speak TLS before the first route.
@@ -58,7 +59,7 @@ export function caddyConfig(table: RouteTable, directivesOf: DirectivesOf): Json
   };
 }
 
-/** Caddy's error for this listener begins so. */
+/** If Caddy's error for `probeConfig` begins with this text, only the listener has failed. */
 export const PROBE_PASSED = "http app module: start: listening on";
 
 /**
@@ -76,7 +77,8 @@ function isWildcard({ host }: ServedRoute): boolean {
 }
 
 function mostSpecificFirst(a: ServedRoute, b: ServedRoute): number {
-  return Number(isWildcard(a)) - Number(isWildcard(b)) || longestPathFirst(a, b);
+  if (isWildcard(a) !== isWildcard(b)) return isWildcard(a) ? 1 : -1;
+  return longestPathFirst(a, b);
 }
 
 function server(port: number, table: RouteTable, routes: Json[]): Json {
@@ -109,12 +111,15 @@ function server(port: number, table: RouteTable, routes: Json[]): Json {
   };
 }
 
-/** A reload closes idle connections, and a client of HTTP/1.1 loses a request that it sends just then. */
+/**
+ * Asks clients to close their connection before a reload. A reload closes idle connections, and a
+ * client of HTTP/1.1 loses a request that it sends just then.
+ */
 const RECONNECT: Json = {
   match: [
     allInOrder([
       { protocol: "http/1.1", header: { Upgrade: null } },
-      // This costs a system call, which HTTP/2 is spared.
+      // Looking for the file costs a system call, so the protocol is checked first.
       { file: { root: ROUTER_FOLDER, try_files: [`/${RELOADING}`] } },
     ]),
   ],
@@ -126,7 +131,7 @@ function allInOrder(sets: readonly Json[]): Json {
   return { not: sets.map((set) => ({ not: [set] })) };
 }
 
-/** Several certificates may cover a name. */
+/** Chooses the certificate of each name explicitly, because several certificates may cover it. */
 function connectionPolicies(routes: readonly ServedRoute[]): Json[] {
   const byHost = new Map(routes.map(({ certificateId, host }) => [host, certificateId]));
   const policies = new Map<string, { match: { sni: string[] }; certificate_selection: Json }>();

@@ -18,12 +18,18 @@ export const ERROR_PAGES: readonly Json[] = [
   { match: [GETS_PAGE], handle: [page("plain", `${TITLE}\n${ADVICE}\n`)] },
 ];
 
-/** The last of a subroute's routes for errors: Caddy would otherwise go on to the next route. */
+/**
+ * This must be the last of a subroute's routes for errors: Caddy would otherwise go on to the next
+ * route.
+ */
 export const RETHROW: Json = {
   handle: [{ handler: "error", status_code: STATUS, error: "{http.error.message}" }],
 };
 
-/** It also gets the errors of the handlers that follow it. */
+/**
+ * Runs `tried`, and passes those of its errors that fit `match` to `handle`. Caddy also sends the
+ * errors of all later handlers here.
+ */
 export function onError(tried: readonly Json[], match: Json, handle: readonly Json[]): Json {
   const errors = { routes: [{ match: [match], handle }, RETHROW] };
   return { handler: "subroute", routes: [{ handle: tried }], errors };
@@ -41,7 +47,9 @@ export function noticePage(title: string, advice: string): string {
 `;
 }
 
-/** It keeps the error's status, and drops the cookies that name the tasks that have failed. */
+/**
+ * The page keeps the error's status, and drops the cookies that name the tasks that have failed.
+ */
 function page(type: "html" | "plain", body: string): Json {
   const headers = {
     "Content-Type": [`text/${type}; charset=utf-8`],

@@ -23,7 +23,7 @@ export const TOO_MANY_ROUNDS = "too many rounds of h2c, as after PROTOCOL_ERROR:
 /** Variables that begin the count again, for the next proxy. */
 export const RESET_ROUNDS: Json = { [FORMER_URL]: "" };
 
-/** Go keeps its connections by this URL, and does not expire them. */
+/** Limits the idle connections, because Go keeps them by the proxy's URL and never expires them. */
 export const KEPT_CONNECTIONS_MAX = 1_000;
 
 /** Over HTTP/2, a body need not announce its size. */
@@ -41,7 +41,7 @@ export const COUNT_ATTEMPT_ROUNDS: Json = {
   ],
 };
 
-/** Settings of a transport. */
+/** Builds the settings with which a transport fails a request after too many rounds. */
 export function limitedRounds(counter: RoundCounter): Json {
   const path = `{http.vars.${FORMER_URL}}{h2c.${counter}.suffix}`;
   const url = `{h2c.${counter}.scheme}{http.reverse_proxy.upstream.hostport}/${path}`;

@@ -77,31 +77,36 @@ export function namedRoutes(routes: readonly RouteWithCookie[]): Json {
   return Object.fromEntries(named);
 }
 
-/** Requests take the later attempts in the very moments in which a version comes or goes. */
+/**
+ * Later attempts look for assets in other versions too, because requests need these attempts just
+ * when a version comes or goes.
+ */
 function retryWithAssets(like: Upstreams): [name: string, route: Json] {
   return retryRoute(like, onNotFound(tryOtherVersion(sharedUpstreams(like))));
 }
 
-/** Directives may be rules of access, so a route is closed without them. */
+/** A route whose directives Caddy has refused is closed, because they may restrict access. */
 function handlers(route: RouteWithCookie, directivesOf: DirectivesOf): Json[] {
   const { accounts, directives, maxBodyBytes, path, target } = route;
   const own = directives === undefined ? undefined : directivesOf(route);
   if (target.kind === "closed" || (directives !== undefined && own === undefined))
     return [LOG_FAILED_CLIENT, answer(503, "The configuration of this route has an error.")];
   const isStripped = path !== "" && (target.kind === "redirect" || target.prefix === "stripped");
-  const http_basic = { accounts, hash: { algorithm: "bcrypt" }, hash_cache: {} };
-  return [
-    ...(accounts === undefined ? [] : [{ handler: "authentication", providers: { http_basic } }]),
-    ...(maxBodyBytes === undefined ? [] : [limitBody(maxBodyBytes)]),
-    ...(own === undefined ? [] : [own]),
-    ...(isStripped ? [strip(path)] : []),
-    ...(target.kind === "redirect"
-      ? [redirect(target.url)]
-      : [forwardedHeaders(route, target), LOG_TASK, ...toTasks(route, target)]),
-  ];
+  const steps: Json[] = [];
+  if (accounts !== undefined) {
+    const basic = { accounts, hash: { algorithm: "bcrypt" }, hash_cache: {} };
+    steps.push({ handler: "authentication", providers: { http_basic: basic } });
+  }
+  if (maxBodyBytes !== undefined) steps.push(limitBody(maxBodyBytes));
+  if (own !== undefined) steps.push(own);
+  if (isStripped) steps.push(strip(path));
+  if (target.kind === "redirect") return [...steps, redirect(target.url)];
+  return [...steps, forwardedHeaders(route, target), LOG_TASK, ...toTasks(route, target)];
 }
 
-/** For the search for slow tasks, and for the counts of canaries. */
+/**
+ * Logs the task's address, from which `skepd` finds slow tasks and counts the canaries' requests.
+ */
 const LOG_TASK: Json = {
   handler: "log_append",
   key: "task",
@@ -122,13 +127,13 @@ function forwardedHeaders({ path }: ServedRoute, { prefix }: Tasks): Json {
 function toTasks(route: RouteWithCookie, target: Tasks): Json[] {
   const { canary, replicaCookie, timeoutMs } = route;
   const upstreams = upstreamsOf(route, target);
-  const before = [
-    ...(target.protocol === "h2c" ? [COUNT_ATTEMPT_ROUNDS] : []),
-    ...(canary === undefined ? [] : [{ handler: "invoke", name: choiceName(route) }]),
-    ...(replicaCookie === undefined ? [] : [PROTECT_REPLICA_COOKIE]),
-  ];
+  const before: Json[] = [];
+  if (target.protocol === "h2c") before.push(COUNT_ATTEMPT_ROUNDS);
+  if (canary !== undefined) before.push({ handler: "invoke", name: choiceName(route) });
+  if (replicaCookie !== undefined) before.push(PROTECT_REPLICA_COOKIE);
   if (timeoutMs === undefined) return [...before, proxyOf(route, upstreams)];
-  // Many servers begin the response of a stream only with its first message.
+  // Streams have no time limit, because many servers begin the response of a stream only with its
+  // first message.
   const routes = [
     {
       match: [EVENT_STREAM, { protocol: "grpc" }],

@@ -3,8 +3,8 @@ import { HEALTH_PATH, ROUTER_FOLDER } from "../../../shared/model/router.js";
 import { answer, type Json } from "./caddy-responses.js";
 
 /**
- * In the router's folder: the time until which it is unhealthy, in seconds since 1970. It expires, because
- * `skepd` may end while Caddy goes on.
+ * This file in the router's folder has the time until which the router is unhealthy, in seconds
+ * since 1970. It expires, because `skepd` may end while Caddy goes on.
  */
 export const UNHEALTHY_UNTIL = "unhealthy-until";
 
@@ -19,7 +19,7 @@ const IF_NOT_EXPIRED: Json = {
   handle: [answer(503, "This router is unhealthy.")],
 };
 
-/** Must precede the challenge of ACME, which gives the answer of a healthy router. */
+/** This route must precede the challenge of ACME, which gives the answer of a healthy router. */
 export const UNHEALTHY: Json = {
   match: [{ path: [HEALTH_PATH] }],
   handle: [

@@ -5,7 +5,10 @@ import { UNHEALTHY } from "./caddy-health.js";
 import { SKIP_LOG } from "./caddy-logging.js";
 import { type Json, redirect } from "./caddy-responses.js";
 
-/** The health URL is one of these paths, so other requests pass both with one matcher. */
+/**
+ * Answers the HTTP challenge of ACME. The health URL is a path of the same form, so that all other
+ * requests skip both with one matcher.
+ */
 export function challenge({ challengeSuffix }: RouteTable): Json {
   const pattern = `^${CHALLENGE_PATH.replaceAll(".", "\\.")}([\\w-]+)$`;
   const body = `{http.regexp.token.1}.${challengeSuffix}`;
@@ -46,8 +49,9 @@ export function placeholderFor(secure: readonly ServedRoute[]): Placeholder {
 }
 
 /**
- * With the PROXY protocol, Caddy decides on trust by the client's address, not by the balancer's. Of
- * several values, only the last one is the proxy's own.
+ * Matches a request that a trusted proxy has received over HTTPS. With the PROXY protocol, Caddy
+ * decides on trust by the client's address, not by the balancer's. Of several values, only the last
+ * one is the proxy's own.
  */
 const TLS_HAS_ENDED: Json = {
   vars: { trusted_proxy: ["true"] },

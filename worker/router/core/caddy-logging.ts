@@ -10,7 +10,7 @@ import { ROUTER_FOLDER } from "../../../shared/model/router.js";
 import { SERVER_ERROR } from "./caddy-errors.js";
 import type { Json } from "./caddy-responses.js";
 
-/** A file in the router's folder. */
+/** The file in the router's folder to which Caddy logs the requests that `skepd` counts. */
 export const REQUEST_LOG = "requests.log";
 
 const ACCESS_LOGGER = "http.log.access";
@@ -32,7 +32,7 @@ const ADD_DETAILS = Object.entries(DETAILS).map(([key, value]) => append(key, va
  */
 export const LOG_FAILED_CLIENT = append("failed_client", DETAILS.client);
 
-/** For the `handle_response` of a proxy. */
+/** An entry for a proxy's `handle_response`, which logs the client if a task answers with 5xx. */
 export const LOG_ERROR_RESPONSE: Json = {
   match: { status_code: [5] },
   routes: [{ handle: [LOG_FAILED_CLIENT, { handler: "copy_response" }] }],
@@ -45,7 +45,7 @@ const CLIENT_HASH = { failed_client: { filter: "hash" } };
 /** The `logs` of a server. */
 export const SERVER_LOGS: Json = { default_logger_name: "request" };
 
-/** For health checks and challenges. */
+/** Keeps a request out of the logs, as for health checks and ACME challenges. */
 export const SKIP_LOG: Json = { handler: "vars", log_skip: true };
 
 export function logging({ hasAccessLog }: RouteTable): Json {
@@ -80,17 +80,22 @@ export function logging({ hasAccessLog }: RouteTable): Json {
   return { logs: { default: output, counted } };
 }
 
-/** The first handler of a route. */
+/** Logs the route's address. Only the maintenance page precedes this handler in a route. */
 export function logRoute(route: ServedRoute): Json {
   return append("route", routeAddress(route));
 }
 
-/** The first routes of a server. */
+/**
+ * Adds the details of each request if the access log is on. These routes come first in a server.
+ */
 export function logAccess({ hasAccessLog }: RouteTable): Json[] {
   return hasAccessLog ? [{ handle: ADD_DETAILS }] : [];
 }
 
-/** The first of a server's routes for errors. Caddy's own line for an error that has a page is only for debugging. */
+/**
+ * Logs a server error with its details, because Caddy logs an error that has a page only at the
+ * debug level. This must be the first of a server's routes for errors.
+ */
 export function logFailure({ hasAccessLog }: RouteTable): Json {
   return {
     match: [SERVER_ERROR],

@@ -6,7 +6,10 @@ import type { Json } from "./caddy-responses.js";
 const TITLE = "Down for maintenance";
 const ADVICE = "This site will be back soon. Please try again later.";
 
-/** It must precede `logRoute`, so that the page counts neither as a request nor as an error of the route. */
+/**
+ * This handler must precede `logRoute`, so that the page counts neither as a request nor as an
+ * error of the route.
+ */
 export function showMaintenance(id: string): Json {
   return { handler: "invoke", name: routeName(id) };
 }
@@ -38,7 +41,10 @@ function pageRoute({ allowed, page, retryAfterS }: Maintenance): Json {
   };
 }
 
-/** A page has braces in its styles, and Caddy's placeholders can read the router's files. */
+/**
+ * Escapes braces: a page has them in its styles, and Caddy's placeholders can read the router's
+ * files.
+ */
 function asText(page: string): string {
   return page.replaceAll(/[{}]/g, "\\$&");
 }

@@ -20,16 +20,20 @@ import {
 import { LOG_ERROR_RESPONSE } from "./caddy-logging.js";
 import type { Json } from "./caddy-responses.js";
 
-/** For so long, Caddy keeps the addresses of a service's tasks. */
+/** Caddy caches the addresses of a service's tasks for this long. */
 export const REFRESH_MS = 250;
 
-/** With two ports, each attempt has an even chance. */
+/**
+ * How often a request is retried without a pause. With two ports, each attempt has an even chance.
+ */
 const RETRIES_AFTER_RELOAD = 30;
-/** This outlasts the detection of a lost host. */
+/**
+ * How long a request waits for a reachable task. It is longer than the detection of a lost host.
+ */
 const WAIT_MS = 5_000;
 
 export interface Upstreams {
-  /** In the router's DNS. */
+  /** The name under which the router's DNS lists the tasks. */
   readonly name: string;
   /** A task refuses the port of another revision, and Caddy then tries the next address. */
   readonly ports: readonly string[];
@@ -47,13 +51,19 @@ const UNSENT = failedWith("^dial |^no upstreams available$");
 const REFUSED = failedWith("^dial .*connection refused$");
 /** The task may still be working on the request, or has had it several times. */
 const GIVEN_UP = failedWith(`timeout awaiting response headers|${TOO_MANY_ROUNDS}`);
-/** A body can be read only once. */
+/**
+ * Matches the requests that may be sent again. They have no body, since a body can be read only
+ * once.
+ */
 export const REPEATABLE = {
   method: ["GET", "HEAD"],
   header: { "Transfer-Encoding": null },
   vars: { "{http.request.header.Content-Length}": ["", "0"] },
 };
-/** One nanosecond. Without a duration, Caddy closes the request's body when a connection fails. */
+/**
+ * Allows a single attempt, with a duration of one nanosecond. If there were no duration, Caddy
+ * would close the request's body when a connection fails.
+ */
 const ONCE = { try_duration: 1 };
 
 export const EVENT_STREAM: Json = { header: { Accept: ["text/event-stream*"] } };
@@ -107,7 +117,7 @@ export function retryRoute(like: Upstreams, more: Json): [name: string, route: J
     ...laterAttempts(upstreams, limits, counter),
     ...more,
   });
-  // It avoids the task that has failed, unless the visitor belongs there.
+  // The second attempt avoids the task that has failed, unless a sticky visitor belongs there.
   const second = {
     ...attempts(ONCE),
     ...(cookie === undefined && { health_checks: { passive: { max_fails: 1 } } }),
@@ -147,7 +157,7 @@ export function sharedUpstreams(like: Upstreams): Upstreams {
   return { ...like, name: "{http.vars.tasks}", ports };
 }
 
-/** It has all that variables cannot pass. */
+/** Names a shared route. The name contains each setting that variables cannot pass to the route. */
 export function sharedName(purpose: string, upstreams: Upstreams): string {
   const { cookie = "any", ports, protocol, timeoutMs = 0 } = upstreams;
   return `${purpose} ${protocol} ${ports.length} ${cookie} ${timeoutMs}`;
@@ -158,7 +168,7 @@ function countedApart(name: string, upstreams: Upstreams): Upstreams {
 }
 
 function firstAttempt(upstreams: Upstreams): Json {
-  // A port that a task refuses has no requests under way.
+  // With several ports, `least_conn` would prefer a port that a task refuses: it has no requests.
   const policy = upstreams.ports.length === 1 ? "least_conn" : "random";
   const keepAlive = {
     // Servers close idle connections after 2 s or more, and a request that meets that moment is lost.
@@ -190,7 +200,10 @@ function withRetry(first: Json, upstreams: Upstreams, onFailure: readonly Json[]
   return { handler: "subroute", routes: [{ handle: [first] }], errors };
 }
 
-/** Each attempt adds a cookie to the response, and proxies in front limit the size of headers. */
+/**
+ * A sticky route makes fewer attempts, because each adds a cookie to the response, and proxies in
+ * front limit the size of headers.
+ */
 function pauseMsOf({ cookie, ports }: Upstreams): number {
   if (cookie !== undefined) return 250;
   return ports.length === 1 ? 100 : 10;
@@ -203,8 +216,8 @@ function selection({ cookie }: Upstreams, policy: "least_conn" | "random"): Json
 }
 
 function withoutCookie(name: string): Json {
-  const Cookie = [{ search_regexp: `\\Q${name}\\E=\\w*(; *)?`, replace: "" }];
-  return { handler: "headers", request: { replace: { Cookie } } };
+  const removal = [{ search_regexp: `\\Q${name}\\E=\\w*(; *)?`, replace: "" }];
+  return { handler: "headers", request: { replace: { Cookie: removal } } };
 }
 
 interface Connections {
@@ -237,7 +250,7 @@ export function reverseProxy(
       ...(timeoutMs !== undefined && { response_header_timeout: `${timeoutMs}ms` }),
       ...(protocol === "h2c" && { versions: ["h2c", "2"], ...limitedRounds(rounds) }),
     },
-    // Otherwise a reload closes all WebSockets.
+    // Without this delay, a reload closes all WebSockets.
     stream_close_delay: `${365 * DAY_MS}ms`,
   };
 }

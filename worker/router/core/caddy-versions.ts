@@ -13,6 +13,7 @@ import {
   BUCKET,
   bucketBound,
   canaryCookie,
+  capture,
   cookieAttributes,
   onResponse,
 } from "./caddy-affinity.js";
@@ -44,7 +45,7 @@ const CHOSEN = "{http.vars.version}";
 const SEEN = "{http.regexp.seen.version}";
 const SEEN_BUCKET = "{http.regexp.seen.bucket}";
 
-/** A route for the error of a first attempt. It calls the routes of `versionRoutes`. */
+/** Builds the route for the error of a first attempt. It invokes the routes of `versionRoutes`. */
 export function duringUpdate({ scheme, serviceId }: ServedRoute, upstreams: Upstreams): Json {
   const file = `/${SPLIT_FILE_PREFIX}${serviceId}`;
   const variables = {
@@ -68,7 +69,11 @@ export function duringUpdate({ scheme, serviceId }: ServedRoute, upstreams: Upst
   };
 }
 
-/** Similar routes share these. If the file has just been removed, the request goes on to its later attempts. */
+/**
+ * Builds the named routes that choose a version and send the request there. Routes with similar
+ * upstreams share them. If the file has just been removed, the request goes on to its later
+ * attempts.
+ */
 export function versionRoutes(like: Upstreams): [name: string, route: Json][] {
   const upstreams = sharedUpstreams(like);
   const name = versionName("{http.vars.service}", CHOSEN);
@@ -85,12 +90,12 @@ export function versionRoutes(like: Upstreams): [name: string, route: Json][] {
   ];
 }
 
-/** Browsers name the purpose of a request only over HTTPS. */
+/** Matches a request for a page. Browsers send `Sec-Fetch-Dest` only over HTTPS. */
 const PAGE: readonly Json[] = [
   { header: { "Sec-Fetch-Dest": ["document"] } },
   { header: { "Sec-Fetch-Dest": null, Accept: ["*text/html*"] } },
 ];
-/** A program, or a browser's script over plain HTTP, whose version is not known yet. */
+/** Matches a program, or a browser's script over plain HTTP, whose version is not known yet. */
 const NEW_CLIENT: Json = {
   header: { "Sec-Fetch-Dest": null },
   not: [{ vars: { [SEEN]: [FORMER, NEXT] } }, { path_regexp: { pattern: ASSET_PATH } }, ...PAGE],
@@ -105,7 +110,7 @@ const WAS_CANARY: Json = {
  */
 const CHOOSE: readonly Json[] = [
   {
-    // The first that matches gives the bucket. The id of a request is random.
+    // The bucket comes from the cookie, or else from the id of the request, which is random.
     match: [
       capture("seen", "{http.vars.version_cookie}", `^${BUCKET}\\.(?P<version>\\d+)$`),
       capture("seen", "{http.request.uuid}", `^${BUCKET}`),
@@ -142,10 +147,6 @@ const SET_COOKIE: readonly Json[] = [
     ),
   },
 ];
-
-function capture(name: string, source: string, pattern: string): Json {
-  return { vars_regexp: { [source]: { name, pattern } } };
-}
 
 function choose(version: string): Json {
   return { handler: "vars", version };

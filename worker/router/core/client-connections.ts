@@ -17,15 +17,15 @@ export interface ClientConnection {
 /** A client that has been silent for this long counts as idle. Browsers open connections that they never use. */
 export const IDLE_MS = 1_000;
 
-/** More than a handshake of TLS takes, also with a long chain of certificates. */
+/** A TLS handshake takes fewer packets than this, even with a long chain of certificates. */
 const HANDSHAKE_SEGMENTS_MAX = 16;
 
-/** Caddy has work to do for it, or its client has just sent or received something. */
+/** Whether Caddy has data to read from the connection, or data has just been sent or received. */
 export function isActive({ silentMs, unreadBytes }: ClientConnection): boolean {
   return unreadBytes > 0 || silentMs < IDLE_MS;
 }
 
-/** Whether Caddy may still have to read its first request. */
+/** Whether Caddy may still have to read the connection's first request. */
 export function isOpening(connection: ClientConnection): boolean {
   return isActive(connection) && connection.segments <= HANDSHAKE_SEGMENTS_MAX;
 }

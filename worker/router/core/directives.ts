@@ -5,7 +5,10 @@
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Json } from "./caddy-responses.js";
 
-/** `map` can recurse until Caddy ends, `vars` expands a client's text, and `basic_auth` has any cost. */
+/**
+ * The allowed handlers. Others are left out on purpose: `map` can recurse until Caddy ends, `vars`
+ * expands a client's text, and `basic_auth` has any cost.
+ */
 const HANDLERS = new Set([
   "encode",
   "error",
@@ -16,11 +19,20 @@ const HANDLERS = new Set([
   "subroute",
 ]);
 const MATCHERS = new Set([
-  ...["client_ip", "header", "header_regexp", "host", "method", "not", "path", "path_regexp"],
-  ...["protocol", "query", "remote_ip"],
+  "client_ip",
+  "header",
+  "header_regexp",
+  "host",
+  "method",
+  "not",
+  "path",
+  "path_regexp",
+  "protocol",
+  "query",
+  "remote_ip",
 ]);
 
-/** What reads files or variables of the router. */
+/** Matches the placeholders and imports that would read files or variables of the router. */
 const READS_ROUTER = /\{(?:file\.|env\.|\$)|^[^\S\n]*["`]?import\b/m;
 
 /** @returns a Caddyfile for Caddy's adapter @throws InvalidArgumentError */

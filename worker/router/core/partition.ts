@@ -7,7 +7,7 @@ import type { OverlayNetwork, Peer } from "../../../shared/model/node-networks.j
 
 type Network = Pick<OverlayNetwork, "endpoints" | "peers">;
 
-/** More than twice the managers of any usual cluster, so that these are never most of the sample. */
+/** The sample is over twice the managers of any usual cluster, so they are never most of it. */
 const PROBED_PEERS_MAX = 16;
 
 interface HostCount {
@@ -23,7 +23,10 @@ export interface ProbeFindings {
   readonly lost: ReadonlySet<NodeId>;
 }
 
-/** The nodes whose ids follow this one's, so that each host of a large cluster gets as many probes. */
+/**
+ * Chooses the nodes whose ids follow this node's, so that the hosts of a large cluster all get the
+ * same number of probes.
+ */
 export function peersToProbe(self: NodeId, networks: readonly Network[]): Peer[] {
   const isRouted = ({ endpoints }: Network): boolean => endpoints.some(({ routed }) => routed);
   // The last entry of a node counts, so that probes take the way of requests.
@@ -43,7 +46,9 @@ export function judgePartition(
   networks: readonly Network[],
 ): string | undefined {
   if (lost.size === 0) return undefined;
-  const tasks = networks.flatMap((one) => one.endpoints).filter((one) => one.state === "serving");
+  const tasks = networks
+    .flatMap((network) => network.endpoints)
+    .filter((endpoint) => endpoint.state === "serving");
   const hostsHere = managers.reached + workers.reached;
   const isMinority = hostsHere < managers.lost + workers.lost;
   const missesOnlyManagers = workers.reached > 0 && workers.lost === 0;

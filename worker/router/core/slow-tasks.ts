@@ -21,16 +21,25 @@ export interface AnsweredRequest {
 /** A task is judged by its latest requests. */
 const SAMPLES_MAX = 30;
 const SAMPLES_MIN = 10;
-/** Ratios to the typical task. The gap keeps a task from being avoided and used in turn. */
+/**
+ * A task becomes slow at 3 times the typical task's duration, and recovers at 2 times. The gap
+ * keeps a task from being avoided and used in turn.
+ */
 const SLOW_ABOVE = 3;
 const RECOVERED_AT = 2;
-/** A task on another host is slower than a local one by less than this. */
+/** Smaller differences are ignored: a task on another host is a little slower than a local one. */
 const DIFFERENCE_MIN_MS = 5;
-/** A service has cheap and expensive requests, and a task may get the expensive ones by chance. */
+/**
+ * The difference must be significant, because a service has cheap and expensive requests, and a
+ * task may get the expensive ones by chance.
+ */
 const STANDARD_ERRORS_MIN = 4;
-/** A task that fails at once has the fewest requests under way, and would attract them all. */
+/**
+ * A server error counts as a request of this duration. A task that fails at once has the fewest
+ * requests under way, and would attract them all.
+ */
 const ERROR_MS = 10 * SECOND_MS;
-/** The other tasks must bear the load. */
+/** At most this share of the tasks is avoided, because the others must bear the load. */
 const AVOIDED_SHARE_MAX = 1 / 3;
 
 interface TimedTask {
@@ -57,11 +66,15 @@ export class SlowTasks {
 
   observe({ durationMs, status, task }: AnsweredRequest): void {
     const samples = this.#byAddress.get(task)?.samples;
-    samples?.push(Math.log(status >= 500 ? Math.max(durationMs, ERROR_MS) : durationMs));
-    if (samples !== undefined && samples.length > SAMPLES_MAX) samples.shift();
+    if (samples === undefined) return;
+    samples.push(Math.log(status >= 500 ? Math.max(durationMs, ERROR_MS) : durationMs));
+    if (samples.length > SAMPLES_MAX) samples.shift();
   }
 
-  /** Only the requests to the tasks of these networks are observed from now on. */
+  /**
+   * Returns the slow tasks. Only the requests to the tasks of these networks are observed from now
+   * on.
+   */
   judge(networks: Networks): ReadonlySet<TaskId> {
     if (networks !== this.#networks) this.#follow(networks);
     this.#slow = new Set(this.#groups.flatMap((group) => slowestOf(group, this.#slow)));

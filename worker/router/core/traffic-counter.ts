@@ -23,7 +23,7 @@ export interface RouteTotal extends RouteTraffic {
 }
 
 interface LoggedRequest {
-  /** In seconds. */
+  /** The duration is in seconds. */
   readonly duration?: number;
   readonly status?: number;
   readonly route?: string;
@@ -121,7 +121,7 @@ export class TrafficCounter {
     };
   }
 
-  /** By the address of the task. */
+  /** Returns the counts of each task's revision, by the address of the task. */
   #revisionsByTask(networks: readonly OverlayNetwork[]): ReadonlyMap<string, Counts> {
     const byTask = new Map<string, Counts>();
     if (this.#withCanaries.size === 0) return byTask;

@@ -21,7 +21,7 @@ const TMPFS = satisfying(
   "/PATH[:OPTIONS], with options such as ro, exec, size, mode, uid and gid",
   (text) => {
     const [target = "", options = ""] = text.split(/:(.*)/s);
-    return /^\/./.test(target) && options.split(",").every((one) => TMPFS_OPTION.test(one));
+    return /^\/./.test(target) && options.split(",").every((option) => TMPFS_OPTION.test(option));
   },
 );
 

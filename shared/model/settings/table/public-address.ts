@@ -10,7 +10,7 @@ const ADDRESSES: Syntax<readonly string[]> = {
   expected: `up to ${ADDRESSES_MAX} IP addresses that other hosts can reach, separated by commas, or none`,
   parse(text) {
     if (text === "none") return [];
-    const all = text.split(",").map((one) => one.trim());
+    const all = text.split(",").map((address) => address.trim());
     return all.length <= ADDRESSES_MAX && all.every(isHostAddress)
       ? all.map(canonicalAddress)
       : undefined;

@@ -27,7 +27,7 @@ export function chooseResponse(
   outcomes: readonly Outcome[],
   pending: "await" | "skip",
 ): number | "none" | "wait" {
-  const first = outcomes.findIndex((one) => one === "answered");
+  const first = outcomes.findIndex((outcome) => outcome === "answered");
   const before = first === -1 ? outcomes : outcomes.slice(0, first);
   const isAwaited = before.includes("pending") && (first === -1 || pending === "await");
   if (isAwaited) return "wait";

@@ -147,7 +147,10 @@ function namesOf({ services, endpoints }: OverlayNetwork): Map<string, readonly 
     }
   }
   // A service's name has priority over equal aliases.
-  for (const some of [endpoints.filter(isServing), endpoints.filter((one) => !isServing(one))]) {
+  for (const some of [
+    endpoints.filter(isServing),
+    endpoints.filter((endpoint) => !isServing(endpoint)),
+  ]) {
     for (const { names: own, addresses } of some)
       for (const name of own) addShared(name, addresses);
     for (const [name, addresses] of shared) if (!names.has(name)) names.set(name, addresses);
@@ -185,7 +188,7 @@ function clientOf(attachments: readonly Attachment[], task: TaskDns): DnsClient 
     networkIds: networks.map(({ networkId }) => networkId),
     namespace,
     // The server asks from the host, which would reach what an internal network must not.
-    resolvers: isInternal ? reachable.filter((one) => isWithin(networks, one)) : reachable,
+    resolvers: isInternal ? reachable.filter((address) => isWithin(networks, address)) : reachable,
     fallback: isInternal || resolvers.length > 0 ? "none" : "host",
     ...(process !== undefined && {
       process: { ...process, gateways: gatewaysOf(attachments) },

@@ -82,9 +82,9 @@ export function droppedSince(
   before: readonly TableDrops[],
   now: readonly TableDrops[],
 ): TableDrops[] {
-  return now.flatMap((one) => {
-    const known = before.find(({ table }) => table === one.table);
-    const dropped = one.dropped - (known?.dropped ?? one.dropped);
-    return dropped > 0 ? [{ ...one, dropped }] : [];
+  return now.flatMap((current) => {
+    const known = before.find(({ table }) => table === current.table);
+    const dropped = current.dropped - (known?.dropped ?? current.dropped);
+    return dropped > 0 ? [{ ...current, dropped }] : [];
   });
 }

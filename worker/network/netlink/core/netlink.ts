@@ -10,18 +10,23 @@ export const FLAGS = {
   append: 0x800,
 } as const;
 
-const REQUEST = 0x1;
-const NESTED = 0x8000;
-const TYPE_MASK = 0x3fff;
-const [ERROR, DONE] = [2, 3];
-const [MESSAGE_HEADER_BYTES, ATTRIBUTE_HEADER_BYTES] = [16, 4];
+const NLM_F_REQUEST = 0x1;
+const NLA_F_NESTED = 0x8000;
+const NLA_TYPE_MASK = 0x3fff;
+const NLMSG_ERROR = 2;
+const NLMSG_DONE = 3;
+/** The offsets of the fields of `struct nlmsghdr` and `struct nlattr`. */
+const NLMSGHDR = { len: 0, type: 4, flags: 6 } as const;
+const NLATTR = { len: 0, type: 2 } as const;
+const MESSAGE_HEADER_BYTES = 16;
+const ATTRIBUTE_HEADER_BYTES = 4;
 
 export function message(type: number, flags: number, ...parts: readonly Uint8Array[]): Uint8Array {
   const bytes = joined(parts, MESSAGE_HEADER_BYTES);
   const header = viewOf(bytes);
-  header.setUint32(0, bytes.length, true);
-  header.setUint16(4, type, true);
-  header.setUint16(6, flags | REQUEST, true);
+  header.setUint32(NLMSGHDR.len, bytes.length, true);
+  header.setUint16(NLMSGHDR.type, type, true);
+  header.setUint16(NLMSGHDR.flags, flags | NLM_F_REQUEST, true);
   return bytes;
 }
 
@@ -33,10 +38,12 @@ export function attribute(type: number, ...parts: readonly Uint8Array[]): Uint8A
 }
 
 export function nested(type: number, ...attributes: readonly Uint8Array[]): Uint8Array {
-  return attribute(type | NESTED, ...attributes);
+  return attribute(type | NLA_F_NESTED, ...attributes);
 }
 
-/** The result is padded to a multiple of four bytes. @param headerBytes are left free at its start */
+/**
+ * Concatenates the parts after `headerBytes` free bytes, and pads the result to a multiple of four.
+ */
 export function joined(parts: readonly Uint8Array[], headerBytes = 0): Uint8Array {
   const bytes = new Uint8Array(
     aligned(parts.reduce((sum, part) => sum + part.length, headerBytes)),
@@ -57,7 +64,7 @@ export function bigEndian32(value: number): Uint8Array {
   return uint32(value).reverse();
 }
 
-/** @param ascii gets a terminating zero */
+/** Encodes a string with a terminating zero. */
 export function text(ascii: string): Uint8Array {
   return Uint8Array.from(`${ascii}\0`, (character) => character.charCodeAt(0));
 }
@@ -71,17 +78,19 @@ export function viewOf({ buffer, byteLength, byteOffset }: Uint8Array): DataView
 }
 
 export interface Replies {
-  /** Without their headers. */
+  /** The messages, without their headers. */
   readonly payloads: readonly Uint8Array[];
-  /** Present once the kernel has ended its answer; 0 for success. */
+  /** The error number, or 0 for success. It is absent until the kernel has ended its answer. */
   readonly errno?: number;
 }
 
 export function parseReplies(datagram: Uint8Array): Replies {
-  const [view, payloads]: [DataView, Uint8Array[]] = [viewOf(datagram), []];
+  const view: DataView = viewOf(datagram);
+  const payloads: Uint8Array[] = [];
   for (let at = 0; at < datagram.length;) {
-    const [length, type] = [view.getUint32(at, true), view.getUint16(at + 4, true)];
-    if (type === ERROR || type === DONE)
+    const length = view.getUint32(at + NLMSGHDR.len, true);
+    const type = view.getUint16(at + NLMSGHDR.type, true);
+    if (type === NLMSG_ERROR || type === NLMSG_DONE)
       return { payloads, errno: Math.abs(view.getInt32(at + MESSAGE_HEADER_BYTES, true)) };
     payloads.push(datagram.subarray(at + MESSAGE_HEADER_BYTES, at + length));
     at += aligned(length);
@@ -89,16 +98,17 @@ export function parseReplies(datagram: Uint8Array): Replies {
   return { payloads };
 }
 
-/** A list has many attributes of the same type. @param headerBytes are skipped */
+/** Parses the attributes after `headerBytes`, in their order. A type may occur several times. */
 export function attributeList(
   bytes: Uint8Array | undefined,
   headerBytes = 0,
 ): [number, Uint8Array][] {
   if (bytes === undefined) return [];
-  const [view, found]: [DataView, [number, Uint8Array][]] = [viewOf(bytes), []];
+  const view: DataView = viewOf(bytes);
+  const found: [number, Uint8Array][] = [];
   for (let at = headerBytes; at + ATTRIBUTE_HEADER_BYTES <= bytes.length;) {
-    const length = Math.max(ATTRIBUTE_HEADER_BYTES, view.getUint16(at, true));
-    const type = view.getUint16(at + 2, true) & TYPE_MASK;
+    const length = Math.max(ATTRIBUTE_HEADER_BYTES, view.getUint16(at + NLATTR.len, true));
+    const type = view.getUint16(at + NLATTR.type, true) & NLA_TYPE_MASK;
     found.push([type, bytes.subarray(at + ATTRIBUTE_HEADER_BYTES, at + length)]);
     at += aligned(length);
   }

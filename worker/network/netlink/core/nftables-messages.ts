@@ -26,53 +26,60 @@ import {
   FAMILIES,
   fieldAttributes,
   type Fields,
+  NFTA_DATA,
+  NFTA_LIST_ELEM,
   type TaskChain,
   type TaskSet,
   type TaskTable,
 } from "./task-rules.js";
 
-const NFTABLES = 10;
-const [BATCH_BEGIN, BATCH_END] = [0x10, 0x11];
+const NFNL_SUBSYS_NFTABLES = 10;
+const NFNL_MSG_BATCH_BEGIN = 0x10;
+const NFNL_MSG_BATCH_END = 0x11;
 /** The type of a message is the sum of an object and a verb. */
 const OBJECTS = { table: 0, chain: 3, rule: 6, set: 9, element: 12, generation: 15 } as const;
 const VERBS = { add: 0, get: 1, delete: 2 } as const;
+/** The size of `struct nfgenmsg`, with which each message begins. */
 const HEADER_BYTES = 4;
 
 /** The first field of every object names its table. */
 const TABLE = 1;
-const CHAIN = { name: 3, hook: 4, type: 7 } as const;
-const HOOK = { number: 1, priority: 2 } as const;
-const RULE = { chain: 2, expressions: 4, userData: 7 } as const;
-const SET = {
-  name: 2,
-  flags: 3,
-  keyType: 4,
-  keyLength: 5,
-  valueType: 6,
-  valueLength: 7,
-  id: 10,
+const NFTA_CHAIN = { NAME: 3, HOOK: 4, TYPE: 7 } as const;
+const NFTA_HOOK = { HOOKNUM: 1, PRIORITY: 2 } as const;
+const NFTA_RULE = { CHAIN: 2, EXPRESSIONS: 4, USERDATA: 7 } as const;
+const NFTA_SET = {
+  NAME: 2,
+  FLAGS: 3,
+  KEY_TYPE: 4,
+  KEY_LEN: 5,
+  DATA_TYPE: 6,
+  DATA_LEN: 7,
+  ID: 10,
 } as const;
-const ELEMENTS = { set: 2, list: 3 } as const;
-const ELEMENT = { key: 1, value: 2 } as const;
-const DATA = { value: 1, verdict: 2 } as const;
-const VERDICT = { code: 1, chain: 2 } as const;
-const GENERATION_ID = 1;
+const NFTA_SET_ELEM_LIST = { SET: 2, ELEMENTS: 3 } as const;
+const NFTA_SET_ELEM = { KEY: 1, DATA: 2 } as const;
+const NFTA_VERDICT = { CODE: 1, CHAIN: 2 } as const;
+const NFTA_GEN_ID = 1;
 
-const OUTPUT_HOOK = 3;
-const [ANONYMOUS_SET, MAP] = [0x1, 0x8];
-const GOTO = -4;
+const NF_INET_LOCAL_OUT = 3;
+const NFT_SET_ANONYMOUS = 0x1;
+const NFT_SET_MAP = 0x8;
+const NFT_GOTO = -4;
 /** Only `nft` reads these types, to list the elements. A concatenation has six bits for each part. */
 const TYPES = { ip: 7, ip6: 8, mark: 19, verdict: 0xff_ff_ff_00 } as const;
-const [TYPE_BITS, MARK_BYTES] = [6, 4];
+const TYPE_BITS = 6;
+const MARK_BYTES = 4;
 /** The type and the length of a comment precede it in a rule's user data. */
-const [COMMENT, COMMENT_HEADER_BYTES] = [0, 2];
+const COMMENT = 0;
+const COMMENT_HEADER_BYTES = 2;
 
 type Named = Pick<TaskTable, "family" | "name">;
 type Request = readonly [keyof typeof VERBS, keyof typeof OBJECTS, Fields?];
 
 /**
- * The kernel acknowledges the last change.
- * @param present undefined to replace any table of that name
+ * Encodes the changes from `present` to `wanted` as one batch. The kernel acknowledges only the
+ * last change.
+ * @param present is undefined to replace any table of that name
  * @returns undefined if the tables are equal
  */
 export function transaction(
@@ -80,21 +87,24 @@ export function transaction(
   wanted: TaskTable,
 ): Uint8Array | undefined {
   // Adding the table first lets its deletion succeed.
-  const renewal = present
-    ? []
-    : (["add", "delete", "add"] as const).map((verb): Request => [verb, "table"]);
+  const recreateTable: Request[] = [
+    ["add", "table"],
+    ["delete", "table"],
+    ["add", "table"],
+  ];
   const changes = tableChanges(present ?? EMPTY_TABLE, wanted);
-  const requests = [...renewal, ...changes.flatMap((change) => requestsOf(change, wanted))];
+  const requests = changes.flatMap((change) => requestsOf(change, wanted));
+  if (present === undefined) requests.unshift(...recreateTable);
   if (requests.length === 0) return undefined;
   const messages = requests.map((request, at) => {
     const flags = request[0] === "add" ? FLAGS.create | FLAGS.append : 0;
     return encode(wanted, request, at === requests.length - 1 ? flags | FLAGS.acknowledge : flags);
   });
-  const subsystem = Uint8Array.of(0, 0, 0, NFTABLES);
+  const subsystem = Uint8Array.of(0, 0, 0, NFNL_SUBSYS_NFTABLES);
   return joined([
-    message(BATCH_BEGIN, 0, subsystem),
+    message(NFNL_MSG_BATCH_BEGIN, 0, subsystem),
     ...messages,
-    message(BATCH_END, 0, subsystem),
+    message(NFNL_MSG_BATCH_END, 0, subsystem),
   ]);
 }
 
@@ -102,16 +112,16 @@ function requestsOf(change: TableChange<TaskSet, TaskChain>, table: TaskTable): 
   const name = text(change.name);
   switch (change.kind) {
     case "add set":
-      return [["add", "set", { [SET.name]: name, ...setFields(change.set, table) }]];
+      return [["add", "set", { [NFTA_SET.NAME]: name, ...setFields(change.set, table) }]];
     case "add chain":
-      return [["add", "chain", { [CHAIN.name]: name, ...hookFields(change.chain) }]];
+      return [["add", "chain", { [NFTA_CHAIN.NAME]: name, ...hookFields(change.chain) }]];
     case "add rule":
       return change.chain.rules.map((rule) => {
         const comment = text(ruleDigest(rule));
         const fields = {
-          [RULE.chain]: name,
-          [RULE.expressions]: expressionsOf(rule, table.family),
-          [RULE.userData]: Uint8Array.of(COMMENT, comment.length, ...comment),
+          [NFTA_RULE.CHAIN]: name,
+          [NFTA_RULE.EXPRESSIONS]: expressionsOf(rule, table.family),
+          [NFTA_RULE.USERDATA]: Uint8Array.of(COMMENT, comment.length, ...comment),
         };
         return ["add", "rule", fields];
       });
@@ -119,50 +129,60 @@ function requestsOf(change: TableChange<TaskSet, TaskChain>, table: TaskTable): 
     case "delete element": {
       const verb = change.kind === "add element" ? "add" : "delete";
       const list = change.pairs.map(([key, value]) => element(key, verb === "add" ? value : ""));
-      return [[verb, "element", { [ELEMENTS.set]: name, [ELEMENTS.list]: list }]];
+      return [
+        [verb, "element", { [NFTA_SET_ELEM_LIST.SET]: name, [NFTA_SET_ELEM_LIST.ELEMENTS]: list }],
+      ];
     }
     case "flush chain":
-      return [["delete", "rule", { [RULE.chain]: name }]];
+      return [["delete", "rule", { [NFTA_RULE.CHAIN]: name }]];
     case "delete chain":
-      return [["delete", "chain", { [CHAIN.name]: name }]];
+      return [["delete", "chain", { [NFTA_CHAIN.NAME]: name }]];
     case "delete set":
-      return [["delete", "set", { [SET.name]: name }]];
+      return [["delete", "set", { [NFTA_SET.NAME]: name }]];
   }
 }
 
 function setFields({ key, value }: TaskSet, { family }: Named): Fields {
-  const [type, length] = [TYPES[family], FAMILIES[family].addressBytes];
+  const type = TYPES[family];
+  const length = FAMILIES[family].addressBytes;
   return {
-    [SET.id]: 1, // required, but rules and elements find their set by its name
-    [SET.keyType]: key === "address" ? type : (type << TYPE_BITS) | TYPES.mark,
-    [SET.keyLength]: key === "address" ? length : length + MARK_BYTES,
-    ...(value !== undefined && { [SET.flags]: MAP }),
-    ...(value === "verdict" && { [SET.valueType]: TYPES.verdict }),
-    ...(value === "address" && { [SET.valueType]: type, [SET.valueLength]: length }),
+    // The kernel requires an id, but rules and elements find their set by its name.
+    [NFTA_SET.ID]: 1,
+    [NFTA_SET.KEY_TYPE]: key === "address" ? type : (type << TYPE_BITS) | TYPES.mark,
+    [NFTA_SET.KEY_LEN]: key === "address" ? length : length + MARK_BYTES,
+    ...(value !== undefined && { [NFTA_SET.FLAGS]: NFT_SET_MAP }),
+    ...(value === "verdict" && { [NFTA_SET.DATA_TYPE]: TYPES.verdict }),
+    ...(value === "address" && { [NFTA_SET.DATA_TYPE]: type, [NFTA_SET.DATA_LEN]: length }),
   };
 }
 
 function hookFields({ output }: TaskChain): Fields {
   if (output === undefined) return {};
-  const hook = fieldAttributes({ [HOOK.number]: OUTPUT_HOOK, [HOOK.priority]: output.priority });
-  return { [CHAIN.hook]: hook, [CHAIN.type]: text(output.type) };
+  const hook = fieldAttributes({
+    [NFTA_HOOK.HOOKNUM]: NF_INET_LOCAL_OUT,
+    [NFTA_HOOK.PRIORITY]: output.priority,
+  });
+  return { [NFTA_CHAIN.HOOK]: hook, [NFTA_CHAIN.TYPE]: text(output.type) };
 }
 
 function element(key: string, value: string): Uint8Array {
   const [address = "", ...marks] = key.split(" . ");
   const keyBytes = joined([addressBytes(address), ...marks.map((mark) => uint32(Number(mark)))]);
   const fields = {
-    [ELEMENT.key]: data(keyBytes),
-    ...(value !== "" && { [ELEMENT.value]: valueData(value) }),
+    [NFTA_SET_ELEM.KEY]: data(keyBytes),
+    ...(value !== "" && { [NFTA_SET_ELEM.DATA]: valueData(value) }),
   };
-  return nested(1, ...fieldAttributes(fields));
+  return nested(NFTA_LIST_ELEM, ...fieldAttributes(fields));
 }
 
 function valueData(value: string): Uint8Array[] {
   const [, chain] = value.split("goto ");
   if (chain === undefined) return data(addressBytes(value));
-  const verdict = fieldAttributes({ [VERDICT.code]: GOTO, [VERDICT.chain]: text(chain) });
-  return [nested(DATA.verdict, ...verdict)];
+  const verdict = fieldAttributes({
+    [NFTA_VERDICT.CODE]: NFT_GOTO,
+    [NFTA_VERDICT.CHAIN]: text(chain),
+  });
+  return [nested(NFTA_DATA.VERDICT, ...verdict)];
 }
 
 function encode(
@@ -171,19 +191,19 @@ function encode(
   flags: number,
 ): Uint8Array {
   const header = Uint8Array.of(FAMILIES[family].number, 0, 0, 0);
-  const type = (NFTABLES << 8) | (OBJECTS[object] + VERBS[verb]);
+  const type = (NFNL_SUBSYS_NFTABLES << 8) | (OBJECTS[object] + VERBS[verb]);
   return message(type, flags, header, ...fieldAttributes({ [TABLE]: text(name), ...fields }));
 }
 
 /** Asks for the generation of the ruleset, which every transaction raises by one. */
 export const GET_GENERATION = message(
-  (NFTABLES << 8) | (OBJECTS.generation + VERBS.get),
+  (NFNL_SUBSYS_NFTABLES << 8) | (OBJECTS.generation + VERBS.get),
   FLAGS.acknowledge,
   new Uint8Array(HEADER_BYTES),
 );
 
 export function generationOf([reply]: readonly Uint8Array[]): number {
-  return numberOf(attributesOf(reply, HEADER_BYTES).get(GENERATION_ID));
+  return numberOf(attributesOf(reply, HEADER_BYTES).get(NFTA_GEN_ID));
 }
 
 export function listObjects(table: Named, object: "chain" | "rule" | "set"): Uint8Array {
@@ -191,7 +211,7 @@ export function listObjects(table: Named, object: "chain" | "rule" | "set"): Uin
 }
 
 export function listElements(table: Named, set: string): Uint8Array {
-  return encode(table, ["get", "element", { [ELEMENTS.set]: text(set) }], FLAGS.dump);
+  return encode(table, ["get", "element", { [NFTA_SET_ELEM_LIST.SET]: text(set) }], FLAGS.dump);
 }
 
 /** @returns the digests of the rules of each chain */
@@ -201,32 +221,33 @@ export function parseChains(
   rules: readonly Uint8Array[],
 ): PresentTable["chains"] {
   const found = new Map<string, string[]>();
-  for (const chain of objectsOf(table, chains)) found.set(textOf(chain.get(CHAIN.name)), []);
+  for (const chain of objectsOf(table, chains)) found.set(textOf(chain.get(NFTA_CHAIN.NAME)), []);
   for (const rule of objectsOf(table, rules)) {
-    const comment = textOf(rule.get(RULE.userData)?.subarray(COMMENT_HEADER_BYTES));
-    found.get(textOf(rule.get(RULE.chain)))?.push(comment || FOREIGN_RULE);
+    const comment = textOf(rule.get(NFTA_RULE.USERDATA)?.subarray(COMMENT_HEADER_BYTES));
+    found.get(textOf(rule.get(NFTA_RULE.CHAIN)))?.push(comment || FOREIGN_RULE);
   }
   return found;
 }
 
-/** A set without a name belongs to its rule. */
+/** Returns the names of the sets, without the anonymous sets, which belong to their rules. */
 export function parseSetNames(table: Named, sets: readonly Uint8Array[]): string[] {
-  return objectsOf(table, sets).flatMap((set) =>
-    (numberOf(set.get(SET.flags)) & ANONYMOUS_SET) === 0 ? textOf(set.get(SET.name)) : [],
-  );
+  return objectsOf(table, sets)
+    .filter((set) => (numberOf(set.get(NFTA_SET.FLAGS)) & NFT_SET_ANONYMOUS) === 0)
+    .map((set) => textOf(set.get(NFTA_SET.NAME)));
 }
 
 export function parseElements(table: Named, replies: readonly Uint8Array[]): Map<string, string> {
   const { addressBytes: length } = FAMILIES[table.family];
   const elements = new Map<string, string>();
   for (const reply of objectsOf(table, replies))
-    for (const [, listed] of attributeList(reply.get(ELEMENTS.list))) {
+    for (const [, listed] of attributeList(reply.get(NFTA_SET_ELEM_LIST.ELEMENTS))) {
       const fields = attributesOf(listed);
-      const key = attributesOf(fields.get(ELEMENT.key)).get(DATA.value) ?? new Uint8Array();
+      const key =
+        attributesOf(fields.get(NFTA_SET_ELEM.KEY)).get(NFTA_DATA.VALUE) ?? new Uint8Array();
       const mark = key.length > length ? ` . ${viewOf(key).getUint32(length, true)}` : "";
       elements.set(
         addressOfBytes(key.subarray(0, length)) + mark,
-        valueText(fields.get(ELEMENT.value)),
+        valueText(fields.get(NFTA_SET_ELEM.DATA)),
       );
     }
   return elements;
@@ -235,14 +256,16 @@ export function parseElements(table: Named, replies: readonly Uint8Array[]): Map
 function valueText(bytes: Uint8Array | undefined): string {
   if (bytes === undefined) return "";
   const value = attributesOf(bytes);
-  const address = value.get(DATA.value);
+  const address = value.get(NFTA_DATA.VALUE);
   if (address !== undefined) return addressOfBytes(address);
-  const verdict = attributesOf(value.get(DATA.verdict));
-  const code = numberOf(verdict.get(VERDICT.code));
-  return code === GOTO ? `goto ${textOf(verdict.get(VERDICT.chain))}` : `verdict ${code}`;
+  const verdict = attributesOf(value.get(NFTA_DATA.VERDICT));
+  const code = numberOf(verdict.get(NFTA_VERDICT.CODE));
+  return code === NFT_GOTO ? `goto ${textOf(verdict.get(NFTA_VERDICT.CHAIN))}` : `verdict ${code}`;
 }
 
-/** The kernel lists the chains of all tables. */
+/**
+ * Parses the replies and keeps the objects of this table, since the kernel lists the chains of all.
+ */
 function objectsOf({ name }: Named, replies: readonly Uint8Array[]): Map<number, Uint8Array>[] {
   return replies
     .map((reply) => attributesOf(reply, HEADER_BYTES))

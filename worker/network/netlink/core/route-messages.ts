@@ -4,15 +4,23 @@ import { isIpv6 } from "../../../../shared/model/node-networks.js";
 import { attribute, attributesOf, FLAGS, message, uint32, viewOf } from "./netlink.js";
 
 const TYPES = { getLink: 18, setLink: 19, getAddress: 22, newRoute: 24, newRule: 32 } as const;
-const [INET, INET6] = [2, 10];
-const [ADDRESS_HEADER_BYTES, LINK_HEADER_BYTES] = [8, 16];
+const AF_INET = 2;
+const AF_INET6 = 10;
+const ADDRESS_HEADER_BYTES = 8;
+const LINK_HEADER_BYTES = 16;
 /** Where the headers of addresses and links have the index of the link. */
 const INDEX_OFFSET = 4;
-const ADDRESS = { peer: 1, local: 2 } as const;
-const LINK = { mac: 1 } as const;
-const ROUTE = { destination: 1, link: 4, gateway: 5, source: 7, table: 15 } as const;
-const RULE = { source: 2, priority: 6, suppressPrefixLength: 14, table: 15 } as const;
-const [PROTOCOL_BOOT, UNICAST, SCOPE_LINK, TO_TABLE] = [3, 1, 253, 1];
+// The types of attributes, from `linux/if_addr.h`, `if_link.h`, `rtnetlink.h` and `fib_rules.h`.
+const IFA = { ADDRESS: 1, LOCAL: 2 } as const;
+const IFLA = { ADDRESS: 1 } as const;
+const RTA = { DST: 1, OIF: 4, GATEWAY: 5, PREFSRC: 7, TABLE: 15 } as const;
+const FRA = { SRC: 2, PRIORITY: 6, SUPPRESS_PREFIXLEN: 14, TABLE: 15 } as const;
+
+const RT_SCOPE_UNIVERSE = 0;
+const RTPROT_BOOT = 3;
+const RTN_UNICAST = 1;
+const RT_SCOPE_LINK = 253;
+const FR_ACT_TO_TBL = 1;
 
 export const MAIN_TABLE = 254;
 
@@ -27,7 +35,7 @@ export function parseAddresses(replies: readonly Uint8Array[]): Map<string, numb
   const links = new Map<string, number>();
   for (const reply of replies) {
     const fields = attributesOf(reply, ADDRESS_HEADER_BYTES);
-    const address = fields.get(ADDRESS.local) ?? fields.get(ADDRESS.peer);
+    const address = fields.get(IFA.LOCAL) ?? fields.get(IFA.ADDRESS);
     if (address?.length === 4 || address?.length === 16)
       links.set(addressOfBytes(address), viewOf(reply).getUint32(INDEX_OFFSET, true));
   }
@@ -39,13 +47,18 @@ export function getLink(index: number): Uint8Array {
 }
 
 export function parseMac([link]: readonly Uint8Array[]): string {
-  const bytes = attributesOf(link, LINK_HEADER_BYTES).get(LINK.mac) ?? [];
+  const bytes = attributesOf(link, LINK_HEADER_BYTES).get(IFLA.ADDRESS) ?? [];
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(":");
 }
 
 export function setMac(index: number, mac: string): Uint8Array {
   const bytes = Uint8Array.from(mac.split(":"), (hex) => Number.parseInt(hex, 16));
-  return message(TYPES.setLink, FLAGS.acknowledge, linkHeader(index), attribute(LINK.mac, bytes));
+  return message(
+    TYPES.setLink,
+    FLAGS.acknowledge,
+    linkHeader(index),
+    attribute(IFLA.ADDRESS, bytes),
+  );
 }
 
 function linkHeader(index: number): Uint8Array {
@@ -57,21 +70,19 @@ function linkHeader(index: number): Uint8Array {
 /** `ip route replace CIDR dev LINK src SOURCE` */
 export function replaceDirectRoute(cidr: string, link: number, source: string): Uint8Array {
   const [destination = "", bits] = cidr.split("/");
-  const scope = isIpv6(source) ? 0 : SCOPE_LINK;
+  const scope = isIpv6(source) ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
   return replaceRoute(
     { family: familyOf(source), bits: Number(bits), scope, link, table: MAIN_TABLE },
-    [
-      attribute(ROUTE.destination, addressBytes(destination)),
-      attribute(ROUTE.source, addressBytes(source)),
-    ],
+    [attribute(RTA.DST, addressBytes(destination)), attribute(RTA.PREFSRC, addressBytes(source))],
   );
 }
 
 /** `ip route replace default via GATEWAY dev LINK table TABLE` */
 export function replaceDefaultRoute(gateway: string, link: number, table: number): Uint8Array {
-  return replaceRoute({ family: familyOf(gateway), bits: 0, scope: 0, link, table }, [
-    attribute(ROUTE.gateway, addressBytes(gateway)),
-  ]);
+  return replaceRoute(
+    { family: familyOf(gateway), bits: 0, scope: RT_SCOPE_UNIVERSE, link, table },
+    [attribute(RTA.GATEWAY, addressBytes(gateway))],
+  );
 }
 
 function replaceRoute(
@@ -84,8 +95,19 @@ function replaceRoute(
   }: Readonly<Record<"bits" | "family" | "link" | "scope" | "table", number>>,
   attributes: readonly Uint8Array[],
 ): Uint8Array {
-  const header = Uint8Array.of(family, bits, 0, 0, 0, PROTOCOL_BOOT, scope, UNICAST, ...uint32(0));
-  const place = [attribute(ROUTE.link, uint32(link)), attribute(ROUTE.table, uint32(table))];
+  // `struct rtmsg`: family, dst_len, src_len, tos, table, protocol, scope, type and flags.
+  const header = Uint8Array.of(
+    family,
+    bits,
+    0,
+    0,
+    0,
+    RTPROT_BOOT,
+    scope,
+    RTN_UNICAST,
+    ...uint32(0),
+  );
+  const place = [attribute(RTA.OIF, uint32(link)), attribute(RTA.TABLE, uint32(table))];
   const flags = FLAGS.acknowledge | FLAGS.create | FLAGS.replace;
   return message(TYPES.newRoute, flags, header, ...place, ...attributes);
 }
@@ -108,14 +130,16 @@ export function addRoutingRule({
   return message(
     TYPES.newRule,
     FLAGS.acknowledge | FLAGS.create | FLAGS.exclusive,
-    Uint8Array.of(familyOf(from), 0, 8 * source.length, 0, 0, 0, 0, TO_TABLE, ...uint32(0)),
-    attribute(RULE.source, source),
-    attribute(RULE.priority, uint32(priority)),
-    attribute(RULE.table, uint32(table)),
-    ...(skipsDefaultRoute === true ? [attribute(RULE.suppressPrefixLength, uint32(0))] : []),
+    // `struct fib_rule_hdr`: family, dst_len, src_len, tos, table, two unused bytes, action and
+    // flags.
+    Uint8Array.of(familyOf(from), 0, 8 * source.length, 0, 0, 0, 0, FR_ACT_TO_TBL, ...uint32(0)),
+    attribute(FRA.SRC, source),
+    attribute(FRA.PRIORITY, uint32(priority)),
+    attribute(FRA.TABLE, uint32(table)),
+    ...(skipsDefaultRoute === true ? [attribute(FRA.SUPPRESS_PREFIXLEN, uint32(0))] : []),
   );
 }
 
 function familyOf(address: string): number {
-  return isIpv6(address) ? INET6 : INET;
+  return isIpv6(address) ? AF_INET6 : AF_INET;
 }

@@ -12,7 +12,9 @@ import { desiredOverlay, diffOverlay, NO_OVERLAY } from "../../overlay/core/over
 import { vipTable } from "../../vip/core/vip-rules.js";
 
 const NODE = "probe" as NodeId;
-const [ADDRESS, OTHER, GATEWAY] = ["10.0.0.2", "10.0.0.3", "10.0.0.1"];
+const ADDRESS = "10.0.0.2";
+const OTHER = "10.0.0.3";
+const GATEWAY = "10.0.0.1";
 const MAC = "02:42:0a:00:00:01";
 const SERVICE = { vips: ["10.0.0.9"], backends: [ADDRESS, OTHER] };
 

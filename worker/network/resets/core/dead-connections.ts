@@ -20,8 +20,10 @@ export function goneAddresses(
   after: NodeNetworks,
 ): GoneAddress[] {
   return after.networks.flatMap(({ endpoints, kind, networkId }) => {
-    const former = before?.networks.find((one) => one.networkId === networkId)?.endpoints;
-    const now = new Map(endpoints.flatMap((one) => one.addresses.map((address) => [address, one])));
+    const former = before?.networks.find((network) => network.networkId === networkId)?.endpoints;
+    const now = new Map(
+      endpoints.flatMap((endpoint) => endpoint.addresses.map((address) => [address, endpoint])),
+    );
     const alive = former?.filter(({ node }) => node !== "down") ?? (before ? [] : endpoints);
     return alive
       .flatMap(({ addresses, routed }) => addresses.map((address) => ({ address, routed })))
@@ -65,7 +67,7 @@ export function parseFlows(listing: string): Flow[] {
 export function socketFilter(flows: readonly Flow[], addresses: readonly string[]): string {
   return [
     ...flows.map(
-      (one) => `( dst ${host(one.address)}:${one.port} and sport = :${one.clientPort} )`,
+      (flow) => `( dst ${host(flow.address)}:${flow.port} and sport = :${flow.clientPort} )`,
     ),
     ...addresses.map((address) => `dst ${host(address)}`),
   ].join(" or ");

@@ -33,15 +33,15 @@ export function formerPrimaries(
     const former = before?.networks.find(({ networkId }) => networkId === network.networkId);
     const standbys = network.endpoints.filter(({ role }) => role === "standby");
     const demoted = before === undefined ? standbys : formerTargets(former, standbys);
-    const unrouted = new Set(standbys.flatMap((one) => (one.routed ? [] : one.taskId)));
-    routed.push(...demoted.filter((one) => one.routed && unrouted.has(one.taskId)));
+    const unrouted = new Set(standbys.flatMap((standby) => (standby.routed ? [] : standby.taskId)));
+    routed.push(...demoted.filter((endpoint) => endpoint.routed && unrouted.has(endpoint.taskId)));
     if (network.kind === "ingress") {
       published.push(...demoted);
       continue;
     }
     const backends = [...addressesOf(demoted), ...endedPrimaries(former, network)];
     if (backends.length === 0) continue;
-    const vips = network.services.flatMap((one) => (one.primaryOf ? one.vips : []));
+    const vips = network.services.flatMap((service) => (service.primaryOf ? service.vips : []));
     aliased.push({ clients: network.endpoints.map(({ taskId }) => taskId), vips, backends });
   }
   return { aliased, published: addressesOf(published), routed: addressesOf(routed) };
