@@ -126,6 +126,7 @@ export class ClusterNode {
       ...roleOptions,
       client: this.#client,
       settings: () => this.#settings,
+      stopping: this.#stopping.signal,
       onPromoted: (settings) => this.#save(settings),
     });
   }

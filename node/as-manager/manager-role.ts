@@ -2,7 +2,11 @@
  * The role of this host as a manager: starts the local manager, stops it after a demotion, and
  * leaves the Raft group before the host leaves the cluster.
  */
-import { JOIN_RAFT, LEAVE_RAFT } from "../../manager/consensus/membership/membership-rpc.js";
+import {
+  JOIN_RAFT,
+  type JoinRaftResponse,
+  LEAVE_RAFT,
+} from "../../manager/consensus/membership/membership-rpc.js";
 import type { Manager, ManagerOptions } from "../../manager/manager.js";
 import { type NodeRole, nodeRole } from "../../shared/model/node.js";
 import { formatHostPort } from "../../shared/rpc/host-port.js";
@@ -10,6 +14,7 @@ import { hasJoinedRaftGroup } from "../data-folder/manager-folder.js";
 import type { NodeSettings } from "../data-folder/node-settings.js";
 import type { NodeIdentity } from "../identity/identity.js";
 import type { ManagerClient } from "../manager-calls/manager-client.js";
+import { repeatWhileBusy } from "../manager-calls/repeat-while-busy.js";
 import type { LocalManager } from "./local-manager.js";
 import { RoleReconciler } from "./role-reconciler.js";
 
@@ -20,6 +25,8 @@ export interface ManagerRoleOptions extends Omit<
   readonly identity: NodeIdentity;
   readonly client: ManagerClient;
   readonly settings: () => NodeSettings;
+  /** Aborted when the node stops, which ends the attempts to join the Raft group. */
+  readonly stopping: AbortSignal;
   /** Stores the settings that a promotion changed. */
   readonly onPromoted: (settings: NodeSettings) => Promise<void>;
 }
@@ -72,13 +79,17 @@ export class ManagerRole {
     settings: NodeSettings,
     founding?: ManagerOptions["founding"],
   ): Promise<NodeSettings> {
-    const { client } = this.#options;
+    const { client, stopping } = this.#options;
     const { LocalManager } = await import("./local-manager.js"); // workers do without its code
     const local = await LocalManager.start({
       ...this.#options,
       ...(founding && { founding }),
       addresses: settings.addresses,
-      join: (request) => client.call((manager) => manager.call(JOIN_RAFT, request)),
+      join: (request) => {
+        const joinGroup = (): Promise<JoinRaftResponse> =>
+          client.call((manager) => manager.call(JOIN_RAFT, request));
+        return repeatWhileBusy(joinGroup, this.#options, stopping);
+      },
     });
     this.#local = local;
     const managers = local.manager.managers.map(({ address }) => address);

@@ -303,6 +303,8 @@ export interface JoinOptions {
   readonly availability: Availability;
   /** Nodes that this host replaces, by id or hostname. */
   readonly replaces?: readonly string[];
+  /** Attempts with the same certificate request get the same node. Default: a new request. */
+  readonly certificateRequest?: { readonly keyPem: string; readonly csrPem: string };
   readonly callTimeoutMs: number;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -328,7 +330,7 @@ export async function joinCluster(options: JoinOptions): Promise<NodeIdentity> {
       `the manager at ${options.address} belongs to another cluster than the join token: the digest of its root certificate does not match`,
     );
   }
-  const { keyPem, csrPem } = await createCertificateRequest();
+  const { keyPem, csrPem } = options.certificateRequest ?? (await createCertificateRequest());
   const request = replaces.length === 0 ? {} : { replaces: replaces.join() };
   const issued = await callManager(options, { kind: "root", rootPem }, (client) =>
     client.call(ISSUE, { ...request, csrPem, token, availability }, { signal }),

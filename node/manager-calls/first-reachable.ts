@@ -44,5 +44,6 @@ export async function firstReachable<Answer>(
   const [only = new UnavailableError("no manager address is known"), ...more] = unreachable;
   const isUnknownCall = unreachable.every(({ code }) => code === "unimplemented");
   if (more.length === 0 || isUnknownCall) throw only;
-  throw new UnavailableError(unreachable.map(({ message }) => message).join("; "));
+  const messages = unreachable.map(({ message }) => message);
+  throw new UnavailableError(messages.join("; "), { cause: new AggregateError(unreachable) });
 }

@@ -6,6 +6,7 @@ import {
   type ChannelOptions,
   Client,
   type ClientDuplexStream,
+  connectivityState,
   type ServiceError,
 } from "@grpc/grpc-js";
 
@@ -15,7 +16,7 @@ import type { Clock } from "../ports/clock.js";
 import { CancelQueue } from "./cancel-queue.js";
 import { clientCredentials, type ClientTrust } from "./credentials.js";
 import { DrainingClient } from "./draining-client.js";
-import { fromServiceError, RemoteError } from "./rpc-error.js";
+import { fromServiceError, RemoteError, SlowAnswerError } from "./rpc-error.js";
 import { bufferOf, type Codec, type StreamMethod, type UnaryMethod } from "./rpc-method.js";
 import { DuplexStream, KEEP_WRITABLE, type RpcStream } from "./rpc-stream.js";
 
@@ -130,7 +131,7 @@ export class RpcClient {
           unlisten();
           if (error === null) resolve(response as Response);
           else if (signal?.aborted === true) reject(signal.reason as Error);
-          else if (timedOut) reject(this.#timeoutError(timeoutMs));
+          else if (timedOut) reject(this.#timeoutError(connection.client, timeoutMs));
           else reject(fromServiceError(error, this.address));
         },
       );
@@ -147,11 +148,13 @@ export class RpcClient {
   }
 
   /** The remote side may still execute the call. */
-  #timeoutError(timeoutMs: number): RemoteError {
+  #timeoutError(client: Client, timeoutMs: number): RemoteError {
     const { address } = this;
-    return new RemoteError("unavailable", `${address}: no answer within ${timeoutMs} ms`, {
-      address,
-    });
+    const message = `${address}: no answer within ${timeoutMs} ms`;
+    const state = client.getChannel().getConnectivityState(false);
+    if (state === connectivityState.READY)
+      return new SlowAnswerError("unavailable", message, { address });
+    return new RemoteError("unavailable", message, { address });
   }
 
   /** Opens a bidirectional stream. Connection errors are thrown when its messages are read. */

@@ -28,6 +28,9 @@ export class RemoteError extends ClusterError {
   }
 }
 
+/** The remote host has completed the handshake, but has not answered a call in time. */
+export class SlowAnswerError extends RemoteError {}
+
 export interface GrpcStatus {
   readonly code: status;
   readonly details: string;
