@@ -9,10 +9,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { axios, Client, crypto, type Order } from "acme-client";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { authorityText } from "../../../shared/model/authority-text.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import type { AcmeFailure, AcmeReply, AcmeRequest, AcmeResults, AcmeStep } from "./acme-program.js";
 import { AcmeRefusal, AcmeTransport } from "./acme-transport.js";
-import { type AcmeProblem, failureOf } from "./core/acme-problem.js";
+import { type AcmeProblem, describeProblem, failureOf } from "./core/acme-problem.js";
 import { parseWindow, type RenewalAnswer } from "./core/renewal-info.js";
 
 type Request = { [Step in AcmeStep]: AcmeRequest<Step> }[AcmeStep];
@@ -141,15 +142,13 @@ async function complete(
       const [authorization] = await client.getAuthorizations(current);
       const challenge = authorization?.challenges.find(({ type }) => type === "http-01");
       if (status === "invalid" || challenge === undefined) {
-        const {
-          detail = challenge ? "it has expired" : "it offers no HTTP challenge",
-          type,
-        }: AcmeProblem = challenge?.error ?? error ?? {};
+        const problem: AcmeProblem = challenge?.error ?? error ?? {};
+        const unexplained = challenge ? "it has expired" : "it offers no HTTP challenge";
         return {
           kind: "invalid",
           lost: "order",
-          ...(type === "urn:ietf:params:acme:error:connection" && { isUnreached: true }),
-          problem: `the order has failed: ${printable(detail)}`,
+          ...(problem.type === "urn:ietf:params:acme:error:connection" && { isUnreached: true }),
+          problem: `the order has failed: ${describeProblem(problem) ?? unexplained}`,
         };
       }
       if (challenge.status === "pending") await client.completeChallenge(challenge);
@@ -188,11 +187,11 @@ function explain({ directory, step }: Request, error: Error): AcmeFailure {
     const { code, message = "" } = (error.cause ?? error) as Partial<NodeJS.ErrnoException>;
     const reason =
       error instanceof SyntaxError ? "its answer is not JSON" : message || (code ?? error.message);
-    return { kind: "unavailable", problem: `cannot use ${directory}: ${printable(reason)}` };
+    return { kind: "unavailable", problem: `cannot use ${directory}: ${authorityText(reason)}` };
   }
   const { headers, status } = error.response;
   const failure = failureOf(step, status, error.problem);
-  const problem = `${directory} answered: ${printable(error.problem.detail ?? `status ${status}`)}`;
+  const problem = `${directory} answered: ${describeProblem(error.problem) ?? `status ${status}`}`;
   return { ...failure, problem, ...retryAfter(headers.get("retry-after")) };
 }
 
@@ -202,11 +201,4 @@ function retryAfter(header: unknown): { readonly retryAfterMs?: number } {
     ? Number(header) * SECOND_MS
     : Date.parse(header) - systemClock.wallMs();
   return retryAfterMs >= 0 ? { retryAfterMs } : {};
-}
-
-/** The text is stored, and shown in terminals. It may quote what a foreign server has answered. */
-function printable(text: unknown): string {
-  return String(text)
-    .replace(/[^ -~]+/g, " ")
-    .slice(0, 400);
 }

@@ -11,6 +11,7 @@ import { request } from "node:https";
 import * as x509 from "@peculiar/x509";
 
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
+import { authorityText } from "../../../shared/model/authority-text.js";
 import type { Authority } from "../../../shared/model/cluster.js";
 import { readNodeCertificate, type TlsIdentity } from "../../../shared/rpc/tls-identity.js";
 import { type CertificateSubject, issuerChain, requestedKey } from "./authority.js";
@@ -154,8 +155,12 @@ async function signAt(url: string, ca: ExternalCa, body: SignRequest): Promise<s
 
 /** @throws Error */
 function certificateOf({ status, text }: { status: number; text: string }): string {
-  // CFSSL explains a refusal in the body.
-  if (status !== 200 && !text.startsWith("{")) throw new Error(`status ${status}`);
+  // CFSSL explains a refusal in JSON. A proxy in front of it may answer with text, or with a page.
+  if (status !== 200 && !text.trimStart().startsWith("{")) {
+    const reason = authorityText(text);
+    const isReadable = reason !== "" && !reason.startsWith("<");
+    throw new Error(isReadable ? `status ${status}: ${reason}` : `status ${status}`);
+  }
   const answer = JSON.parse(text) as {
     readonly success?: unknown;
     readonly result?: { readonly certificate?: unknown } | null;
@@ -164,7 +169,7 @@ function certificateOf({ status, text }: { status: number; text: string }): stri
   const pem = answer.result?.certificate;
   if (answer.success === true && typeof pem === "string") return pem;
   const messages = (answer.errors ?? []).map(({ message }) => String(message));
-  throw new Error(messages.join(", ") || `status ${status}, and no certificate`);
+  throw new Error(authorityText(messages.join(", ")) || `status ${status}, and no certificate`);
 }
 
 function post(

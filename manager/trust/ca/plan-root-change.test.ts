@@ -64,7 +64,7 @@ async function finish(): Promise<void> {
 }
 
 /** @returns the URL of a server that signs with the key of `root`, as CFSSL does */
-async function serveCfssl(root: Authority): Promise<string> {
+async function serveCfssl(root: Authority, refusal?: string): Promise<string> {
   const { csrPem, keyPem: key } = await createCertificateRequest();
   const subject = { nodeId: "localhost" as NodeId, role: "worker", clusterId: world.clusterId };
   const options = { subject, nowWallMs: Date.now(), lifeMs: 3_600_000 } as const;
@@ -73,6 +73,7 @@ async function serveCfssl(root: Authority): Promise<string> {
     void (async () => {
       let body = "";
       for await (const part of request) body += String(part);
+      if (refusal !== undefined) return void response.writeHead(403).end(refusal);
       const certificate = await signLikeCfssl(root, JSON.parse(body) as SignRequest);
       response.end(JSON.stringify({ success: true, result: { certificate }, errors: [] }));
     })();
@@ -170,6 +171,12 @@ test("an authority with another key, or none that answers, is named", async () =
   await expect(renew()).rejects.toThrow(`no external CA signed the certificate (${URL}: `);
   const plain = [{ Protocol: "cfssl" as const, URL: "http://localhost/" }];
   await expect(update({ ExternalCAs: plain })).rejects.toThrow("must begin with https://");
+});
+
+test("a refusal in plain text is quoted", async () => {
+  const URL = await serveCfssl(cluster().authority, "this client\nis not allowed\n");
+  await update({ ExternalCAs: [{ Protocol: "cfssl", URL }] });
+  await expect(renew()).rejects.toThrow(`${URL}: status 403: this client is not allowed)`);
 });
 
 test("a server that never answers does not hold up the next one", async () => {

@@ -1,10 +1,25 @@
-/** What an error of an ACME server means for the next attempt. */
+/** What an error of an ACME server says, and what it means for the next attempt. */
+import { authorityText } from "../../../../shared/model/authority-text.js";
 import type { FailureKind } from "../../../../shared/records/certificates.js";
 
 /** A problem document, as in RFC 8555, 6.7. */
 export interface AcmeProblem {
   readonly type?: unknown;
   readonly detail?: unknown;
+  /** The causes for single names. `detail` may then only refer to them. */
+  readonly subproblems?: unknown;
+}
+
+/** @returns undefined if the authority has given neither a text nor a type */
+export function describeProblem({ type, detail, subproblems }: AcmeProblem): string | undefined {
+  const summary = [detail, type].find((text) => typeof text === "string") ?? "";
+  const parts = Array.isArray(subproblems) ? (subproblems as (AcmeProblem | null)[]) : [];
+  const causes = parts
+    .map((part) => part?.detail)
+    .filter((cause) => typeof cause === "string")
+    .filter((cause) => !summary.includes(cause));
+  const texts = [summary, ...causes].filter((text) => text !== "");
+  return texts.length === 0 ? undefined : authorityText(texts.join("; "));
 }
 
 const TOO_MANY_REQUESTS = 429;

@@ -35,3 +35,11 @@ test.each([
   const log = `exit status 1\n${AT} [INFO] earlier\n${AT} ${entry}\n`;
   expect(legoFailure(log, VARIABLES, Date.UTC(2026, 0, 1))).toMatchObject(expected);
 });
+
+test.each([500, 50_000])("an error of %d characters keeps its beginning and its end", (length) => {
+  const log = `${AT} ${acme(400, "dns", `first ${"x".repeat(length)} the cause`)}`;
+  const { problem } = legoFailure(log, VARIABLES, 0);
+  expect(problem).toMatch(/^the authority answered: first x.*x the cause$/);
+  expect(problem.includes("…")).toBe(length > 500);
+  expect(problem.length).toBeLessThan(2_000);
+});

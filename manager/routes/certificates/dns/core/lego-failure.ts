@@ -1,4 +1,5 @@
 /** Turns the log of a failed run of lego into one sentence without credentials. */
+import { authorityText } from "../../../../../shared/model/authority-text.js";
 import { failureOf } from "../../core/acme-problem.js";
 import type { FailedAttempt } from "../../core/attempts.js";
 
@@ -8,7 +9,6 @@ const ENTRY = /^\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d /m;
 const PREAMBLE =
   /Could not obtain certificates: |error: one or more domains had a problem: |\[[\w*.-]+\] |acme: (?!error: )/g;
 const ACME_ERROR = /acme: error: (\d+) :: (\w+ :: \S+ :: )?(urn:\S+) :: (.*)/;
-const PROBLEM_LENGTH_MAX = 400;
 
 /** The values of these variables explain an error, and are no credentials. */
 const PUBLIC_VARIABLE = /_(?:ALGORITHM|INTERVAL|NAMESERVER|REGION|TIMEOUT|TTL)$/;
@@ -22,11 +22,7 @@ export function legoFailure(
   nowMs: number,
 ): LegoFailure {
   const quote = (text: string): string =>
-    variables
-      ? redacted(text, variables)
-          .replace(/[^!-~]+/g, " ")
-          .slice(0, PROBLEM_LENGTH_MAX)
-      : "its settings have changed since";
+    variables ? authorityText(redacted(text, variables)) : "its settings have changed since";
   if (/flag provided but not defined|lego: not found/.test(log))
     return { kind: "refused", problem: "the image of --acme-dns-image does not have lego 4" };
   const last = (log.split(ENTRY).at(-1) ?? "")
