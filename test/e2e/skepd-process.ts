@@ -2,6 +2,7 @@
  * Runs the compiled `skepd` as a child process with its own data folder, and provides command lines
  * connected to it. Disposal also removes all containers and processes of its cluster.
  */
+import { closedAddress } from "../setup/closed-address.js";
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -77,6 +78,8 @@ export class SkepdProcess implements AsyncDisposable {
   readonly skep: CommandLine;
   #settings: SkepdSettings;
   readonly #folder: string;
+  /** A daemon listens on the same port after a restart, so the port must stay free meanwhile. */
+  readonly #listenAddress: string;
   #child: ChildProcess | undefined;
   #log = "";
 
@@ -85,7 +88,7 @@ export class SkepdProcess implements AsyncDisposable {
    * printed.
    */
   static async start(settings: SkepdSettings): Promise<SkepdProcess> {
-    const skepd = new SkepdProcess(settings);
+    const skepd = new SkepdProcess(settings, await closedAddress());
     if (TestRunner.getCurrentTest() !== undefined) {
       onTestFailed(() => {
         console.error(`the log of ${skepd.dataDir} ends with\n${skepd.logTail()}`);
@@ -102,8 +105,9 @@ export class SkepdProcess implements AsyncDisposable {
     return skepd;
   }
 
-  private constructor(settings: SkepdSettings) {
+  private constructor(settings: SkepdSettings, listenAddress: string) {
     this.#settings = settings;
+    this.#listenAddress = listenAddress;
     this.#folder = mkdtempSync(join(parentFolder(settings), "skep-e2e-"));
     this.dataDir = join(this.#folder, "data");
     this.socketPath = join(this.#folder, "skep.sock");
@@ -259,7 +263,7 @@ export class SkepdProcess implements AsyncDisposable {
     } = this.#settings;
     const log = openSync(this.#logPath, "a");
     const args = ["--data-dir", this.dataDir, "--socket", this.socketPath];
-    args.push("--listen-addr", "127.0.0.1:0", "--engine", engine);
+    args.push("--listen-addr", this.#listenAddress, "--engine", engine);
     // Tests must not change the network configuration of the machine.
     args.push("--networks", "off", ...flags);
     if (engineSocket !== undefined) args.push("--engine-socket", engineSocket);
