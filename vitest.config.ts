@@ -26,8 +26,8 @@ const SLOW_TESTS = "{cli,manager,node,scripts,test}/**/*.slow.test.ts";
 
 const SEED_TESTS = "test/sim/**/*.seeds.test.ts";
 
-/** The tests of whole commands and of simulated clusters take long, so the gate runs them beside its journeys. */
-const LARGE_UNIT_TESTS = "{cli/commands,test/sim}/**/*.test.ts";
+/** The tests of simulated clusters take long, so the gate runs them beside its journeys. */
+const SIMULATION_TESTS = "test/sim/**/*.test.ts";
 
 /** Part of `npm run check`: they need the AWS CDK, whose packages `npm test` does without. */
 const CDK_TESTS = "deploy/aws/cdk/*.test.ts";
@@ -75,6 +75,8 @@ export default defineConfig({
       SKEP_TEST_EXTRA_CA_CERTS: process.env["NODE_EXTRA_CA_CERTS"] ?? "",
       SKEP_TEST_SLOWDOWN: String(slowdown()),
     },
+    // Without the cache, each project and each run compiles most of the sources again.
+    experimental: { fsModuleCache: true },
     // No retries: a flaky test has found a bug.
     retry: 0,
     // A forgotten `.only` would disable all other tests.
@@ -99,7 +101,7 @@ export default defineConfig({
             "test/{e2e,release}/**",
             ...QUICK_TESTS,
             SLOW_TESTS,
-            LARGE_UNIT_TESTS,
+            SIMULATION_TESTS,
             CDK_TESTS,
             TIDY,
           ],
@@ -114,10 +116,9 @@ export default defineConfig({
       {
         test: {
           ...unit,
-          name: "large-unit",
-          include: [LARGE_UNIT_TESTS],
+          name: "simulations",
+          include: [SIMULATION_TESTS],
           exclude: [...QUICK_TESTS, SLOW_TESTS, SEED_TESTS],
-          globalSetup: PROGRAMS,
           maxWorkers: 1,
           sequence: { groupOrder: 5 },
         },

@@ -56,7 +56,7 @@ export function gateStages() {
   return [
     [projects(["unit"])],
     // A database gives up a primary that gets no CPU time, so only one file at a time runs beside the journeys.
-    [projects(["journeys"], MIXED), projects(["e2e", "seeds", "large-unit"])],
+    [projects(["journeys"], MIXED), projects(["e2e", "seeds", "simulations"])],
   ];
 }
 
@@ -72,7 +72,7 @@ export function releaseRuns() {
     { subject: "lts", ...onNode(PACKAGED_NODE, projects(["quick", "main-job", "e2e"])) },
     {
       subject: "lts",
-      ...onNode(NEWEST_NODE, projects(["quick", "main-job", "unit", "large-unit"])),
+      ...onNode(NEWEST_NODE, projects(["quick", "main-job", "unit", "simulations"])),
     },
   ];
   return [
