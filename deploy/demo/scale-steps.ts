@@ -97,7 +97,7 @@ async function untilRunning(
   await stage.cluster.waitUntil(awaited, async () => {
     const tasks = (await stage.cluster.tasks.running()).length;
     const status = await readStatus(stage);
-    return { holds: holds(tasks), seen: `${tasks} running; ${status?.Standing ?? ""}` };
+    return { holds: holds(tasks), seen: `${tasks} running; ${status?.Reason ?? ""}` };
   });
 }
 

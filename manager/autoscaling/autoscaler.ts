@@ -225,7 +225,7 @@ function observe(
   const point = { AtMs, Replicas: replicas, ...(load && { Needed: load.tasks }) };
   return {
     readings: load?.readings ?? [],
-    standing: reason,
+    reason,
     points: withPoint(before?.points ?? [], point),
   };
 }

@@ -34,7 +34,7 @@ export const AutoscalingStatus = reply(
     /** One reading for each target, as the mean of the last measurements. Empty if the last one is missing. */
     Load: Type.Array(LoadReading),
     /** Why the service has this number of replicas, as a phrase that can follow a colon. */
-    Standing: Text,
+    Reason: Text,
     /** Oldest first. */
     Changes: Type.Array(Type.Object({ At: Timestamp, From: Int64, To: Int64, Reason: Text })),
   },

@@ -17,9 +17,9 @@ export function loadPercentage({
 
 /** @returns whole sentences: the bounds, the load, and why the service has its number of replicas */
 export function describeAutoscaling(status: AutoscalingStatus): string[] {
-  const { Load, Max, Min, Replicas, Standing } = status;
+  const { Load, Max, Min, Replicas, Reason } = status;
   return [
-    `The service scales from ${Min} to ${Max} replicas, and has ${Replicas}: ${Standing}.`,
+    `The service scales from ${Min} to ${Max} replicas, and has ${Replicas}: ${Reason}.`,
     ...Load.map((reading) => `Its load is ${describeReading(reading, Replicas)}.`),
   ];
 }

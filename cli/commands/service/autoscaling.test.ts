@@ -109,7 +109,7 @@ test("lists, explanations and events show the load, the number and the reason", 
   await autoscale(swarm, "web", 3);
   expect(await succeed("service ls")).toContain("3/3 (scales 2-8, load unknown)");
   const readings = [{ Kind: "cpu", Total: 135, Target: 60 }] as const;
-  swarm.api.loadOf = () => ({ readings, standing: "the load needs them", points: [] });
+  swarm.api.loadOf = () => ({ readings, reason: "the load needs them", points: [] });
   expect(await succeed("service ls")).toContain("3/3 (scales 2-8, load 75%)");
   const explained = await succeed("service explain web");
   expect(explained).toContain(

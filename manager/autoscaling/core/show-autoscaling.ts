@@ -12,7 +12,7 @@ import type { Service } from "../../../shared/model/service.js";
 export interface ObservedLoad {
   /** Empty if the last measurement is missing. */
   readonly readings: readonly LoadReading[];
-  readonly standing: string;
+  readonly reason: string;
   readonly points: readonly ScalingPoint[];
 }
 
@@ -34,7 +34,7 @@ export function showAutoscaling(
     Max: settings.max,
     Replicas: replicaCount(frame),
     Load: [...(observed?.readings ?? [])],
-    Standing: observed?.standing ?? "the load has not been measured yet",
+    Reason: observed?.reason ?? "the load has not been measured yet",
     Changes: (scaling?.changes ?? []).map(({ atMs, from, reason, to }) => ({
       At: new Date(atMs).toISOString(),
       From: from,

@@ -102,10 +102,10 @@ describe("down after minutes", () => {
     await site.run(6, MINUTE_MS);
     await site.run(0, 3 * MINUTE_MS - 10 * SECOND_MS);
     expect(site.changes).toEqual([]);
-    expect(site.standing).toBe("replicas are removed once they have not been needed for 5m");
+    expect(site.reason).toBe("replicas are removed once they have not been needed for 5m");
     await site.run(0, 4 * MINUTE_MS);
     expect(steps(site)).toEqual(["10 to 9", "9 to 6", "6 to 5", "5 to 2"]);
-    expect(site.standing).toBe("that is the minimum");
+    expect(site.reason).toBe("that is the minimum");
   });
 
   test("bursts that have caused an increase prevent the decrease", async () => {
@@ -161,7 +161,7 @@ describe("tasks that start or are not ready", () => {
     site.load.hasBacklog = true;
     await site.run(20, 90 * SECOND_MS);
     expect(steps(site)).toEqual(["2 to 20"]);
-    expect(site.standing).toBe("only 2 of 20 replicas are ready, so no more are added yet");
+    expect(site.reason).toBe("only 2 of 20 replicas are ready, so no more are added yet");
   });
 
   test("the CPU time of a start adds no tasks, neither at a deployment nor after an increase", async () => {
@@ -174,16 +174,16 @@ describe("tasks that start or are not ready", () => {
   });
 
   test.each([
-    { replicas: 10, outcome: "holds back the others for two minutes", standing: "none can run" },
-    { replicas: 4, outcome: "holds back the others for two minutes", standing: "none can run" },
-    { replicas: 5, outcome: "is too many, with another one", standing: "no more are added yet" },
-  ])("a task of $replicas that never gets ready $outcome", async ({ replicas, standing }) => {
+    { replicas: 10, outcome: "holds back the others for two minutes", reason: "none can run" },
+    { replicas: 4, outcome: "holds back the others for two minutes", reason: "none can run" },
+    { replicas: 5, outcome: "is too many, with another one", reason: "no more are added yet" },
+  ])("a task of $replicas that never gets ready $outcome", async ({ replicas, reason }) => {
     const template = { Placement: { MaxReplicas: Math.floor(replicas / 3) } };
     await using site = await Site.start({ target: "requests", replicas, template });
     await site.run(20, 100 * SECOND_MS);
-    expect(site.standing).toContain("no more are added yet");
+    expect(site.reason).toContain("no more are added yet");
     await site.run(20, 30 * SECOND_MS);
-    expect(site.standing).toContain(standing);
+    expect(site.reason).toContain(reason);
   });
 
   test("overloaded tasks are no reason to remove those that are missing", async () => {
@@ -279,7 +279,7 @@ describe("updates keep the number", () => {
     await site.run(12, 3 * MINUTE_MS);
     await site.run(0, 10 * MINUTE_MS);
     expect(site.changes).toEqual([]);
-    expect(site.standing).toBe("the number stays while the update is paused");
+    expect(site.reason).toBe("the number stays while the update is paused");
   });
 
   test("a rollback to a spec without autoscaling returns to its number", async () => {
@@ -307,7 +307,7 @@ describe("updates keep the number", () => {
     await site.run(0, 10 * MINUTE_MS);
     expect([site.replicas, site.ready]).toEqual([6, 6]);
     expect(site.service).toMatchObject({ version, update: { canaryFrom: 2 } });
-    expect(site.standing).toBe("none is removed during an update");
+    expect(site.reason).toBe("none is removed during an update");
   });
 });
 

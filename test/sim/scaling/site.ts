@@ -83,8 +83,8 @@ export class Site {
     return servingTasks(this.world.view, this.service).length;
   }
 
-  get standing(): string | undefined {
-    return this.#autoscaler.loadOf(this.service.id)?.standing;
+  get reason(): string | undefined {
+    return this.#autoscaler.loadOf(this.service.id)?.reason;
   }
 
   get findings(): ReturnType<typeof findScalingLimits> {
