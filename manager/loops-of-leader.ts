@@ -18,6 +18,7 @@ import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
 import { runCommand } from "./node-access/tunnels/container-commands.js";
 import { RoomReader } from "./node-access/tunnels/node-rooms.js";
+import type { NodeVolumes } from "./node-access/volumes/node-volumes.js";
 import { MonitorCaller } from "./outside-monitor/monitor-caller.js";
 import { ProblemKeeper, type ProblemKeeperOptions } from "./problems/problem-keeper.js";
 import { RecordMigrator } from "./records/record-migrator.js";
@@ -48,7 +49,8 @@ export function loopsOfLeader(
   { log, managers, store }: Consensus,
   manager: DeploymentOptions["manager"] &
     ProblemKeeperOptions["manager"] &
-    Pick<NodeAccess, "tunnels" | "volumes"> & {
+    Pick<NodeAccess, "tunnels"> & {
+      readonly volumes: NodeVolumes;
       readonly images: ImageStore;
     },
   shared: readonly LeaderLoop[],

@@ -37,6 +37,10 @@ import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
 import { NodeAccess } from "./node-access/node-access.js";
+import {
+  createVolumeTransport,
+  type VolumeTransport,
+} from "./node-access/volumes/volume-access.js";
 import { Notifier } from "./notifications/notifier.js";
 import {
   type LeaderObservations,
@@ -73,7 +77,7 @@ export class Manager implements ApiManager {
   readonly logs: NodeAccess["logs"];
   readonly tunnels: NodeAccess["tunnels"];
   readonly usage: NodeAccess["usage"];
-  readonly volumes: NodeAccess["volumes"];
+  readonly volumes: VolumeTransport["access"];
   readonly #options: ManagerOptions;
   readonly #consensus: Consensus;
   readonly #serviceLoops: ServiceLoops;
@@ -84,6 +88,7 @@ export class Manager implements ApiManager {
   readonly #attachmentService: AttachmentService;
   readonly #membershipService: MembershipService;
   readonly #nodeAccess: NodeAccess;
+  readonly #volumeTransport: VolumeTransport;
   readonly #autolock: Autolock;
   readonly #keyConfirmation: KeyConfirmation;
   readonly #closing = new AbortController();
@@ -144,18 +149,19 @@ export class Manager implements ApiManager {
       onTraffic: (nodeId, traffic) => this.#serviceLoops.tasks?.traffic.report(nodeId, traffic),
       onDownProposed: (nodeIds) => this.#serviceLoops.tasks?.replaceTasksOf(nodeIds),
     });
-    this.#nodeAccess = new NodeAccess({
+    const toAgents = {
       leader: this.#leaderClient,
       dispatcher: this.#dispatcher,
       address: () => this.#advertisedAddress,
-      store,
       clock,
       random,
-    });
+    };
+    this.#nodeAccess = new NodeAccess({ ...toAgents, store });
     this.logs = this.#nodeAccess.logs;
     this.tunnels = this.#nodeAccess.tunnels;
     this.usage = this.#nodeAccess.usage;
-    this.volumes = this.#nodeAccess.volumes;
+    this.#volumeTransport = createVolumeTransport(toAgents, this.tunnels.bulk);
+    this.volumes = this.#volumeTransport.access;
     this.#serviceLoops = new ServiceLoops({ store, tunnels: this.tunnels, clock, random, logger });
     this.#loops = this.#createLoops(consensus);
     const locking = { ...options, store, catchUp: () => this.#catchUp() };
@@ -179,7 +185,7 @@ export class Manager implements ApiManager {
       ofLeader: [this.#keyConfirmation, this.issuer, this.#attachmentService],
       images: this.images,
       dispatcher: this.#dispatcher,
-      nodeAccess: this.#nodeAccess,
+      agentStreams: [this.#nodeAccess, this.#volumeTransport.streams],
       membership: this.#membershipService,
       catchUp: () => this.#catchUp(),
       answerRequest: this.#options.answerRequest,

@@ -22,7 +22,8 @@ export interface ServingParts {
   readonly ofLeader: readonly { serveOn(server: Pick<RpcServer, "unary">): void }[];
   readonly images: ImageStore;
   readonly dispatcher: Dispatcher;
-  readonly nodeAccess: NodeAccess;
+  /** Agents open these streams when this manager asks for logs, containers or volumes. */
+  readonly agentStreams: readonly Pick<NodeAccess, "serveOn">[];
   readonly membership: MembershipService;
   readonly catchUp: () => Promise<void>;
   readonly answerRequest: (request: HttpRequest) => Promise<HttpAnswer>;
@@ -53,7 +54,7 @@ export function serveCalls(server: RpcServer, parts: ServingParts): void {
       forwarded.unary(method, handler);
     },
   });
-  parts.nodeAccess.serveOn(server, access.wrap(server));
+  for (const streams of parts.agentStreams) streams.serveOn(server, access.wrap(server));
   forwarded.unary(JOIN_RAFT, (request, caller) => membership.join(request, caller));
   forwarded.unary(LEAVE_RAFT, (request, caller) => membership.leave(request, caller));
   const serveChecked = <In, Out>(

@@ -160,3 +160,13 @@ export const SHUTS_DOWN = "the host shuts down";
 export function isUnconfirmed(node: Node | undefined): boolean {
   return node?.status.state === "ready" && node.status.message === UNCONFIRMED;
 }
+
+/** Why the node takes no tasks, as a phrase that follows its name. */
+export function describeNodeState(node: Node): string {
+  const { state, message } = node.status;
+  if (state === "ready") {
+    return nodeAvailability(node) === "drain" ? "is drained" : "is paused";
+  }
+  const why = message === "" ? "" : `: ${message}`;
+  return `is ${state === "unknown" ? "not there yet" : state}${why}`;
+}

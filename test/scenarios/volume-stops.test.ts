@@ -6,9 +6,9 @@ import { describeStop } from "../../manager/orchestration/orchestrator/core/stop
 import { haveStopped } from "../../manager/orchestration/orchestrator/core/volume-stops.js";
 import { createRecord, removeRecord } from "../../manager/records/write-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
-import { currentCopy } from "../../manager/volumes/core/current-copy.js";
 import { allVolumes, findVolume } from "../../manager/volumes/core/read-volumes.js";
 import { holdsByNode } from "../../manager/volumes/core/stops.js";
+import { currentCopy } from "../../manager/volumes/core/volume-state.js";
 import { putVolume } from "../../manager/volumes/write-volumes.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";

@@ -2,24 +2,31 @@
  * Parses and validates requests that create or update a service. The routes that execute the change
  * and those that only plan it share this code, so both report the same errors.
  */
-import type { ServiceRequest } from "../../services/write-service.js";
+import type { FastifyRequest } from "fastify";
+
+import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
+import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { findService } from "../../lookup/core/find-object.js";
+import {
+  type NextCredential,
+  planServiceCredential,
+} from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import {
   acceptSpec,
   checkedRollback,
   createChange,
   updateChange,
 } from "../../services/accept-service.js";
-import type { FastifyRequest } from "fastify";
-
-import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { ignoringMinimum } from "../../services/core/min-available.js";
 import {
-  type NextCredential,
-  planServiceCredential,
-} from "../../orchestration/orchestrator/core/updater/service-credential.js";
+  planRollbackToRevision,
+  planServiceRollback,
+  previousOf,
+} from "../../services/core/service-changes.js";
+import type { ServiceRequest } from "../../services/write-service.js";
+import { checkVolumesAreCurrent } from "../../volumes/core/outdated-volumes.js";
 import type { ApiContext } from "../api-context.js";
-import { findService } from "../../lookup/core/find-object.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import {
   pathId,
@@ -30,13 +37,6 @@ import {
   userAgentOf,
 } from "../request-input.js";
 import type { RequestWithBody, RequestWithId } from "../route-handler.js";
-import { checkVolumesAreCurrent } from "../../services/core/checks/check-outdated-volumes.js";
-import { ignoringMinimum } from "../../services/core/min-available.js";
-import {
-  planRollbackToRevision,
-  planServiceRollback,
-  previousOf,
-} from "../../services/core/service-changes.js";
 
 /** @throws MalformedRequestError, InvalidArgumentError */
 export function readServiceCreate(

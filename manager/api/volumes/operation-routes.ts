@@ -2,9 +2,11 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import type { BegunOperation } from "../../../shared/docker-api/backups.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { BACKUP_SECRETS } from "../../backups/repository.js";
+import { findNode } from "../../lookup/core/find-object.js";
 import type { RequestOutcome } from "../../store/core/request-history.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
@@ -23,14 +25,12 @@ import {
 import { groupOf } from "../../volumes/core/volume-group.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { findNode } from "../../lookup/core/find-object.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
 import type { CopyChoice } from "./core/choose-copy.js";
 import { copyToRevertTo, volumeToMove } from "./core/choose-volume.js";
 import { planRevert } from "./core/plan-revert.js";
-import { showOperation } from "./core/show-operations.js";
+import { showOperation, showRevertPlan } from "./core/show-operations.js";
 
 export function serveOperations(app: FastifyInstance, context: ApiContext): void {
   serve(
@@ -47,7 +47,8 @@ export function serveOperations(app: FastifyInstance, context: ApiContext): void
   serve(
     app,
     "GET /skep/v1/volumes/:id/revert/plan",
-    async (request) => await readCommitted(context, (view) => planRevert(view, choiceOf(request))),
+    async (request) =>
+      await readCommitted(context, (view) => showRevertPlan(planRevert(view, choiceOf(request)))),
   );
 
   serve(app, "POST /skep/v1/volumes/:id/revert", async (request) => {

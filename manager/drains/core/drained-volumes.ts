@@ -16,9 +16,9 @@ import type { StoreView } from "../../store/core/view.js";
 import { chooseTarget } from "../../volume-operations/core/choose-node.js";
 import { hasOptions, slotsOf } from "../../volume-operations/core/copies.js";
 import { describeOptions } from "../../volume-operations/core/sources.js";
-import { currentCopy } from "../../volumes/core/current-copy.js";
 import { allVolumes, operationOf } from "../../volumes/core/read-volumes.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
+import { currentCopy } from "../../volumes/core/volume-state.js";
 import { tasksOfVolume } from "../../volumes/core/volume-users.js";
 import { lastUsedMs, missingEvidence } from "./replica-evidence.js";
 

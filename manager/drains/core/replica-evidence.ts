@@ -12,8 +12,8 @@ import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import { slotKey, tasksOfSlot } from "../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "../../volumes/core/current-copy.js";
 import { taskMounts } from "../../volumes/core/mounts.js";
+import { currentCopy } from "../../volumes/core/volume-state.js";
 import { downSince } from "../../volumes/core/volume-use.js";
 import { volumesOfSlot } from "../../volumes/core/volume-users.js";
 

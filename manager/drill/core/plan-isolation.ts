@@ -9,14 +9,14 @@ import {
   FailedPreconditionError,
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import { ISOLATION_DELAY_MS, ISOLATION_MS } from "../../../shared/model/isolation.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { minimumObstacles } from "../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "../../volumes/core/current-copy.js";
 import { allVolumes, policyOf } from "../../volumes/core/read-volumes.js";
-import { formatTime } from "../../../shared/model/format-time.js";
+import { currentCopy } from "../../volumes/core/volume-state.js";
 import { quorumWithout } from "./predict-loss.js";
 
 const DRILL_LABEL = "skep.drill.until";

@@ -2,9 +2,36 @@
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { NodeOrder } from "../../../shared/model/volume-orders.js";
 import type { VolumeOrder, VolumeRequest } from "../../../shared/rpc/volumes-rpc.js";
+import type { AgentStreamsOptions } from "../agent-streams.js";
+import { MessageStreams } from "../message-streams.js";
 import type { NodeVolumes, OrderContext } from "./node-volumes.js";
 import { relayCopy, type RelayOptions } from "./relay-copy.js";
-import { awaitDone, nextReply, type VolumeStream } from "./volume-streams.js";
+import {
+  awaitDone,
+  nextReply,
+  VOLUME_STREAMS,
+  type VolumeStream,
+  type VolumeStreams,
+} from "./volume-streams.js";
+
+export interface VolumeTransport {
+  readonly access: VolumeAccess;
+  /** The manager must serve them, so that agents can connect. */
+  readonly streams: VolumeStreams;
+}
+
+export function createVolumeTransport(
+  options: AgentStreamsOptions,
+  bulk: RelayOptions["bulk"],
+): VolumeTransport {
+  const { clock, random } = options;
+  const streams = new MessageStreams(VOLUME_STREAMS, {
+    ...options,
+    random: random.fork("volumes"),
+  });
+  const access = new VolumeAccess({ streams, bulk, clock, random: random.fork("copies") });
+  return { access, streams };
+}
 
 export class VolumeAccess implements NodeVolumes {
   readonly #options: RelayOptions;

@@ -1,6 +1,7 @@
 /** Chooses the node of an operation, and checks that it can take the volumes. */
 import { BACKUPS_FORMAT, CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { hasOneCopy } from "../../../shared/model/local-volumes.js";
 import {
   hasNetworkFault,
   isDown,
@@ -9,23 +10,25 @@ import {
   readableFormat,
 } from "../../../shared/model/node.js";
 import { holdsResources } from "../../../shared/model/resources.js";
+import { STACK_LABEL } from "../../../shared/model/stack.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { fail } from "../../operations/core/step.js";
+import { imageOf } from "../../orchestration/scheduler/core/stack-volumes.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "../../volumes/core/current-copy.js";
 import { isNumbered, parseSlot, taskMounts } from "../../volumes/core/mounts.js";
 import {
+  allVolumes,
   findDistributed,
   operationOf,
   policyOf,
   volumesNamed,
 } from "../../volumes/core/read-volumes.js";
+import { currentCopy } from "../../volumes/core/volume-state.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
 import { homeOf, reports, requireHome, tasksOfUser, volumeOf } from "./copies.js";
 import { eligibleNodes } from "./distributed-access.js";
 import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
-import { nodesOfStack } from "./stack-nodes.js";
 
 /** How many nodes a refusal describes. */
 const OBSTACLES_MAX = 3;
@@ -225,4 +228,44 @@ function firstFit(
   return fail(
     `${refusal}: ${[...obstacles].slice(0, OBSTACLES_MAX).join("; ") || "there is no other node"}`,
   );
+}
+
+/** The nodes that have the other single volumes of the group's stack, or are getting them from a restore. */
+export function nodesOfStack(view: StoreView, keys: readonly string[]): ReadonlySet<NodeId> {
+  const group = keys.map((key) => volumeOf(view, key));
+  const stacks = new Set(group.flatMap((volume) => stackOf(view, volume) ?? []));
+  if (stacks.size === 0) return new Set();
+  const images = new Set(group.flatMap((volume) => imagesOf(view, volume)));
+  const nodes = new Set<NodeId>();
+  const ofMembers = new Set<NodeId>();
+  for (const other of allVolumes(view)) {
+    if (keys.includes(other.key) || !stacks.has(stackOf(view, other) ?? "")) continue;
+    const nodeId = nodeOf(view, other);
+    if (nodeId === undefined) continue;
+    // Services of one image with a volume each may be the members of a replicated database.
+    const isMember = imagesOf(view, other).some((image) => images.has(image));
+    (isMember ? ofMembers : nodes).add(nodeId);
+  }
+  return new Set([...nodes].filter((nodeId) => !ofMembers.has(nodeId)));
+}
+
+/** Undefined for the volumes of replicas. Of a volume that only the repository knows, there is nothing but its name. */
+function stackOf(view: StoreView, volume: Volume): string | undefined {
+  const services = usersOf(view, volume).map(({ service }) => service);
+  if (volumesNamed(view, volume.name).length > 1 || !services.every(hasOneCopy)) return undefined;
+  if (services[0] !== undefined) return services[0].frame.Labels?.[STACK_LABEL];
+  const isUnknown = volume.slots.length === 0;
+  const prefix = isUnknown ? /^[^_]+(?=_)/.exec(volume.name)?.[0] : undefined;
+  return volume.options.labels[STACK_LABEL] ?? prefix;
+}
+
+function imagesOf(view: StoreView, volume: Volume): string[] {
+  return usersOf(view, volume).map(({ service }) =>
+    imageOf(view.revision(service.id, service.revision)?.template ?? {}),
+  );
+}
+
+function nodeOf(view: StoreView, volume: Volume): NodeId | undefined {
+  const running = operationOf(view, volume.key);
+  return running?.operation === "restore" ? running.nodeId : homeOf(view, volume)?.id;
 }

@@ -8,10 +8,10 @@ import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { Part } from "../../../shared/records/volume-operation.js";
 import { fail, waitUpTo } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "../../volumes/core/current-copy.js";
 import type { VolumeUser } from "../../volumes/core/mounts.js";
 import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/read-volumes.js";
 import { lastKeptCopy, revertCommand } from "../../volumes/core/volume-commands.js";
+import { currentCopy } from "../../volumes/core/volume-state.js";
 import { usersOf } from "../../volumes/core/volume-users.js";
 import type { Situation, Step } from "./step.js";
 

@@ -6,8 +6,8 @@ import type { Volume } from "../../../shared/records/volume.js";
 import { describeSnapshot } from "../../backups/core/snapshots.js";
 import { fail } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "../../volumes/core/current-copy.js";
 import { policyOf } from "../../volumes/core/read-volumes.js";
+import { currentCopy } from "../../volumes/core/volume-state.js";
 import { firstKey, type Intent } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";
 

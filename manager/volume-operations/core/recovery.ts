@@ -13,7 +13,6 @@ import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { fail, waitUpTo } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "../../volumes/core/current-copy.js";
 import {
   backupLogOf,
   blockingOperationOf,
@@ -26,6 +25,7 @@ import {
 } from "../../volumes/core/read-volumes.js";
 import { revertCommand } from "../../volumes/core/volume-commands.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
+import { currentCopy } from "../../volumes/core/volume-state.js";
 import { chooseTarget, firstKey, type Intent, refuse } from "./choose-node.js";
 import { hasOptions, homeOf, slotsOf, tasksOfUser } from "./copies.js";
 import { returnToOriginals } from "./failback.js";

@@ -23,7 +23,7 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../volumes/core/read-volumes.js";
-import { describeOtherKeys } from "../../volumes/core/unknown-key.js";
+import { describeOtherKeys } from "../../volumes/core/volume-commands.js";
 import { groupOf } from "../../volumes/core/volume-group.js";
 import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./choose-node.js";
 import { homeOf, volumeOf } from "./copies.js";

@@ -2,9 +2,8 @@
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Claim } from "./claims.js";
-import { currentCopy } from "./current-copy.js";
 import { type Report, reportOf } from "./reports.js";
-import { currentNode, isSpare } from "./volume-state.js";
+import { currentCopy, currentNode, isSpare } from "./volume-state.js";
 
 /** A copy that has the volume's name, and has got it since the record was stored. */
 export interface Arrival {

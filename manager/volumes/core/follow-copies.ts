@@ -3,7 +3,7 @@ import { isDown, type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import { keptName } from "./copy-names.js";
-import { Groups } from "./groups.js";
+import { Multimap } from "./groups.js";
 import { isProvisional, type Report } from "./reports.js";
 
 export interface Matches {
@@ -71,8 +71,8 @@ function withoutStale(
 function grouped(
   reports: Iterable<Report>,
   keysOf: (report: Report) => readonly string[],
-): Groups<Report> {
-  const groups = new Groups<Report>();
+): Multimap<Report> {
+  const groups = new Multimap<Report>();
   for (const report of reports) for (const key of keysOf(report)) groups.add(key, report);
   return groups;
 }

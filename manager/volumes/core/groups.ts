@@ -1,5 +1,5 @@
-/** Sets of values by key. */
-export class Groups<Value> {
+/** A map from each key to a set of values. */
+export class Multimap<Value> {
   readonly #groups = new Map<string, Set<Value>>();
 
   get isEmpty(): boolean {

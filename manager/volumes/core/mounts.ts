@@ -11,7 +11,7 @@ import type { Task } from "../../../shared/model/task.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
 import { NO_SLOT } from "../../store/core/slot-index.js";
 import type { StoreView } from "../../store/core/view.js";
-import { Groups } from "./groups.js";
+import { Multimap } from "./groups.js";
 
 export interface VolumeUser {
   readonly service: Service;
@@ -84,12 +84,12 @@ export function sourcesOfName(
 }
 
 /** A service can mount hundreds of volumes, each of which looks for itself there. */
-const sourcesOfTemplate = new WeakMap<TaskSpec, Groups<string>>();
+const sourcesOfTemplate = new WeakMap<TaskSpec, Multimap<string>>();
 
 function findSources(name: string, template: TaskSpec = {}): readonly string[] {
   let sources = sourcesOfTemplate.get(template);
   if (sources === undefined) {
-    sources = new Groups();
+    sources = new Multimap();
     for (const source of localVolumes(template))
       sources.add(hasPlaceholders(source) ? "" : source, source);
     sourcesOfTemplate.set(template, sources);

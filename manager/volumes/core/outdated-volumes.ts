@@ -5,6 +5,7 @@
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { backupSettingsOf } from "../../../shared/model/backup-policy.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { dataMounts } from "../../../shared/model/default-order.js";
@@ -84,6 +85,27 @@ export function outdatedVolumesOfService(
   const specs = [{ frame, template: earlier.template }];
   const services = [serviceName(frame)];
   return outdatedVolumes(view, { specs, services, specsAtMs: earlier.createdAtMs }, atMs);
+}
+
+/** @throws FailedPreconditionError the rollback would return the service to volumes that lack later writes */
+export function checkVolumesAreCurrent(
+  view: StoreView,
+  service: Service,
+  target: PreviousService,
+  atMs: number,
+): void {
+  const outdated = outdatedVolumesOfService(view, service, target, atMs);
+  if (outdated.length === 0) return;
+  const name = serviceName(service.frame);
+  // Only the rollback without a revision also restores the rest of the previous spec.
+  const to = target === service.previous ? "" : ` --to ${target.revision}`;
+  const lines = [
+    `service ${name} has moved its data since revision ${target.revision}, so the rollback has changed nothing:`,
+    ...outdated.map((sentence) => `  ${sentence}`),
+    "To keep the present data, update the service to the earlier image and settings, and leave its mounts as they are.",
+    `To return to the earlier data, run \`skep service rollback --allow-outdated-volumes${to} ${name}\`. No volume is removed.`,
+  ];
+  throw new FailedPreconditionError(lines.join("\n"));
 }
 
 interface Evidence {

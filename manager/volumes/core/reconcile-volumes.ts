@@ -11,13 +11,13 @@ import type { StoreView } from "../../store/core/view.js";
 import { type Arrival, chooseCurrent, isContested, withCurrent } from "./choose-current.js";
 import { type Claim, claimsOn } from "./claims.js";
 import { keptName, scratchName } from "./copy-names.js";
-import { currentCopy } from "./current-copy.js";
 import { followReport, inEpoch, matchReports } from "./follow-copies.js";
-import { Groups } from "./groups.js";
+import { Multimap } from "./groups.js";
 import { isNumbered, parseSlot, userOfSlot } from "./mounts.js";
 import { copyOfReport, isProvisional, optionsOf, type Report, reportOf } from "./reports.js";
 import { declaredPolicy, withPolicy } from "./volume-policy.js";
 import {
+  currentCopy,
   currentNode,
   emptyVolume,
   hasBackups,
@@ -62,9 +62,9 @@ class Reconciliation {
   /** The volume whose copy has the name on each node, or had it until now. */
   readonly #ofNode = new Map<string, Draft>();
   readonly #claims: ReadonlyMap<string, Claim>;
-  readonly #claimsOnNode = new Groups<Claim>();
-  readonly #arrivals = new Groups<Omit<Arrival, "claims">>();
-  readonly #removed = new Groups<VolumeCopy>();
+  readonly #claimsOnNode = new Multimap<Claim>();
+  readonly #arrivals = new Multimap<Omit<Arrival, "claims">>();
+  readonly #removed = new Multimap<VolumeCopy>();
 
   constructor(view: StoreView, input: VolumeInput) {
     this.#view = view;
@@ -94,7 +94,7 @@ class Reconciliation {
     if (strays.size > 0) this.#adoptStrays([...strays]);
     for (const volume of this.#volumes.values()) this.#choose(volume);
     for (const claim of this.#claims.values()) this.#grant(claim);
-    const slots = new Groups<string>();
+    const slots = new Multimap<string>();
     for (const [slot, { key }] of this.#ofSlot) slots.add(key, slot);
     return [...this.#volumes.values()]
       .map((volume) => this.#finish({ ...volume, slots: slots.get(volume.key).sort() }))

@@ -2,10 +2,10 @@
 import type { Volume } from "../../../shared/records/volume.js";
 import type { StateIndex } from "../../store/core/state-index.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "./current-copy.js";
 import { slotName, userOfSlot } from "./mounts.js";
 import { findVolume } from "./read-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
+import { currentCopy } from "./volume-state.js";
 import { usersOf, volumesOfUser } from "./volume-users.js";
 
 /** The volume and all that slots use together with it, ordered by key. Empty for an unknown key. */

@@ -21,7 +21,7 @@ import { epochOf } from "../../store/core/epoch.js";
 import type { StateIndex } from "../../store/core/state-index.js";
 import type { StoreView } from "../../store/core/view.js";
 import { declaredSources, distributedPolicy } from "./distributed.js";
-import { Groups } from "./groups.js";
+import { Multimap } from "./groups.js";
 import { hasPlaceholders, namesOfTask, parseSlot, sourcesOfName } from "./mounts.js";
 import { Namesakes } from "./namesakes.js";
 import { reconcileVolumes } from "./reconcile-volumes.js";
@@ -38,18 +38,18 @@ interface Changed<T> {
 
 export class VolumeIndex implements StateIndex {
   readonly #view: StoreView;
-  readonly #nodesOfName = new Groups<NodeId>();
-  readonly #keysOfName = new Groups<string>();
+  readonly #nodesOfName = new Multimap<NodeId>();
+  readonly #keysOfName = new Multimap<string>();
   /** `SERVICE_ID/NUMBER` by the names that they mount, and all with placeholders under the empty name. */
-  readonly #revisionsOfName = new Groups<string>();
+  readonly #revisionsOfName = new Multimap<string>();
   /** The services with a policy for the name, whose data may be distributed. */
-  readonly #declarersOfName = new Groups<ServiceId>();
-  readonly #keysOfNode = new Groups<string>();
-  readonly #keysOfOwner = new Groups<string>();
-  readonly #keysOfSlot = new Groups<string>();
-  readonly #nodesOfLabel = new Groups<NodeId>();
+  readonly #declarersOfName = new Multimap<ServiceId>();
+  readonly #keysOfNode = new Multimap<string>();
+  readonly #keysOfOwner = new Multimap<string>();
+  readonly #keysOfSlot = new Multimap<string>();
+  readonly #nodesOfLabel = new Multimap<NodeId>();
   /** Release 0.3.0 has left copies whose names say nothing of their volumes. */
-  readonly #recordsOfCopyName = new Groups<string>();
+  readonly #recordsOfCopyName = new Multimap<string>();
   readonly #operations = new Map<string, VolumeOperation>();
   /** Thousands of backups can wait for their turn, and each reads this after every commit. */
   #sortedOperations: readonly VolumeOperation[] | undefined;

@@ -7,7 +7,6 @@ import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { epochOf } from "../../store/core/epoch.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "./current-copy.js";
 import { userOfSlot } from "./mounts.js";
 
 export const NO_BACKUPS: BackupLog = { snapshots: [], incomplete: [], history: [] };
@@ -35,6 +34,11 @@ export function mayHaveBackups(view: StoreView, volume: Volume): boolean {
   if (volume.policy === undefined || currentCopy(volume)?.doubt === undefined) return false;
   const { knownEpoch, settings } = findRecord(view, "repository", CLUSTER_BACKUP)?.facts ?? {};
   return settings !== undefined && knownEpoch !== volume.epoch;
+}
+
+/** The copy that tasks use. */
+export function currentCopy({ copies }: Pick<Volume, "copies">): VolumeCopy | undefined {
+  return copies.find(({ role }) => role === "current");
 }
 
 /** The node with the current copy, which may be down. */

@@ -8,7 +8,6 @@ import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
-import { currentCopy } from "./current-copy.js";
 import {
   mountedName,
   slotName,
@@ -20,7 +19,7 @@ import {
 } from "./mounts.js";
 import { namesakesOf } from "./read-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
-import { currentNode } from "./volume-state.js";
+import { currentCopy, currentNode } from "./volume-state.js";
 
 /** The names that the slot mounts. One that depends on the node is left out until the slot has such a volume. */
 export function namesOfSlot(

@@ -6,8 +6,8 @@ import { asOperation } from "../../../../shared/model/volume-operation-view.js";
 import { findOperation } from "../../../operations/core/read-operations.js";
 import { findRecord, listRecords } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { endedOperations } from "../../../volumes/core/ended-operations.js";
 import { allOperations } from "../../../volumes/core/read-volumes.js";
+import { endedOperations } from "../../../volumes/core/stops.js";
 import { showEnded, showRunning } from "../../volumes/core/show-operations.js";
 
 const OPERATOR_KINDS: readonly string[] = ["deploy", "rollback", "watch"];

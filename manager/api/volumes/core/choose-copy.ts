@@ -6,11 +6,11 @@ import {
   NotFoundError,
 } from "../../../../shared/errors/cluster-error.js";
 import { shortCopyId } from "../../../../shared/model/volume-words.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { findVolume, volumesNamed } from "../../../volumes/core/read-volumes.js";
-import { describeOtherKeys } from "../../../volumes/core/unknown-key.js";
 import { findNode } from "../../../lookup/core/find-object.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { isOnNoNode, listCopies } from "../../../volume-operations/core/list-volumes.js";
+import { findVolume, volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { describeOtherKeys } from "../../../volumes/core/volume-commands.js";
 import { unreportedCopy } from "./volume-checks.js";
 
 export interface CopyChoice {

@@ -5,17 +5,19 @@ import type {
   RunningOperation,
   ShownSnapshot,
 } from "../../../../shared/docker-api/backups.js";
+import type { RevertPlan } from "../../../../shared/docker-api/volume.js";
 import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import { isKeptBackup } from "../../../../shared/model/backup.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type {
   EndedOperation,
   VolumeOperation,
 } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { endedOperations } from "../../../volumes/core/ended-operations.js";
 import { allOperations } from "../../../volumes/core/read-volumes.js";
-import { formatTime } from "../../../../shared/model/format-time.js";
+import { endedOperations } from "../../../volumes/core/stops.js";
+import type { RevertPreview } from "./plan-revert.js";
 
 type Start = Pick<VolumeOperation, "by" | "id" | "operation" | "startedAtMs">;
 type Running = Start & Pick<VolumeOperation, "nodeId" | "progress" | "step" | "volumes">;
@@ -70,6 +72,17 @@ export function showSnapshot(snapshot: Snapshot): ShownSnapshot {
     Bytes: bytes,
     ...(check && { Check: check }),
     ...(isKeptBackup(snapshot) && { Kept: true }),
+  };
+}
+
+export function showRevertPlan({ backup, copy, volumes, warnings }: RevertPreview): RevertPlan {
+  return {
+    Volumes: volumes,
+    Warnings: warnings,
+    ...(backup && { Backup: showSnapshot(backup) }),
+    ...(copy && {
+      Copy: { ID: copy.id, Name: copy.name, NodeID: copy.nodeId, Hostname: copy.hostname },
+    }),
   };
 }
 

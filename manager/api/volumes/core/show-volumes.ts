@@ -2,15 +2,15 @@
 import type { ClusterVolume, VolumeStatus } from "../../../../shared/docker-api/volume.js";
 import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { Groups } from "../../../volumes/core/groups.js";
-import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
-import { describeOtherKeys } from "../../../volumes/core/unknown-key.js";
-import { groupOf } from "../../../volumes/core/volume-group.js";
 import { listCopies } from "../../../volume-operations/core/list-volumes.js";
+import { Multimap } from "../../../volumes/core/groups.js";
+import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
+import { describeOtherKeys } from "../../../volumes/core/volume-commands.js";
+import { groupOf } from "../../../volumes/core/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 
 export function showVolumes(view: StoreView): VolumeStatus[] {
-  const copies = new Groups<ClusterVolume>();
+  const copies = new Multimap<ClusterVolume>();
   for (const copy of listCopies(view)) copies.add(copy.Key ?? "", copy);
   return allVolumes(view).map(({ backups, key, name, options, policy, slots }) => {
     const [running, [last]] = [operationOf(view, key), backups.snapshots];

@@ -16,13 +16,13 @@ import {
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { currentCopy } from "../../../volumes/core/current-copy.js";
 import { canBeFilled } from "../../../volumes/core/members.js";
 import { isNumbered, slotName, userOfSlot, type VolumeUser } from "../../../volumes/core/mounts.js";
 import type { Namesakes } from "../../../volumes/core/namesakes.js";
 import { blockingOperationOf, namesakesOf } from "../../../volumes/core/read-volumes.js";
 import { reportOf } from "../../../volumes/core/reports.js";
 import {
+  currentCopy,
   currentNode,
   hasBackups,
   hasContent,

@@ -4,26 +4,31 @@
  */
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import { hasOneCopy, localVolumes, volumesStay } from "../../../../shared/model/local-volumes.js";
+import { describeNodeState } from "../../../../shared/model/node.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { currentCopy } from "../../../volumes/core/current-copy.js";
-import { namesOfTask, slotName, sourcesOf, userOfTask } from "../../../volumes/core/mounts.js";
+import {
+  namesOfTask,
+  slotName,
+  sourcesOf,
+  userOfTask,
+  type VolumeUser,
+} from "../../../volumes/core/mounts.js";
 import { blockingOperationOf, namesakesOf } from "../../../volumes/core/read-volumes.js";
-import { describeNodeState } from "../../scheduler/core/filter-failure.js";
+import { currentCopy } from "../../../volumes/core/volume-state.js";
 import { describeVolumes, type SlotVolumes } from "../../scheduler/core/slot-volumes.js";
 import { oneOffPlace } from "./one-off-place.js";
 import { volumePeers } from "./shared-volumes.js";
-import { type SlotKey, slotKey } from "./slot.js";
 import { ANYWHERE, SlotPlacement, type VolumePlace } from "./slot-placement.js";
 import { stopReason } from "./volume-stops.js";
 
 export function volumePlace(
   view: StoreView,
   service: Service,
-  slot: SlotKey,
+  slot: VolumeUser["slot"],
   revision: number,
 ): VolumePlace {
   const stopped = stopReason(view, service, slot, revision);
@@ -60,9 +65,9 @@ export function usesWrongCopy(view: StoreView, task: Task): boolean {
 /** Whether the task must stay on its node, because the volumes of its slot are there. */
 export function staysOnNode(view: StoreView, task: Task, revision = task.revision): boolean {
   if (!isPlaced(task) || isTerminal(task.status.state)) return false;
-  const service = view.service(task.serviceId);
-  if (service === undefined) return false;
-  return task.nodeId === volumePlace(view, service, slotKey(task), revision).nodeId;
+  const user = userOfTask(view, task);
+  if (user === undefined) return false;
+  return task.nodeId === volumePlace(view, user.service, user.slot, revision).nodeId;
 }
 
 /** Why the task is not replaced while its node is down; undefined for others. */

@@ -8,19 +8,19 @@ import { sharedVolumes } from "../../../../shared/model/shared-volumes.js";
 import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { isOnDownNode } from "../../../store/core/task-counts.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { tasksOnShare } from "../../../volumes/core/distributed.js";
+import type { VolumeUser } from "../../../volumes/core/mounts.js";
 import { allOperations, findDistributed, findVolume } from "../../../volumes/core/read-volumes.js";
 import { operationsWithStop } from "../../../volumes/core/stops.js";
 import { tasksOfVolume, volumesOfSlot } from "../../../volumes/core/volume-users.js";
-import { isOnDownNode } from "./node-eligibility.js";
-import type { SlotKey } from "./slot.js";
 
 /** Why no task of this slot and revision may start now; undefined if they may. */
 export function stopReason(
   view: StoreView,
   service: Service,
-  slot: SlotKey,
+  slot: VolumeUser["slot"],
   revision: number,
 ): string | undefined {
   const template = view.revision(service.id, revision)?.template ?? {};

@@ -2,12 +2,12 @@
 import { isUnconfirmed, type Node, nodeHostname } from "../../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { currentCopy } from "../../../volumes/core/current-copy.js";
 import { isNumbered } from "../../../volumes/core/mounts.js";
 import { namesakesOf, volumesNamed } from "../../../volumes/core/read-volumes.js";
 import { reportOf } from "../../../volumes/core/reports.js";
 import { lastKeptCopy, moveCommand, revertCommand } from "../../../volumes/core/volume-commands.js";
 import {
+  currentCopy,
   currentNode,
   hasBackups,
   isLostMember,

@@ -10,7 +10,7 @@ import {
   matchesNode,
 } from "../../../../shared/model/constraint.js";
 import type { GenericDemand } from "../../../../shared/model/generic-resources.js";
-import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
+import type { Node } from "../../../../shared/model/node.js";
 import { NANO_CPUS_PER_CPU, type Resources } from "../../../../shared/model/resources.js";
 import type { NodeLoad } from "./node-load.js";
 
@@ -41,15 +41,6 @@ export interface FilterFailure {
   readonly portsTaken?: readonly string[];
   /** Missing share of the requirement, from 0 (almost enough) to 1 (nothing). */
   readonly shortfall: number;
-}
-
-export function describeNodeState(node: Node): string {
-  const { state, message } = node.status;
-  if (state === "ready") {
-    return nodeAvailability(node) === "drain" ? "is drained" : "is paused";
-  }
-  const why = message === "" ? "" : `: ${message}`;
-  return `is ${state === "unknown" ? "not there yet" : state}${why}`;
 }
 
 export function describePlatformMismatch(

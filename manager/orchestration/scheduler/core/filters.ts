@@ -6,6 +6,7 @@ import { matchesNode } from "../../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import {
   cannotApplyNetworks,
+  describeNodeState,
   encryptionObstacle,
   hasNetworkPlugin,
   nodeAvailability,
@@ -20,7 +21,6 @@ import { reportOf } from "../../../volumes/core/reports.js";
 import type { Demand, Feature } from "./demand.js";
 import {
   constraintFailure,
-  describeNodeState,
   describePlatformMismatch,
   type FilterFailure,
   type FilterName,

@@ -17,7 +17,6 @@ import { volumeOf } from "../../../volume-operations/core/copies.js";
 import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
 import { isLasting, lastFailure } from "../../../volume-operations/core/failures.js";
 import { isOverdue, policyInEffect } from "../../../volume-operations/core/schedule.js";
-import { currentCopy } from "../../../volumes/core/current-copy.js";
 import {
   allVolumes,
   backupLogOf,
@@ -27,6 +26,7 @@ import {
   type OwnedPolicy,
   repositoryFacts,
 } from "../../../volumes/core/read-volumes.js";
+import { currentCopy } from "../../../volumes/core/volume-state.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 import { downNodeKeys } from "./down-nodes.js";
 import { taskCauses } from "./service-causes.js";
