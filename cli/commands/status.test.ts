@@ -4,15 +4,18 @@ import { GIB } from "../../shared/core/bytes.js";
 import { HOUR_NS, MINUTE_MS } from "../../shared/core/time.js";
 import type { HostSummary } from "../../shared/docker-api/overview.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
+import { ROUTER_LABELS } from "../../shared/model/settings/table/router.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { sampleProblem } from "../../test/samples/problems.js";
 import { ErrorResponse, FakeDaemon } from "../../test/setup/fake-daemon.js";
 import { runSkep } from "../../test/setup/run-skep.js";
+import type { KnownStatus } from "../status/read-status.js";
 
 const DOWN = sampleProblem();
 const WARNING = sampleProblem({ ID: "p2", Kind: "node.reboot", Severity: "warning" });
 const SILENCED = sampleProblem({ SilencedUntil: "2026-01-03T00:00:00Z" });
 const NO_ROUTE = new ErrorResponse(404, "page not found");
+const ROUTES = { Routes: [{ URL: "https://shop.test" }], Routers: [{}, {}] };
 
 let daemon: FakeDaemon;
 let clock: ManualClock;
@@ -42,6 +45,23 @@ function host(Name: string, fields: Partial<HostSummary> = {}): HostSummary {
 function usage(percent: number) {
   const space = { UsedBytes: percent * GIB, TotalBytes: 100 * GIB };
   return { Disk: space, Memory: space };
+}
+
+function copyOf(Name: string, Tasks = ["app.1"]) {
+  return { Name, Tasks };
+}
+
+function setRouterLabels(Labels: Record<string, string>): void {
+  daemon.handlers.set("GET /swarm", () => ({ Spec: { Labels } }));
+}
+
+/** A site on two hosts, without any safeguard. */
+function setUpBareSite(): void {
+  answer("overview/stacks", [{ Name: "shop", Running: 1, Desired: 1, URLs: [] }]);
+  answer("volumes", [copyOf("shop_data")]);
+  answer("webhooks", []);
+  answer("routes", ROUTES);
+  setRouterLabels({});
 }
 
 beforeEach(async () => {
@@ -112,7 +132,8 @@ describe("skep status", () => {
       Backups: 4 scheduled. The least recent was taken 3 hours ago (shop_data). There
                is none yet of shop_files. The archive of rows is up to date. A
                restored copy is left in db-restored.
-      Outside monitor: none; set one with \`skep monitor set\`
+      Missing for production (\`skep docs production\`):
+      - An outside monitor: run \`skep monitor set\`
       "
     `);
   });
@@ -130,12 +151,22 @@ describe("skep status", () => {
     expect(JSON.parse(run.stdout)).toMatchObject({ State, Problems, Pending });
   });
 
+  test("a long cause is wrapped, wherever it is listed", async () => {
+    const Cause = `Service web cannot be placed: ${"no room, ".repeat(12)}and the end`;
+    const open = ["p1", "p2", "p3", "p4"].map((ID) => sampleProblem({ ID, Cause }));
+    setProblems([...open, { ...SILENCED, Cause }], [sampleProblem({ Cause })]);
+    const { stdout } = await skep("status");
+    expect(stdout.match(/and\s+the\s+end$/gm)).toHaveLength(6);
+    expect(stdout).not.toMatch(/.{81}/);
+  });
+
   test("a large cluster fits into 80 by 24, with its worst hosts and stacks", async () => {
     const names = Array.from({ length: 90 }, (_, index) => `n${index}.eu-central-1.compute.test`);
     answer("overview/hosts", [
       ...names.map((name, index) => host(name, usage(index))),
       host("worst", { State: "disconnected" }),
     ]);
+    setUpBareSite();
     answer(
       "overview/stacks",
       names.map((Name, index) => ({ Name, Running: index === 50 ? 0 : 1, Desired: 1, URLs: [] })),
@@ -170,6 +201,81 @@ describe("skep status", () => {
       State: "unknown",
       Reason: expect.stringContaining("has not answered within 30 s"),
     });
+  });
+});
+
+describe("what is missing for production", () => {
+  const ALL = ["backups", "notifications", "monitor", "address"];
+
+  async function missingKinds(): Promise<string[]> {
+    const { status, stdout } = await skep("status --format json");
+    const { Missing, State } = JSON.parse(stdout) as KnownStatus;
+    expect({ status, State }).toEqual({ status: 0, State: "ok" });
+    return Missing.map(({ Kind }) => Kind);
+  }
+
+  beforeEach(setUpBareSite);
+
+  test("each hint is a line with its command", async () => {
+    const { status, stdout } = await skep("status");
+    expect(status).toBe(0);
+    expect(stdout.split("\n\n").at(-1)).toMatchInlineSnapshot(`
+      "Missing for production (\`skep docs production\`):
+      - Backups of volumes and secrets: see \`skep docs guides/backups\`
+      - Notifications of problems: run \`skep webhook create NAME\`
+      - An outside monitor: run \`skep monitor set\`
+      - An address that avoids lost hosts: see \`skep docs production the-address\`
+      "
+    `);
+  });
+
+  test.each([
+    ["backups", "backups", { Repository: "/b", Volumes: [{ Name: "shop_data", HasPolicy: true }] }],
+    ["notifications", "webhooks", [{ Events: ["node.down", "problem.opened"] }]],
+    ["monitor", "monitor", { State: "pending", Since: "2026-01-01T00:00:00Z" }],
+    ["address", "routes", { ...ROUTES, AddressJobs: [{ ServiceName: "dns" }] }],
+    ["address", "routes", { ...ROUTES, Routes: [] }],
+    ["address", "routes", { ...ROUTES, Routers: [{}] }],
+    ["address", "routes", new ErrorResponse(500, "broken")],
+    ["notifications", "webhooks", new ErrorResponse(403, "forbidden")],
+  ])("no hint for %s if the answer for %s is %j", async (kind, path, value) => {
+    answer(path, value);
+    expect(await missingKinds()).toEqual(ALL.filter((other) => other !== kind));
+  });
+
+  test.each([
+    [ROUTER_LABELS.floatingAddresses, "10.0.0.50"],
+    [ROUTER_LABELS.trustedProxies, "10.0.0.0/24"],
+  ])("the setting %s counts as an address", async (label, value) => {
+    setRouterLabels({ [label]: value });
+    expect(await missingKinds()).toEqual(["backups", "notifications", "monitor"]);
+  });
+
+  test("a webhook that gets no problems does not count", async () => {
+    answer("webhooks", [{ Events: ["deployment.failed"] }]);
+    expect(await missingKinds()).toEqual(ALL);
+  });
+
+  test("a cluster without services lacks nothing", async () => {
+    answer("overview/stacks", []);
+    expect(await missingKinds()).toEqual([]);
+    expect((await skep("status")).stdout).toMatch(/No stack is deployed\.\n$/);
+  });
+
+  test("without volumes, the state is still worth a backup", async () => {
+    answer("volumes", []);
+    expect((await skep("status")).stdout).toContain("- Backups of services and secrets:");
+  });
+
+  test("with a repository, it names the volumes in use that have one copy and no policy", async () => {
+    const policies = [
+      { Name: "rows@replicated", HasPolicy: true },
+      { Name: "uploads", HasPolicy: false },
+    ];
+    answer("backups", { Repository: "/b", Volumes: policies });
+    const inUse = ["uploads", "rows", "etcd", "etcd"].map((name) => copyOf(name));
+    answer("volumes", [...inUse, copyOf("unused", [])]);
+    expect((await skep("status")).stdout).toContain("- A backup policy for uploads: see");
   });
 });
 

@@ -51,7 +51,7 @@ export function paragraph(label: string, text: string, { columns }: Layout): str
   );
 }
 
-export function singleLine(text: string, { columns, detail }: Layout): string {
+function singleLine(text: string, { columns, detail }: Layout): string {
   return detail === "brief" ? ellipsis(printable(text), columns) : printable(text);
 }
 

@@ -14,6 +14,7 @@ import { withNextStep } from "../help/next-steps.js";
 import { omitUndefined } from "../omit-undefined.js";
 import { isUnknownRoute, unless } from "../optional-answer.js";
 import { compareNaturally } from "../output/human.js";
+import { type MissingSafeguard, missingSafeguards } from "./missing-safeguards.js";
 
 /** A manager waits up to 25 s for a leader, and then gives a better reason than this limit. */
 const ANSWER_LIMIT_MS = 30 * SECOND_MS;
@@ -30,6 +31,8 @@ export interface KnownStatus {
   readonly Backups: BackupSummary;
   /** Absent unless an outside monitor is set. */
   readonly Monitor?: MonitorStatus;
+  /** What the cluster lacks for production. It does not count for `State`. */
+  readonly Missing: readonly MissingSafeguard[];
 }
 
 export interface UnknownStatus {
@@ -74,12 +77,18 @@ export async function readStatus({
 
 async function askManager(client: Client): Promise<KnownStatus> {
   const { Open, Pending } = await client.request("GET /skep/v1/problems");
-  const [hosts, stacks, backups, monitor] = await Promise.all([
+  const [hosts, stacks, backups, monitor, volumes, webhooks, routes, swarm] = await Promise.all([
     client.request("GET /skep/v1/overview/hosts"),
     client.request("GET /skep/v1/overview/stacks"),
     client.request("GET /skep/v1/backups"),
     unless("missing", client.request("GET /skep/v1/monitor")),
+    // These only serve the hints, so their failure must not make the state unknown.
+    unless("failed", client.request("GET /skep/v1/volumes")),
+    unless("failed", client.request("GET /skep/v1/webhooks")),
+    unless("failed", client.request("GET /skep/v1/routes")),
+    unless("failed", client.request("GET /swarm")),
   ]);
+  const hasMonitor = monitor !== undefined;
   return {
     State: worstSeverity(Open) ?? "ok",
     Problems: Open,
@@ -88,6 +97,7 @@ async function askManager(client: Client): Promise<KnownStatus> {
     Stacks: stacks,
     Backups: summarizeBackups(backups),
     ...(monitor && { Monitor: monitor }),
+    Missing: missingSafeguards({ stacks, backups, hasMonitor, volumes, webhooks, routes, swarm }),
   };
 }
 

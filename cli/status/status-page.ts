@@ -1,11 +1,11 @@
-/** The screen of `skep status`: problems, hosts, stacks and backups. */
+/** The screen of `skep status`: problems, hosts, stacks, backups, and what is missing for production. */
 import type { ArchiveStatus } from "../../shared/docker-api/backups.js";
 import type { HostSummary, StackSummary } from "../../shared/docker-api/overview.js";
+import { docsCommand } from "../../shared/model/docs-command.js";
 import {
   headline,
   hostRemarks,
   isSilenced,
-  NO_REPOSITORY,
   releaseText,
   UNKNOWN_HEADLINE,
   usedShare,
@@ -15,7 +15,7 @@ import { someOf } from "../../shared/model/verdict.js";
 import { ellipsis } from "../output/human.js";
 import { describeMonitor } from "../output/monitor-status.js";
 import { renderTable } from "../output/table.js";
-import { type Layout, paragraph, problemLines, singleLine, timeAgo } from "./problem-text.js";
+import { type Layout, paragraph, problemLines, timeAgo } from "./problem-text.js";
 import type { BackupSummary, ClusterStatus, KnownStatus, UnknownStatus } from "./read-status.js";
 
 const PROBLEMS_IN_FULL = 3;
@@ -34,7 +34,7 @@ export function statusPage(status: ClusterStatus, layout: Layout): string {
           ...problemSections(status, layout),
           hostSection(status.Hosts, layout),
           stackSection(status.Stacks, layout),
-          safeguardSection(status, layout),
+          [...safeguardLines(status, layout), ...missingLines(status, layout)],
         ];
   return sections
     .filter((lines) => lines.length > 0)
@@ -54,20 +54,18 @@ function problemSections({ Pending, Problems }: KnownStatus, layout: Layout): st
   const counted = Problems.filter((problem) => !isSilenced(problem));
   const inFull = layout.detail === "all" ? Problems : counted.slice(0, PROBLEMS_IN_FULL);
   const others = Problems.filter((problem) => !inFull.includes(problem));
-  const lines = [
+  const causes = [
     ...others.map((problem) => {
       const label = isSilenced(problem) ? "Silenced" : problem.Severity.toUpperCase();
-      return `${label}: ${problem.Cause}`;
+      return paragraph(`${label}: `, problem.Cause, layout);
     }),
-    ...Pending.map(({ Cause }) => `Pending: ${Cause}`),
+    ...Pending.map(({ Cause }) => paragraph("Pending: ", Cause, layout)),
   ];
-  const { note, shown } = shorten(lines, layout);
-  const single = shown.map((line) => singleLine(line, layout));
-  const isCut = note.length === 0 && single.some((line) => line.endsWith("…"));
+  const { note, shown } = shorten(causes, layout);
   return [
     [headline({ Open: Problems, Pending })],
     ...inFull.map((problem) => problemLines(problem, layout)),
-    [...single, ...(isCut ? ["`skep status --all` shows these lines in full."] : note)],
+    [...shown.flat(), ...note],
   ];
 }
 
@@ -120,15 +118,24 @@ function urlsText(urls: readonly string[], { detail }: Layout): string {
   return detail === "all" ? urls.join(" ") : `${first} (+${others.length})`;
 }
 
-function safeguardSection({ Backups, Monitor }: KnownStatus, layout: Layout): string[] {
+function safeguardLines({ Backups, Monitor }: KnownStatus, layout: Layout): string[] {
+  const lines: string[] = [];
+  if (Backups.HasRepository)
+    lines.push(...paragraph("Backups: ", describeBackups(Backups, layout), layout));
+  if (Monitor !== undefined)
+    lines.push(...paragraph("Outside monitor: ", describeMonitor(Monitor, layout.wallMs), layout));
+  return lines;
+}
+
+function missingLines({ Missing }: KnownStatus, layout: Layout): string[] {
+  if (Missing.length === 0) return [];
   return [
-    ...paragraph("Backups: ", describeBackups(Backups, layout), layout),
-    ...paragraph("Outside monitor: ", describeMonitor(Monitor, layout.wallMs), layout),
+    `Missing for production (${docsCommand("production")}):`,
+    ...Missing.flatMap(({ Message }) => paragraph("- ", Message, layout)),
   ];
 }
 
-function describeBackups({ HasRepository, Volumes }: BackupSummary, { wallMs }: Layout): string {
-  if (!HasRepository) return NO_REPOSITORY;
+function describeBackups({ Volumes }: BackupSummary, { wallMs }: Layout): string {
   const archived = Volumes.filter(({ Archive }) => isUpToDate(Archive));
   const lacking = Volumes.filter(
     (volume) => volume.LastGoodAt === undefined && !archived.includes(volume),

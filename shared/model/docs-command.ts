@@ -24,6 +24,8 @@ export const CITED_TOPICS = [
   "placement",
   "point-in-time",
   "primary",
+  "production",
+  "production the-address",
   "reboot work-on-one-host",
   "root-certificate",
   "routes headers-with-underscores",

@@ -1,0 +1,98 @@
+/** What a cluster still lacks for production. These are hints: none of them is a problem. */
+import type { BackupList } from "../../shared/docker-api/backups.js";
+import type { StackSummary } from "../../shared/docker-api/overview.js";
+import type { RouteList } from "../../shared/docker-api/routes.js";
+import type { Swarm } from "../../shared/docker-api/swarm-spec.js";
+import type { ClusterVolume } from "../../shared/docker-api/volume.js";
+import type { ShownWebhook } from "../../shared/docker-api/webhook.js";
+import { docsCommand } from "../../shared/model/docs-command.js";
+import { routerSettings } from "../../shared/model/settings/table/router.js";
+import { someOf } from "../../shared/model/verdict.js";
+
+export interface MissingSafeguard {
+  readonly Kind: "backups" | "notifications" | "monitor" | "address";
+  /** What is missing, with the command that adds it or that shows its page. */
+  readonly Message: string;
+}
+
+/** A part is undefined if the manager has not answered for it. Its safeguard is then not judged. */
+export interface ClusterSetUp {
+  readonly stacks: readonly StackSummary[];
+  readonly backups: BackupList;
+  readonly hasMonitor: boolean;
+  readonly volumes: readonly ClusterVolume[] | undefined;
+  readonly webhooks: readonly ShownWebhook[] | undefined;
+  readonly routes: RouteList | undefined;
+  readonly swarm: Swarm | undefined;
+}
+
+export function missingSafeguards(setUp: ClusterSetUp): MissingSafeguard[] {
+  // Services outside of stacks count as a stack, so this cluster runs nothing.
+  if (setUp.stacks.length === 0) return [];
+  const safeguards = [
+    missingBackups(setUp),
+    missingNotifications(setUp),
+    missingMonitor(setUp),
+    missingAddress(setUp),
+  ];
+  return safeguards.filter((safeguard) => safeguard !== undefined);
+}
+
+function missingBackups({ backups, volumes }: ClusterSetUp): MissingSafeguard | undefined {
+  const guide = docsCommand("guides/backups");
+  if (backups.Repository === undefined) {
+    const content = volumes?.length === 0 ? "services and secrets" : "volumes and secrets";
+    return { Kind: "backups", Message: `Backups of ${content}: see ${guide}` };
+  }
+  const unprotected = soleCopiesWithoutPolicy(volumes ?? [], backups);
+  if (unprotected.length === 0) return undefined;
+  return { Kind: "backups", Message: `A backup policy for ${someOf(unprotected)}: see ${guide}` };
+}
+
+/**
+ * Volumes of which several replicas have their own are left out. Their service usually replicates
+ * the data, and some, such as those of the database's etcd, must not be restored at all.
+ */
+function soleCopiesWithoutPolicy(copies: readonly ClusterVolume[], backups: BackupList): string[] {
+  const policyKeys = backups.Volumes.filter(({ HasPolicy }) => HasPolicy).map(({ Name }) => Name);
+  const protectedNames = new Set(policyKeys.map(volumeNameOf));
+  const copyCounts = new Map<string, number>();
+  for (const { Name } of copies) copyCounts.set(Name, (copyCounts.get(Name) ?? 0) + 1);
+  return copies
+    .filter(({ Name, Tasks }) => Tasks.length > 0 && copyCounts.get(Name) === 1)
+    .map(({ Name }) => Name)
+    .filter((name) => !protectedNames.has(name));
+}
+
+/** A key is the volume's name, or the name with a suffix such as `@replicated`. */
+function volumeNameOf(key: string): string {
+  return key.replace(/@.*/, "");
+}
+
+function missingNotifications({ webhooks }: ClusterSetUp): MissingSafeguard | undefined {
+  if (webhooks === undefined) return undefined;
+  if (webhooks.some(({ Events }) => Events.includes("problem.opened"))) return undefined;
+  return {
+    Kind: "notifications",
+    Message: "Notifications of problems: run `skep webhook create NAME`",
+  };
+}
+
+function missingMonitor({ hasMonitor }: ClusterSetUp): MissingSafeguard | undefined {
+  if (hasMonitor) return undefined;
+  return { Kind: "monitor", Message: "An outside monitor: run `skep monitor set`" };
+}
+
+function missingAddress({ routes, swarm }: ClusterSetUp): MissingSafeguard | undefined {
+  if (routes === undefined || swarm === undefined) return undefined;
+  // With a single router, there is no other host to which the address could move.
+  if (routes.Routes.length === 0 || routes.Routers.length < 2) return undefined;
+  const { floatingAddresses, trustedProxies } = routerSettings(swarm.Spec);
+  const hasAddressJob = (routes.AddressJobs ?? []).length > 0;
+  // A trusted proxy is the only sign of a load balancer that the cluster has.
+  if (floatingAddresses.length > 0 || hasAddressJob || trustedProxies.length > 0) return undefined;
+  return {
+    Kind: "address",
+    Message: `An address that avoids lost hosts: see ${docsCommand("production the-address")}`,
+  };
+}
