@@ -18,7 +18,6 @@ import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
 import { runCommand } from "./node-access/tunnels/container-commands.js";
 import { RoomReader } from "./node-access/tunnels/node-rooms.js";
-import type { NodeVolumes } from "./node-access/volumes/node-volumes.js";
 import { MonitorCaller } from "./outside-monitor/monitor-caller.js";
 import { ProblemKeeper, type ProblemKeeperOptions } from "./problems/problem-keeper.js";
 import { RecordMigrator } from "./records/record-migrator.js";
@@ -31,6 +30,7 @@ import {
 import { imageChangeKeeper } from "./routes/image-change/image-change.js";
 import { RouterKeeper } from "./routes/router-keeper.js";
 import { RootRotator } from "./trust/ca/root-rotator.js";
+import type { NodeVolumes } from "./volume-operations/transport/node-volumes.js";
 import { volumeOperationKeeper } from "./volume-operations/volume-operations.js";
 
 /** This file is as deep in the sources as its chunk is in the bundle. */

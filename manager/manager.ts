@@ -37,10 +37,6 @@ import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
 import { NodeAccess } from "./node-access/node-access.js";
-import {
-  createVolumeTransport,
-  type VolumeTransport,
-} from "./node-access/volumes/volume-access.js";
 import { Notifier } from "./notifications/notifier.js";
 import {
   type LeaderObservations,
@@ -56,6 +52,10 @@ import { Autolock } from "./trust/autolock/autolock.js";
 import { KeyConfirmation } from "./trust/autolock/key-confirmation.js";
 import { SpareKeys } from "./trust/autolock/spare-keys.js";
 import { Issuer } from "./trust/ca/issuer.js";
+import {
+  createVolumeTransport,
+  type VolumeTransport,
+} from "./volume-operations/transport/volume-access.js";
 
 export interface ManagerOptions extends Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
   /** Answers public API requests that other managers forward. */

@@ -8,8 +8,8 @@ import type { AgentStreamsOptions } from "../manager/node-access/agent-streams.j
 import { LOG_STREAMS, type LogStreams } from "../manager/node-access/logs/log-streams.js";
 import { MessageStreams } from "../manager/node-access/message-streams.js";
 import { type TunnelLimits, Tunnels } from "../manager/node-access/tunnels/tunnels.js";
-import { VolumeAccess } from "../manager/node-access/volumes/volume-access.js";
-import { VOLUME_STREAMS } from "../manager/node-access/volumes/volume-streams.js";
+import { VolumeAccess } from "../manager/volume-operations/transport/volume-access.js";
+import { VOLUME_STREAMS } from "../manager/volume-operations/transport/volume-streams.js";
 import type { NodeReport } from "../shared/docker-api/cluster-usage.js";
 import { EngineClient } from "../shared/engine/engine-client.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";

@@ -1,7 +1,7 @@
 /** Waits for the replicas that start empty on another node after `cluster remove` has given up their volumes. */
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import { backupPolicyOf, backupSettingsOf } from "../../shared/model/backup-policy.js";
-import { volumesAreReplicated } from "../../shared/model/local-volumes.js";
+import { volumesAreReplicated } from "../../shared/model/volumes/local-volumes.js";
 import { serviceProblem } from "./core/cluster-health.js";
 import type { Fleet } from "./fleet.js";
 import type { Managers } from "./managers.js";

@@ -1,11 +1,11 @@
 /** `skep rollback`: returns a project's stack to an earlier release. */
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { UsageError } from "../errors.js";
-import { ALLOW_OUTDATED_FLAG } from "../flags/outdated-volumes.js";
 import { SHOW_VALUES_FLAG } from "../flags/show-values.js";
 import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
 import { PROJECT_FLAGS } from "../stack/project-flags.js";
 import { findReleases, releaseNumber } from "../stack/releases/find-releases.js";
+import { ALLOW_OUTDATED_FLAG } from "./volume/outdated-flag.js";
 
 const { plan, quiet, timeout } = DEPLOY_FLAGS;
 

@@ -2,7 +2,7 @@
 import type { Node } from "../../shared/docker-api/node-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
-import { shortCopyId } from "../../shared/model/volume-words.js";
+import { shortCopyId } from "../../shared/model/volumes/volume-words.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { printable } from "../../shared/printable-text.js";
 import type { Client } from "../daemon/client.js";

@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 
 import type { ClusterVolume, VolumeStatus } from "../../shared/docker-api/volume.js";
-import { copyOrigin, copyState, shortCopyId } from "../../shared/model/volume-words.js";
+import { copyOrigin, copyState, shortCopyId } from "../../shared/model/volumes/volume-words.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatAge, formatBytes } from "./format.js";

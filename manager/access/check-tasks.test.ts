@@ -6,7 +6,7 @@ import { BACKUP_HELPER_LABEL, CLUSTER_BACKUP } from "../../shared/model/backup.j
 import { sampleService } from "../../test/samples/objects.js";
 import { ApiFixture } from "../../test/setup/api-fixture.js";
 import { reportVolumes } from "../../test/setup/volume-api.js";
-import { operationOf, repositoryFacts } from "../volumes/core/read-volumes.js";
+import { operationOf, repositoryFacts } from "../volumes/core/lookup/read-volumes.js";
 import { putRepository } from "../volumes/write-volumes.js";
 
 const VOLUME = { Type: "volume", Source: "data", Target: "/data" };

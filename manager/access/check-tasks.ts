@@ -6,8 +6,8 @@ import { type Service, serviceName } from "../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import { hostAccessOf } from "../node-access/host-access.js";
 import type { StoreView } from "../store/core/view.js";
-import { findVolume, policyOf } from "../volumes/core/read-volumes.js";
-import { usersOf } from "../volumes/core/volume-users.js";
+import { findVolume, policyOf } from "../volumes/core/lookup/read-volumes.js";
+import { usersOf } from "../volumes/core/lookup/volume-users.js";
 import type { ApiClient } from "./core/api-client.js";
 
 type Client = Pick<ApiClient, "role">;

@@ -21,7 +21,6 @@ import type { AccessLog, EventSource } from "../monitoring/events/event-log.js";
 import type { LogReader } from "../node-access/logs/log-reader.js";
 import type { Tunnels } from "../node-access/tunnels/tunnels.js";
 import type { UsageReader } from "../node-access/tunnels/usage-reader.js";
-import type { VolumeAccess } from "../node-access/volumes/volume-access.js";
 import type { LeaderObservations } from "../orchestration/orchestrator/core/leader-observations.js";
 import type { RouterObservations } from "../routes/route-publisher.js";
 import type { StoreView } from "../store/core/view.js";
@@ -33,6 +32,7 @@ import type {
   Transaction,
 } from "../store/store-access.js";
 import type { Issuer } from "../trust/ca/issuer.js";
+import type { VolumeAccess } from "../volume-operations/transport/volume-access.js";
 
 export interface ApiHost {
   /** The host's own name; the engine may report another. */

@@ -7,10 +7,10 @@ import { parseImageReference } from "../../shared/model/image-reference.js";
 import { DEFAULT_KEEP } from "../../shared/model/settings/table/backup.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
 import type { Random } from "../../shared/ports/random.js";
-import { readRepository, type Repository } from "./repository.js";
 import { withStoredImage } from "../images/core/image-use.js";
 import type { StoreView } from "../store/core/view.js";
-import { clusterPolicy } from "../volumes/core/read-volumes.js";
+import { clusterPolicy } from "../volumes/core/lookup/read-volumes.js";
+import { readRepository, type Repository } from "./repository.js";
 
 const DEFAULT_SCHEDULE = "@hourly";
 /** The search for a password in the address takes quadratic time. */

@@ -10,7 +10,7 @@ import type { ServiceId } from "../../shared/model/ids.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import { isOnDownNode } from "../orchestration/orchestrator/core/node-eligibility.js";
 import { helperState } from "../own-services/core/helper-state.js";
-import { allOperations } from "../volumes/core/read-volumes.js";
+import { allOperations } from "../volumes/core/lookup/read-volumes.js";
 import {
   type HelperVolume,
   resticTemplate,

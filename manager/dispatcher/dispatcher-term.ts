@@ -26,7 +26,7 @@ import { RoutePublisher, type RoutePublisherOptions } from "../routes/route-publ
 import { becameReadable } from "../store/core/manager-formats.js";
 import type { StoreView } from "../store/core/view.js";
 import type { CommittedBatch, StoreAccess } from "../store/store-access.js";
-import { holdsByNode } from "../volumes/core/stops.js";
+import { holdsByNode } from "../volumes/core/lookup/read-operations.js";
 import { AgentConnection, type SessionStream } from "./agent-connection.js";
 import { affectedNode } from "./core/assignments.js";
 import { sendPaces } from "./core/send-pace.js";

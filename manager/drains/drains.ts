@@ -14,7 +14,7 @@ import { beginOperation, finishStep, updateOperation } from "../operations/opera
 import { recordChange } from "../records/core/read-records.js";
 import type { Transaction } from "../store/store-access.js";
 import { storeOperation } from "../volume-operations/requests.js";
-import { findVolume } from "../volumes/core/read-volumes.js";
+import { findVolume } from "../volumes/core/lookup/read-volumes.js";
 import type { DrainWrites } from "./core/moves.js";
 import { nextStep } from "./core/planner.js";
 

@@ -6,7 +6,7 @@ import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { sampleTask } from "../../test/samples/objects.js";
 import { createService, sampleRevision, sampleService } from "../../test/store/samples.js";
 import { createMemoryStore } from "../store/memory-store.js";
-import { repositoryFacts } from "../volumes/core/read-volumes.js";
+import { repositoryFacts } from "../volumes/core/lookup/read-volumes.js";
 import { putRepository } from "../volumes/write-volumes.js";
 import { usersOfImages } from "./core/image-use.js";
 import { findNamedImages } from "./named-images.js";

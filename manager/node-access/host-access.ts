@@ -8,10 +8,10 @@ import type { ContainerSpec, Privileges } from "../../shared/docker-api/containe
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import { isZero } from "../../shared/model/comparable-spec.js";
-import { isReservedVolumeName } from "../../shared/model/local-volumes.js";
 import { AGENT_MARKS } from "../../shared/model/settings/marks.js";
 import { valueForAdmins } from "../../shared/model/settings/setting.js";
 import { OPTION } from "../../shared/model/settings/table/option.js";
+import { isReservedVolumeName } from "../../shared/model/volumes/local-volumes.js";
 
 /** Capabilities that containers have without asking for them. */
 const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([

@@ -6,9 +6,9 @@ import { parseBackupPolicy } from "../../shared/model/backup-policy.js";
 import type { Snapshot } from "../../shared/records/backups.js";
 import { OperationWorld } from "../../test/backups/operation-world.js";
 import { COMMAND_BYTES_MAX } from "../store/limits.js";
-import { allOperations, backupLogOf } from "../volumes/core/read-volumes.js";
-import { bounded } from "./core/log-limits.js";
-import { isOverdue } from "./core/schedule.js";
+import { allOperations, backupLogOf } from "../volumes/core/lookup/read-volumes.js";
+import { bounded } from "./core/backup-log/log-limits.js";
+import { isOverdue } from "./core/schedules/schedule.js";
 import { cancelOperation } from "./requests.js";
 
 const STOP = { stop: "30s", keep: "all" };

@@ -8,11 +8,11 @@ import { N1, N2, OperationWorld } from "../../test/backups/operation-world.js";
 import { volumeMount } from "../../test/backups/policies.js";
 import { APP, emptyDisks, promote, start } from "../../test/backups/replicated-world.js";
 import { showBackups } from "../api/backups/core/show-backups.js";
-import { explainVolumes } from "../services/core/explain/explain-volumes.js";
 import { checkBackupPolicies } from "../backups/core/check-policies.js";
 import { stoppedForRoom } from "../backups/core/no-room-error.js";
 import { UnchangedError } from "../backups/core/unchanged-error.js";
-import { backupKeyOf, findVolume } from "../volumes/core/read-volumes.js";
+import { backupKeyOf, findVolume } from "../volumes/core/lookup/read-volumes.js";
+import { explainVolumes } from "./core/user-requests/explain-volumes.js";
 import { cancelOperation } from "./requests.js";
 
 const KEY = "a@replicated";

@@ -1,15 +1,15 @@
 /** Carries out the planner's effects on the ports, and shows users how far they are. */
 import { SECOND_MS } from "../../shared/core/time.js";
-import type { CopyProgress } from "../../shared/model/volume-orders.js";
+import type { CopyProgress } from "../../shared/model/volumes/volume-orders.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { BackupStorage } from "../backups/backup-storage.js";
 import type { NodeRooms } from "../node-access/tunnels/node-rooms.js";
-import type { NodeVolumes } from "../node-access/volumes/node-volumes.js";
 import { findRecord } from "../records/core/read-records.js";
 import { type ChangedFacts, updateRecord } from "../records/write-records.js";
 import type { StoreAccess } from "../store/store-access.js";
 import type { Answer, Effect } from "./core/step.js";
+import type { NodeVolumes } from "./transport/node-volumes.js";
 import { showSettings } from "./write-step.js";
 
 /** Each report is an entry of the replicated log. */

@@ -6,7 +6,7 @@ import { backupState } from "../../shared/model/backup-state.js";
 import { N1, N2, OperationWorld } from "../../test/backups/operation-world.js";
 import { showBackups } from "../api/backups/core/show-backups.js";
 import { findBackupProblems } from "../problems/core/rules/backups.js";
-import { allOperations, findVolume, repositoryFacts } from "../volumes/core/read-volumes.js";
+import { allOperations, findVolume, repositoryFacts } from "../volumes/core/lookup/read-volumes.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
 import { cancelOperation } from "./requests.js";
 

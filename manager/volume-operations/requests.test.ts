@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { N1, N2, OperationWorld } from "../../test/backups/operation-world.js";
 import { showBackups } from "../api/backups/core/show-backups.js";
 import { CHANGES_PER_COMMAND_MAX } from "../store/limits.js";
-import { backupLogOf } from "../volumes/core/read-volumes.js";
+import { backupLogOf } from "../volumes/core/lookup/read-volumes.js";
 import { disconnectRepository } from "./requests.js";
 
 test("a volume that no service has used is moved", async () => {

@@ -13,12 +13,12 @@ import {
   findVolume,
   operationOf,
   repositoryFacts,
-} from "../volumes/core/read-volumes.js";
-import { hasBackups } from "../volumes/core/volume-state.js";
+} from "../volumes/core/lookup/read-volumes.js";
+import { hasBackups } from "../volumes/core/model/volume-state.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
-import { firstKey } from "./core/choose-node.js";
-import { end } from "./core/ending.js";
-import { withListing } from "./core/listing.js";
+import { end } from "./core/backup-log/ending.js";
+import { withListing } from "./core/backup-log/listing.js";
+import { firstKey } from "./core/nodes/choose-node.js";
 import { newOperation, type OperationRequest, previewOperation } from "./core/request.js";
 import { write } from "./write-step.js";
 

@@ -4,7 +4,7 @@ import type { Random } from "../../shared/ports/random.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import { OperationKeeper } from "../operations/operation-keeper.js";
 import type { OperationKind } from "../operations/operation-kind.js";
-import { allVolumes } from "../volumes/core/read-volumes.js";
+import { allVolumes } from "../volumes/core/lookup/read-volumes.js";
 import { collectingDelayMs } from "../volumes/volume-keeper.js";
 import { idOfSubject, nextStep, type Subject } from "./core/planner.js";
 import type { Answer, Effect, Writes } from "./core/step.js";

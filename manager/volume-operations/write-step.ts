@@ -6,10 +6,10 @@ import { readRepository, removeRepository } from "../backups/repository.js";
 import { findRecord } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
 import type { Transaction } from "../store/store-access.js";
-import { allOperations, repositoryFacts } from "../volumes/core/read-volumes.js";
+import { allOperations, repositoryFacts } from "../volumes/core/lookup/read-volumes.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
+import { bounded } from "./core/backup-log/log-limits.js";
 import { volumeOf } from "./core/copies.js";
-import { bounded } from "./core/log-limits.js";
 import type { Writes } from "./core/step.js";
 
 export function write(

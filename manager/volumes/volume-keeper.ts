@@ -14,10 +14,10 @@ import type { StoreEvent } from "../store/core/change.js";
 import { isReadableByManagers } from "../store/core/manager-formats.js";
 import type { StoreView } from "../store/core/view.js";
 import type { StoreAccess, Transaction } from "../store/store-access.js";
-import { namesOfTask } from "./core/mounts.js";
+import { repositoryFacts } from "./core/lookup/read-volumes.js";
+import { VolumeIndex } from "./core/lookup/volume-index.js";
+import { namesOfTask } from "./core/model/mounts.js";
 import { planRecords } from "./core/plan-records.js";
-import { repositoryFacts } from "./core/read-volumes.js";
-import { VolumeIndex } from "./core/volume-index.js";
 import { putRepository, putVolume, removeVolume } from "./write-volumes.js";
 
 /** Their commands share disk syncs. */

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import type { VolumeAccess } from "../../manager/node-access/volumes/volume-access.js";
+import type { VolumeAccess } from "../../manager/volume-operations/transport/volume-access.js";
 import {
   AlreadyExistsError,
   FailedPreconditionError,
@@ -13,7 +13,7 @@ import {
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import type { CopyOrder, NodeOrder } from "../../shared/model/volume-orders.js";
+import type { CopyOrder, NodeOrder } from "../../shared/model/volumes/volume-orders.js";
 import { NodeAgents } from "../../test/node-agents.js";
 import { patientClock } from "../../test/setup/patient-clock.js";
 import { waitFor } from "../../test/setup/wait-for.js";

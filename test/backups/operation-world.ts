@@ -4,7 +4,6 @@ import { expect, onTestFinished } from "vitest";
 import { checkWritesOf } from "../../manager/access/check-writes.js";
 import { drainKeeper } from "../../manager/drains/drains.js";
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
-import { volumeNamesOn } from "../../manager/orchestration/scheduler/core/slot-volumes.js";
 import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
 import type { Change } from "../../manager/store/core/change.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
@@ -18,7 +17,8 @@ import {
   backupLogOf,
   blockingOperationOf,
   repositoryFacts,
-} from "../../manager/volumes/core/read-volumes.js";
+} from "../../manager/volumes/core/lookup/read-volumes.js";
+import { volumeNamesOn } from "../../manager/volumes/core/placement/slot-volumes.js";
 import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { putRepository } from "../../manager/volumes/write-volumes.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";

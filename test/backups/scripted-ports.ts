@@ -10,12 +10,15 @@ import type {
   Restored,
   Upload,
 } from "../../manager/backups/core/transfers.js";
-import type { NodeVolumes, OrderContext } from "../../manager/node-access/volumes/node-volumes.js";
 import type { EffectOptions } from "../../manager/volume-operations/effects.js";
+import type {
+  NodeVolumes,
+  OrderContext,
+} from "../../manager/volume-operations/transport/node-volumes.js";
 import { abortable } from "../../shared/async/signals.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../shared/model/ids.js";
-import type { NodeOrder } from "../../shared/model/volume-orders.js";
+import type { NodeOrder } from "../../shared/model/volumes/volume-orders.js";
 import type { Archive, Snapshot } from "../../shared/records/backups.js";
 import type { NewVolume } from "../../shared/rpc/volumes-rpc.js";
 

@@ -1,9 +1,12 @@
 /** The anonymous volumes of simulated hosts. Their images have no `VOLUME`, so only mounts give any. */
 import { slotKey } from "../../manager/orchestration/orchestrator/core/slot.js";
 import type { Transaction } from "../../manager/store/store-access.js";
-import { slotName } from "../../manager/volumes/core/mounts.js";
-import { isAnonymousMount, tracksAnonymousVolumes } from "../../shared/model/anonymous-volumes.js";
+import { slotName } from "../../manager/volumes/core/model/mounts.js";
 import type { Task } from "../../shared/model/task.js";
+import {
+  isAnonymousMount,
+  tracksAnonymousVolumes,
+} from "../../shared/model/volumes/anonymous-volumes.js";
 import { followUses, withInherited } from "../../worker/engine/core/anonymous-volumes.js";
 
 /** Reports the volumes of the task's new container, as its agent would. */

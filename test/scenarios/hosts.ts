@@ -5,8 +5,8 @@
  * `warms-up-20s` passes it from its 20th second, `sick` never, and all others from the first check.
  */
 import { SentTemplates } from "../../manager/dispatcher/core/assignments.js";
-import { volumeNamesOn } from "../../manager/orchestration/scheduler/core/slot-volumes.js";
 import type { StoreAccess, Transaction } from "../../manager/store/store-access.js";
+import { volumeNamesOn } from "../../manager/volumes/core/placement/slot-volumes.js";
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import { ProposalDroppedError } from "../../shared/errors/cluster-error.js";
 import type { TaskTemplate } from "../../shared/model/assignment.js";

@@ -2,15 +2,15 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
-import { showOneOff } from "../../manager/one-offs/core/show-one-off.js";
 import { notificationOf } from "../../manager/notifications/core/notification.js";
 import { stalledDeployment } from "../../manager/notifications/core/stalled-deployment.js";
-import { haveStopped } from "../../manager/orchestration/orchestrator/core/volume-stops.js";
+import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
+import { showOneOff } from "../../manager/one-offs/core/show-one-off.js";
 import { findRecord } from "../../manager/records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../../manager/records/write-records.js";
 import { epochOf } from "../../manager/store/core/epoch.js";
 import type { Transaction } from "../../manager/store/store-access.js";
+import { haveStopped } from "../../manager/volumes/core/placement/volume-stops.js";
 import { HOUR_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { ONE_OFF_LEASE_MS } from "../../shared/model/one-off.js";

@@ -17,11 +17,11 @@ import { MIN_AVAILABLE_LABEL } from "../../shared/model/availability.js";
 import { CANARY_LABELS } from "../../shared/model/canary.js";
 import { DEFAULT_ORDER_LABEL } from "../../shared/model/default-order.js";
 import { DEFAULT_PARALLELISM_LABEL } from "../../shared/model/default-parallelism.js";
-import { VOLUMES_STAY_LABEL } from "../../shared/model/local-volumes.js";
 import { ROUTE_LABEL } from "../../shared/model/route.js";
 import { READY } from "../../shared/model/settings/table/ready.js";
 import { WATCH } from "../../shared/model/settings/table/watch.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
+import { VOLUMES_STAY_LABEL } from "../../shared/model/volumes/local-volumes.js";
 import { nanoseconds } from "./durations.js";
 
 /** The change of the spec for each option. */

@@ -3,9 +3,9 @@ import { describe, expect, test } from "vitest";
 
 import { RECORDS_FORMAT } from "../../manager/records/core/records-in-secrets.js";
 import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
-import { policyOf, repositoryFacts } from "../../manager/volumes/core/read-volumes.js";
-import { groupOf } from "../../manager/volumes/core/volume-group.js";
-import { currentCopy } from "../../manager/volumes/core/volume-state.js";
+import { policyOf, repositoryFacts } from "../../manager/volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../manager/volumes/core/lookup/volume-group.js";
+import { currentCopy } from "../../manager/volumes/core/model/volume-state.js";
 import { putRepository } from "../../manager/volumes/write-volumes.js";
 import { sampleSecret } from "../store/samples.js";
 import { editSpec } from "./service-options.js";

@@ -3,12 +3,12 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { endpointsOfService } from "../../manager/networks/state/core/service-endpoints.js";
 import { describeStop } from "../../manager/orchestration/orchestrator/core/stop-slot.js";
-import { haveStopped } from "../../manager/orchestration/orchestrator/core/volume-stops.js";
 import { createRecord, removeRecord } from "../../manager/records/write-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
-import { allVolumes, findVolume } from "../../manager/volumes/core/read-volumes.js";
-import { holdsByNode } from "../../manager/volumes/core/stops.js";
-import { currentCopy } from "../../manager/volumes/core/volume-state.js";
+import { holdsByNode } from "../../manager/volumes/core/lookup/read-operations.js";
+import { allVolumes, findVolume } from "../../manager/volumes/core/lookup/read-volumes.js";
+import { currentCopy } from "../../manager/volumes/core/model/volume-state.js";
+import { haveStopped } from "../../manager/volumes/core/placement/volume-stops.js";
 import { putVolume } from "../../manager/volumes/write-volumes.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";

@@ -1,7 +1,7 @@
 /** A world whose hosts have disks with volumes. */
 import { onTestFinished } from "vitest";
 
-import { allVolumes, findVolume } from "../../manager/volumes/core/read-volumes.js";
+import { allVolumes, findVolume } from "../../manager/volumes/core/lookup/read-volumes.js";
 import { putVolume } from "../../manager/volumes/write-volumes.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";

@@ -2,7 +2,7 @@
 import { createServer, type RequestListener } from "node:http";
 import { duplexPair } from "node:stream";
 
-import { findVolume } from "../../manager/volumes/core/read-volumes.js";
+import { findVolume } from "../../manager/volumes/core/lookup/read-volumes.js";
 import { putRepository, putVolume } from "../../manager/volumes/write-volumes.js";
 import { HOUR_MS } from "../../shared/core/time.js";
 import type { NodeId } from "../../shared/model/ids.js";

@@ -2,19 +2,19 @@
 import { buffer } from "node:stream/consumers";
 
 import type { Transaction } from "../../manager/store/store-access.js";
-import { end } from "../../manager/volume-operations/core/ending.js";
+import { end } from "../../manager/volume-operations/core/backup-log/ending.js";
 import { write } from "../../manager/volume-operations/write-step.js";
-import { keptName } from "../../manager/volumes/core/copy-names.js";
 import {
   allOperations,
   findVolume,
   newVolume,
   repositoryFacts,
-} from "../../manager/volumes/core/read-volumes.js";
+} from "../../manager/volumes/core/lookup/read-volumes.js";
+import { keptName } from "../../manager/volumes/core/model/copy-names.js";
 import { putRepository, putVolume } from "../../manager/volumes/write-volumes.js";
 import { NotFoundError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
-import type { NodeOrder } from "../../shared/model/volume-orders.js";
+import type { NodeOrder } from "../../shared/model/volumes/volume-orders.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import type { Volume, VolumeCopy } from "../../shared/records/volume.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";

@@ -4,7 +4,7 @@ import type { Duplex } from "node:stream";
 
 import type { MountSettings } from "dockerode";
 
-import type { CopyProgress } from "../../shared/model/volume-orders.js";
+import type { CopyProgress } from "../../shared/model/volumes/volume-orders.js";
 import type { DiskGuard } from "../disk-guard/disk-guard.js";
 import {
   type Pass,

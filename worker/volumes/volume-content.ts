@@ -21,12 +21,12 @@ import {
   NotFoundError,
 } from "../../shared/errors/cluster-error.js";
 import { newId, type TaskId } from "../../shared/model/ids.js";
+import type { Labels } from "../../shared/model/settings/setting.js";
 import {
   VOLUME_COPY_LABEL,
   VOLUME_RESTORED_LABEL,
   VOLUME_SLOT_LABEL,
-} from "../../shared/model/local-volumes.js";
-import type { Labels } from "../../shared/model/settings/setting.js";
+} from "../../shared/model/volumes/local-volumes.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { NewVolume, VolumeCopy } from "../../shared/rpc/volumes-rpc.js";
 import {

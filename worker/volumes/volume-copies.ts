@@ -1,5 +1,5 @@
 /**
- * Carries out the leader's orders for the copies of this host (`shared/model/volume-orders.ts`).
+ * Carries out the leader's orders for the copies of this host (`shared/model/volumes/volume-orders.ts`).
  *
  * The engine cannot rename a volume. So a second volume is created, the data directory is moved into it, and
  * the first one is removed. The labels show a rename that was interrupted, and the next start finishes it.
@@ -16,15 +16,15 @@ import {
   NotFoundError,
 } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
-import { VOLUME_COPY_LABEL } from "../../shared/model/local-volumes.js";
 import type { Labels } from "../../shared/model/settings/setting.js";
+import { VOLUME_COPY_LABEL } from "../../shared/model/volumes/local-volumes.js";
 import type {
   CopyName,
   CopyOrder,
   CopyProgress,
   DiscardOrder,
   RenameOrder,
-} from "../../shared/model/volume-orders.js";
+} from "../../shared/model/volumes/volume-orders.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { DiskOrder, ReceiveOrder, SendOrder } from "../../shared/rpc/volumes-rpc.js";
 import {

@@ -6,8 +6,8 @@ import type { EngineClient } from "../../shared/engine/engine-client.js";
 import { HelperContainer, removeContainer } from "../../shared/engine/helper-container.js";
 import { isConflict, undefinedIfMissing } from "../../shared/engine/response-status.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { tracksAnonymousVolumes } from "../../shared/model/anonymous-volumes.js";
 import type { NodeId } from "../../shared/model/ids.js";
+import { tracksAnonymousVolumes } from "../../shared/model/volumes/anonymous-volumes.js";
 import type { Confiner } from "../engine/docker/confiner.js";
 import type { EngineVolume } from "../engine/docker/volume-ids.js";
 

@@ -8,7 +8,7 @@
  *   and then only a manager starts the tasks that wait.
  */
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import type { HoldOrder } from "../../shared/model/volume-orders.js";
+import type { HoldOrder } from "../../shared/model/volumes/volume-orders.js";
 import type { Clock, Timer } from "../../shared/ports/clock.js";
 
 /** A leader stores a stop right after its hold. Until then, the hold only delays restarts. */

@@ -15,7 +15,7 @@ import {
   UnavailableError,
 } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
-import type { CopyProgress } from "../../shared/model/volume-orders.js";
+import type { CopyProgress } from "../../shared/model/volumes/volume-orders.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";

@@ -7,7 +7,7 @@ import type {
 } from "../../../shared/docker-api/backups.js";
 import { isBackupOperation, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
-import { asOperation } from "../../../shared/model/volume-operation-view.js";
+import { asOperation } from "../../../shared/model/volumes/volume-operation-view.js";
 import { printable } from "../../../shared/printable-text.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";

@@ -15,7 +15,7 @@ import type { FlagSet, FlagValues } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
 import { forEachReference } from "../../operations/for-each.js";
 import { unless } from "../../optional-answer.js";
-import { volumeEffects } from "./volume-effects.js";
+import { volumeEffects } from "../volume/node-effects.js";
 
 const FLAGS = {
   ...DRAIN_FLAGS,

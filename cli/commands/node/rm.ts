@@ -7,7 +7,7 @@ import type { FlagSet } from "../../flags/flag.js";
 import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { toggle } from "../../flags/numbers.js";
 import { forEachReference } from "../../operations/for-each.js";
-import { volumeEffects } from "./volume-effects.js";
+import { volumeEffects } from "../volume/node-effects.js";
 
 const FLAGS = {
   ...IGNORE_MINIMUM_FLAG,

@@ -10,7 +10,7 @@ import { parseLabel, toMap } from "../../flags/key-values.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { updateNode } from "../../operations/update-node.js";
 import { AVAILABILITIES } from "../swarm/availability.js";
-import { volumeEffects } from "./volume-effects.js";
+import { volumeEffects } from "../volume/node-effects.js";
 
 const FLAGS = {
   availability: text('Availability of the node ("active", "pause", "drain")', {

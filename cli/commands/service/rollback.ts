@@ -4,10 +4,10 @@ import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { uint } from "../../flags/numbers.js";
-import { ALLOW_OUTDATED_FLAG } from "../../flags/outdated-volumes.js";
 import { waitForAddressJobs } from "../../operations/address-jobs.js";
 import { applyUpdate, inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
+import { ALLOW_OUTDATED_FLAG } from "../volume/outdated-flag.js";
 
 export const rollbackCommand = defineCommand({
   name: "rollback",

@@ -1,6 +1,6 @@
 /** `skep volume ls`: lists the copies of all volumes. */
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
-import { copyOrigin, copyState, shortCopyId } from "../../../shared/model/volume-words.js";
+import { copyOrigin, copyState, shortCopyId } from "../../../shared/model/volumes/volume-words.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { compareNaturally, humanDuration } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../../output/list-format.js";

@@ -3,8 +3,8 @@ import type { CredentialSpec } from "../../../shared/docker-api/container-spec.j
 import type { SecretSpec } from "../../../shared/docker-api/secret.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { parseRoute, ROUTE_LABEL } from "../../../shared/model/route.js";
+import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import type { Dependency, Dependent } from "../../../shared/rollout/core/dependency.js";
 import { decodeText } from "../../../shared/text-file.js";
 import type { FileReference } from "../../flags/attachments.js";

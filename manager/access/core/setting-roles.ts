@@ -5,7 +5,6 @@ import {
   backupPolicyOf,
   backupSettingsOf,
 } from "../../../shared/model/backup-policy.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import type { Service } from "../../../shared/model/service.js";
 import {
   givenText,
@@ -15,8 +14,9 @@ import {
 } from "../../../shared/model/settings/setting.js";
 import { SETTINGS } from "../../../shared/model/settings/settings.js";
 import { BACKUP } from "../../../shared/model/settings/table/backup.js";
+import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import type { StoreView } from "../../store/core/view.js";
-import { volumesNamed } from "../../volumes/core/read-volumes.js";
+import { volumesNamed } from "../../volumes/core/lookup/read-volumes.js";
 
 const FOR_ADMINS = SETTINGS.filter(
   ({ heading, role }) => heading.place === "service" && role === "admin",

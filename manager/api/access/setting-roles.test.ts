@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
-import { newVolume } from "../../volumes/core/read-volumes.js";
+import { newVolume } from "../../volumes/core/lookup/read-volumes.js";
 import { putVolume } from "../../volumes/write-volumes.js";
 
 type Texts = Record<string, string>;

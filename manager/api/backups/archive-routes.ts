@@ -5,27 +5,27 @@ import { ArchiveRequest } from "../../../shared/docker-api/backups.js";
 import type { FileRotateResponse } from "../../../shared/docker-api/file-rotation.js";
 import { NO_REPOSITORY, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
 import { serviceName } from "../../../shared/model/service.js";
+import { SECRET } from "../../lookup/core/file-kind.js";
 import { fail } from "../../operations/core/step.js";
+import { rotate } from "../../secrets/rotate.js";
 import type { StoreView } from "../../store/core/view.js";
 import {
   describeNoMember,
   writingMembers,
-} from "../../volume-operations/core/distributed-access.js";
+} from "../../volume-operations/core/nodes/distributed-access.js";
 import {
   backupKeyOf,
   type DistributedData,
   findDistributed,
   policyOf,
   repositoryFacts,
-} from "../../volumes/core/read-volumes.js";
+} from "../../volumes/core/lookup/read-volumes.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { SECRET } from "../../lookup/core/file-kind.js";
 import { idempotent, pathId, userAgentOf } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
 import { readBody, readData } from "../secrets/file-routes.js";
-import { rotate } from "../../secrets/rotate.js";
 
 /** Any content that is no JSON object turns the archive off. */
 const OFF = "off";

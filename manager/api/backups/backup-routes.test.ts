@@ -14,7 +14,7 @@ import type { Work } from "../../backups/job-context.js";
 import { createHelper } from "../../backups/operation-helpers.js";
 import { putRepository, readRepository } from "../../backups/repository.js";
 import { cancelOperation, storeOperation } from "../../volume-operations/requests.js";
-import { repositoryFacts } from "../../volumes/core/read-volumes.js";
+import { repositoryFacts } from "../../volumes/core/lookup/read-volumes.js";
 import { putRepository as putFacts } from "../../volumes/write-volumes.js";
 
 const S3 = { Repository: "s3:https://s3.test/bucket", Password: "hunter2", Env: ["KEY=hunter3"] };

@@ -2,24 +2,24 @@
 import type { FastifyInstance } from "fastify";
 
 import { RepositoryRequest } from "../../../shared/docker-api/backups.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { formatTime } from "../../../shared/model/format-time.js";
+import { checkBackupTasks } from "../../access/check-tasks.js";
 import { BACKUP_SECRETS, putRepository } from "../../backups/repository.js";
+import { acceptRepository } from "../../backups/repository-request.js";
+import { findNode } from "../../lookup/core/find-object.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type OperationRequest, previewOperation } from "../../volume-operations/core/request.js";
 import { disconnectRepository } from "../../volume-operations/requests.js";
-import { backupKeyOf } from "../../volumes/core/read-volumes.js";
+import { backupKeyOf } from "../../volumes/core/lookup/read-volumes.js";
 import { clientOf } from "../access/api-client.js";
-import { checkBackupTasks } from "../../access/check-tasks.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { findNode } from "../../lookup/core/find-object.js";
-import { formatTime } from "../../../shared/model/format-time.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { idempotent, pathId, queryFlag, queryList, queryText, readJson } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
 import { begin, writeOnce } from "../volumes/operation-routes.js";
 import { showBackups } from "./core/show-backups.js";
-import { acceptRepository } from "../../backups/repository-request.js";
 
 export function serveBackups(app: FastifyInstance, context: ApiContext): void {
   const { random } = context;

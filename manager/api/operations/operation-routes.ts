@@ -5,15 +5,15 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { FollowedOperation } from "../../../shared/docker-api/operation.js";
+import { requireRole } from "../../access/core/api-client.js";
 import { BACKUP_SECRETS } from "../../backups/repository.js";
 import { requestCancellation } from "../../operations/operation-records.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
-import { firstKey } from "../../volume-operations/core/choose-node.js";
+import { firstKey } from "../../volume-operations/core/nodes/choose-node.js";
 import { cancelOperation } from "../../volume-operations/requests.js";
 import { clientOf } from "../access/api-client.js";
-import { requireRole } from "../../access/core/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";

@@ -25,7 +25,7 @@ import {
   previousOf,
 } from "../../services/core/service-changes.js";
 import type { ServiceRequest } from "../../services/write-service.js";
-import { checkVolumesAreCurrent } from "../../volumes/core/outdated-volumes.js";
+import { checkVolumesAreCurrent } from "../../volumes/core/history/outdated-volumes.js";
 import type { ApiContext } from "../api-context.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import {

@@ -10,7 +10,7 @@ import {
   UnavailableError,
 } from "../../../shared/errors/cluster-error.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
-import type { CopyOrder } from "../../../shared/model/volume-orders.js";
+import type { CopyOrder } from "../../../shared/model/volumes/volume-orders.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { ApiContext } from "../api-context.js";
 import { queryText } from "../request-input.js";

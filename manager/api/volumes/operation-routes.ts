@@ -12,6 +12,12 @@ import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import { homeOf } from "../../volume-operations/core/copies.js";
 import type { OperationRequest } from "../../volume-operations/core/request.js";
+import type { CopyChoice } from "../../volume-operations/core/user-requests/choose-copy.js";
+import {
+  copyToRevertTo,
+  volumeToMove,
+} from "../../volume-operations/core/user-requests/choose-volume.js";
+import { planRevert } from "../../volume-operations/core/user-requests/plan-revert.js";
 import { beginOperation, cancelOperation } from "../../volume-operations/requests.js";
 import { write } from "../../volume-operations/write-step.js";
 import {
@@ -21,15 +27,12 @@ import {
   blockingOperationOf,
   operationOf,
   volumesNamed,
-} from "../../volumes/core/read-volumes.js";
-import { groupOf } from "../../volumes/core/volume-group.js";
+} from "../../volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../volumes/core/lookup/volume-group.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
-import type { CopyChoice } from "./core/choose-copy.js";
-import { copyToRevertTo, volumeToMove } from "./core/choose-volume.js";
-import { planRevert } from "./core/plan-revert.js";
 import { showOperation, showRevertPlan } from "./core/show-operations.js";
 
 export function serveOperations(app: FastifyInstance, context: ApiContext): void {

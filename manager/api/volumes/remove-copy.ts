@@ -6,14 +6,21 @@ import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js
 import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
-import { findVolume } from "../../volumes/core/read-volumes.js";
+import {
+  type CopyChoice,
+  copyToAccess,
+} from "../../volume-operations/core/user-requests/choose-copy.js";
+import { isOnNoNode } from "../../volume-operations/core/user-requests/list-volumes.js";
+import {
+  checkIdle,
+  checkUnused,
+  reachableNode,
+} from "../../volume-operations/core/user-requests/volume-checks.js";
+import { findVolume } from "../../volumes/core/lookup/read-volumes.js";
 import { putVolume } from "../../volumes/write-volumes.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent } from "../request-input.js";
-import { type CopyChoice, copyToAccess } from "./core/choose-copy.js";
-import { isOnNoNode } from "../../volume-operations/core/list-volumes.js";
-import { checkIdle, checkUnused, reachableNode } from "./core/volume-checks.js";
 import { untilReported } from "./until-reported.js";
 
 /** @throws NotFoundError, FailedPreconditionError, UnavailableError */

@@ -3,22 +3,33 @@ import { Readable } from "node:stream";
 
 import type { FastifyInstance } from "fastify";
 
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import type { Node } from "../../../shared/model/node.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { NewVolume } from "../../../shared/rpc/volumes-rpc.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
-import { volumesNamed } from "../../volumes/core/read-volumes.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
 import { findNode } from "../../lookup/core/find-object.js";
-import { formatTime } from "../../../shared/model/format-time.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
+import { copyToAccess } from "../../volume-operations/core/user-requests/choose-copy.js";
+import {
+  listCopies,
+  listVolumes,
+} from "../../volume-operations/core/user-requests/list-volumes.js";
+import {
+  planRestore,
+  restoreTimeMs,
+} from "../../volume-operations/core/user-requests/plan-restore.js";
+import {
+  checkIdle,
+  checkIsName,
+  reachableNode,
+  unreportedCopy,
+} from "../../volume-operations/core/user-requests/volume-checks.js";
+import { volumesNamed } from "../../volumes/core/lookup/read-volumes.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
 import { disconnection, pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
-import { copyToAccess } from "./core/choose-copy.js";
-import { listCopies, listVolumes } from "../../volume-operations/core/list-volumes.js";
-import { planRestore, restoreTimeMs } from "./core/plan-restore.js";
 import { showVolume, showVolumes } from "./core/show-volumes.js";
-import { checkIdle, checkIsName, reachableNode, unreportedCopy } from "./core/volume-checks.js";
 import { addAttributes, originalOfMove } from "./earlier-moves.js";
 import { choiceOf, serveOperations } from "./operation-routes.js";
 import { removeCopy } from "./remove-copy.js";

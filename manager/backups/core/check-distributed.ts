@@ -1,11 +1,11 @@
 /** What a backup policy needs of replicated data, and of a volume whose content is not on its node. */
 import { backupPolicyOf, backupSettingsOf } from "../../../shared/model/backup-policy.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
-import { isSharedMount } from "../../../shared/model/shared-volumes.js";
+import { isSharedMount } from "../../../shared/model/volumes/shared-volumes.js";
 import type { StoreView } from "../../store/core/view.js";
-import { mountOf, replicatedKey } from "../../volumes/core/distributed.js";
-import { hasPlaceholders } from "../../volumes/core/mounts.js";
-import { VolumeIndex } from "../../volumes/core/volume-index.js";
+import { VolumeIndex } from "../../volumes/core/lookup/volume-index.js";
+import { mountOf, replicatedKey } from "../../volumes/core/model/distributed.js";
+import { hasPlaceholders } from "../../volumes/core/model/mounts.js";
 
 /** @returns why the service cannot have its policy for this volume; undefined if it can */
 export function distributedProblem(

@@ -19,7 +19,6 @@ import {
   parseBackupPolicy,
 } from "../../../shared/model/backup-policy.js";
 import { PRESETS_FORMAT } from "../../../shared/model/backup-presets.js";
-import { volumesStay } from "../../../shared/model/local-volumes.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
@@ -27,11 +26,12 @@ import { WARNINGS_MAX } from "../../../shared/model/settings/check-labels.js";
 import { givenText } from "../../../shared/model/settings/setting.js";
 import { BACKUP } from "../../../shared/model/settings/table/backup.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
+import { volumesStay } from "../../../shared/model/volumes/local-volumes.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
-import { sourcesOf } from "../../volumes/core/mounts.js";
-import { operationOf, repositoryFacts } from "../../volumes/core/read-volumes.js";
+import { operationOf, repositoryFacts } from "../../volumes/core/lookup/read-volumes.js";
+import { sourcesOf } from "../../volumes/core/model/mounts.js";
 import { distributedProblem } from "./check-distributed.js";
 
 /** Each policy is compared with those of all other services, and is a record of the state. */

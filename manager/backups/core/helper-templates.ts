@@ -3,11 +3,11 @@ import { GIB } from "../../../shared/core/bytes.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import { ANONYMOUS_VOLUMES_LABEL } from "../../../shared/model/anonymous-volumes.js";
 import type { RepositorySettings } from "../../../shared/model/backup.js";
 import { DISK_GUARD_LABEL, type NodeRoom, spareBytes } from "../../../shared/model/disk-room.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
+import { ANONYMOUS_VOLUMES_LABEL } from "../../../shared/model/volumes/anonymous-volumes.js";
 
 export const REPOSITORY_FOLDER = "/repository";
 

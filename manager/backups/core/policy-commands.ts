@@ -5,9 +5,9 @@ import { type BackupPolicy, backupPolicyOf } from "../../../shared/model/backup-
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoreView } from "../../store/core/view.js";
-import { mountedName, sourcesOf } from "../../volumes/core/mounts.js";
-import { findDistributed, findVolume, policyOf } from "../../volumes/core/read-volumes.js";
-import { usersOf } from "../../volumes/core/volume-users.js";
+import { findDistributed, findVolume, policyOf } from "../../volumes/core/lookup/read-volumes.js";
+import { usersOf } from "../../volumes/core/lookup/volume-users.js";
+import { mountedName, sourcesOf } from "../../volumes/core/model/mounts.js";
 import { forVerification, serviceCopyTemplate, withOwnSocketFolders } from "./helper-templates.js";
 import { describeSnapshot } from "./snapshots.js";
 import type { Download } from "./transfers.js";

@@ -1,6 +1,6 @@
 /** Tells a mounted share from the bare directory in its place, by the mounts of a helper. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
-import { usesPlugin } from "../../../shared/model/shared-volumes.js";
+import { usesPlugin } from "../../../shared/model/volumes/shared-volumes.js";
 import { REPOSITORY_FOLDER } from "./helper-templates.js";
 
 /** File systems that only one host can have mounted. */

@@ -10,8 +10,8 @@ import { shortName } from "../../../shared/model/stack.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { DeploymentFailure } from "../../../shared/records/deployment.js";
 import type { StoreView } from "../../store/core/view.js";
-import { hasMembers } from "../../volumes/core/members.js";
-import { hasServed } from "../../volumes/core/volume-use.js";
+import { hasServed } from "../../volumes/core/history/volume-use.js";
+import { hasMembers } from "../../volumes/core/placement/members.js";
 
 export interface FailedRelease {
   readonly policy: UndoPolicy;

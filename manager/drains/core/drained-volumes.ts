@@ -7,19 +7,19 @@ import type {
 } from "../../../shared/docker-api/maintenance.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import { hasOneCopy, volumesAreReplicated } from "../../../shared/model/local-volumes.js";
 import { isDown, type Node, nodeAvailability, nodeHostname } from "../../../shared/model/node.js";
 import { isGlobal, type Service } from "../../../shared/model/service.js";
+import { hasOneCopy, volumesAreReplicated } from "../../../shared/model/volumes/local-volumes.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import { runningOperations } from "../../operations/core/read-operations.js";
 import type { StoreView } from "../../store/core/view.js";
-import { chooseTarget } from "../../volume-operations/core/choose-node.js";
 import { hasOptions, slotsOf } from "../../volume-operations/core/copies.js";
-import { describeOptions } from "../../volume-operations/core/sources.js";
-import { allVolumes, operationOf } from "../../volumes/core/read-volumes.js";
-import { groupOf } from "../../volumes/core/volume-group.js";
-import { currentCopy } from "../../volumes/core/volume-state.js";
-import { tasksOfVolume } from "../../volumes/core/volume-users.js";
+import { chooseTarget } from "../../volume-operations/core/nodes/choose-node.js";
+import { describeOptions } from "../../volume-operations/core/steps/sources.js";
+import { allVolumes, operationOf } from "../../volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../volumes/core/lookup/volume-group.js";
+import { tasksOfVolume } from "../../volumes/core/lookup/volume-users.js";
+import { currentCopy } from "../../volumes/core/model/volume-state.js";
 import { lastUsedMs, missingEvidence } from "./replica-evidence.js";
 
 export interface DrainedVolumes {

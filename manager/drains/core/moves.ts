@@ -10,8 +10,8 @@ import { findRecord } from "../../records/core/read-records.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { newOperation, previewOperation } from "../../volume-operations/core/request.js";
-import { operationOf } from "../../volumes/core/read-volumes.js";
-import { endedOperations } from "../../volumes/core/stops.js";
+import { endedOperations } from "../../volumes/core/lookup/read-operations.js";
+import { operationOf } from "../../volumes/core/lookup/read-volumes.js";
 
 export interface DrainInput extends PlanningInput {
   readonly newId: () => string;

@@ -9,7 +9,7 @@ import { showAndWait } from "../../operations/core/record-step.js";
 import { fail } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { homeOf, volumeOf } from "../../volume-operations/core/copies.js";
-import { groupOf } from "../../volumes/core/volume-group.js";
+import { groupOf } from "../../volumes/core/lookup/volume-group.js";
 import {
   beginMove,
   type DrainInput,

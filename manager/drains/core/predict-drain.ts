@@ -12,7 +12,7 @@ import { primaryOf } from "../../../shared/model/primary.js";
 import { isGlobal, isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
-import { drainedVolumes } from "./drained-volumes.js";
+import { findNode } from "../../lookup/core/find-object.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
 import { minimumObstacles } from "../../orchestration/orchestrator/core/availability.js";
@@ -21,8 +21,8 @@ import { slotKey, tasksOfSlot } from "../../orchestration/orchestrator/core/slot
 import { copyState } from "../../store/core/copy-state.js";
 import { Head } from "../../store/core/head.js";
 import type { StoreView } from "../../store/core/view.js";
-import { mountedCopies } from "../../volumes/core/anonymous-volumes.js";
-import { findNode } from "../../lookup/core/find-object.js";
+import { mountedCopies } from "../../volumes/core/model/anonymous-volumes.js";
+import { drainedVolumes } from "./drained-volumes.js";
 import { dryRunDrain, readySlots } from "./dry-run-drain.js";
 
 /**

@@ -12,10 +12,10 @@ import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import { slotKey, tasksOfSlot } from "../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../store/core/view.js";
-import { taskMounts } from "../../volumes/core/mounts.js";
-import { currentCopy } from "../../volumes/core/volume-state.js";
-import { downSince } from "../../volumes/core/volume-use.js";
-import { volumesOfSlot } from "../../volumes/core/volume-users.js";
+import { downSince } from "../../volumes/core/history/volume-use.js";
+import { volumesOfSlot } from "../../volumes/core/lookup/volume-users.js";
+import { taskMounts } from "../../volumes/core/model/mounts.js";
+import { currentCopy } from "../../volumes/core/model/volume-state.js";
 
 /**
  * A majority is needed, because only a majority includes a replica of every acknowledged write.

@@ -1,10 +1,10 @@
 /** What a loss does to the folders of hosts and to shares, which no record of a volume describes. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
-import { isLocalVolume } from "../../../shared/model/local-volumes.js";
 import { isGlobal } from "../../../shared/model/service.js";
-import { isSharedMount } from "../../../shared/model/shared-volumes.js";
 import { type Observation, someOf, staysDown, unchecked } from "../../../shared/model/verdict.js";
+import { isLocalVolume } from "../../../shared/model/volumes/local-volumes.js";
+import { isSharedMount } from "../../../shared/model/volumes/shared-volumes.js";
 import { SHARE_FILES } from "./remedies.js";
 import { isLostHost, type Scene } from "./scene.js";
 import type { ServiceFacts } from "./service-facts.js";

@@ -5,19 +5,22 @@ import type { LostTask } from "../../../shared/docker-api/drill.js";
 import { nextTimeMs } from "../../../shared/model/cron.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import { livenessLimits } from "../../../shared/model/liveness-limits.js";
-import { writableVolumes } from "../../../shared/model/local-volumes.js";
 import {
   type Observation,
   returnsAfter,
   roughDuration,
   someOf,
 } from "../../../shared/model/verdict.js";
+import { writableVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import { heartbeatPeriodMs } from "../../dispatcher/liveness/core/heartbeat-period.js";
 import { silenceLimitMs } from "../../dispatcher/liveness/core/node-liveness.js";
 import type { StoreView } from "../../store/core/view.js";
-import { recoveryOf } from "../../volume-operations/core/recovery.js";
-import { keepsAnonymousVolumes, mountedCopies } from "../../volumes/core/anonymous-volumes.js";
-import { backupLogOf, policyOf } from "../../volumes/core/read-volumes.js";
+import { recoveryOf } from "../../volume-operations/core/replace/recovery.js";
+import { backupLogOf, policyOf } from "../../volumes/core/lookup/read-volumes.js";
+import {
+  keepsAnonymousVolumes,
+  mountedCopies,
+} from "../../volumes/core/model/anonymous-volumes.js";
 import { KEEP_DATA } from "./remedies.js";
 import type { Scene } from "./scene.js";
 import type { ServiceFacts } from "./service-facts.js";

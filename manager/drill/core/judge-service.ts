@@ -1,7 +1,6 @@
 /** What a loss means for one service. A service that simply goes on has no finding. */
 import type { LostTask } from "../../../shared/docker-api/drill.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
-import { volumesAreReplicated, writableVolumes } from "../../../shared/model/local-volumes.js";
 import { hasPrimaryCheck } from "../../../shared/model/primary.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isGlobal } from "../../../shared/model/service.js";
@@ -13,10 +12,14 @@ import {
   staysDown,
   unchecked,
 } from "../../../shared/model/verdict.js";
+import {
+  volumesAreReplicated,
+  writableVolumes,
+} from "../../../shared/model/volumes/local-volumes.js";
 import { missingEvidence } from "../../drains/core/replica-evidence.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
-import { recoveryOf } from "../../volume-operations/core/recovery.js";
-import { replicatedKey } from "../../volumes/core/distributed.js";
+import { recoveryOf } from "../../volume-operations/core/replace/recovery.js";
+import { replicatedKey } from "../../volumes/core/model/distributed.js";
 import { judgeImage } from "./judge-images.js";
 import { judgeFolders, judgeShares } from "./judge-mounts.js";
 import { judgeReturn } from "./judge-return.js";

@@ -4,7 +4,7 @@ import type { LostVolume } from "../../../shared/docker-api/drill.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { StoreView } from "../../store/core/view.js";
-import { recoveryOf } from "../../volume-operations/core/recovery.js";
+import { recoveryOf } from "../../volume-operations/core/replace/recovery.js";
 
 /** A kept copy has other content than the volume's backups. */
 export function lostVolume(copy: ClusterVolume): LostVolume {

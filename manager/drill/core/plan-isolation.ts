@@ -15,8 +15,8 @@ import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { minimumObstacles } from "../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { allVolumes, policyOf } from "../../volumes/core/read-volumes.js";
-import { currentCopy } from "../../volumes/core/volume-state.js";
+import { allVolumes, policyOf } from "../../volumes/core/lookup/read-volumes.js";
+import { currentCopy } from "../../volumes/core/model/volume-state.js";
 import { quorumWithout } from "./predict-loss.js";
 
 const DRILL_LABEL = "skep.drill.until";

@@ -4,7 +4,7 @@ import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { routerSettings } from "../../../shared/model/settings/table/router.js";
 import { routerImage } from "../../routes/core/router-image.js";
 import type { StoreView } from "../../store/core/view.js";
-import { repositoryFacts } from "../../volumes/core/read-volumes.js";
+import { repositoryFacts } from "../../volumes/core/lookup/read-volumes.js";
 
 /** The images by the names of their users. */
 export function ownImages(view: StoreView): ReadonlyMap<string, string> {

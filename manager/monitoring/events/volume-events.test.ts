@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { VolumeApi } from "../../../test/setup/volume-api.js";
 import { notificationOf } from "../../notifications/core/notification.js";
-import { findVolume } from "../../volumes/core/read-volumes.js";
+import { findVolume } from "../../volumes/core/lookup/read-volumes.js";
 import { putVolume } from "../../volumes/write-volumes.js";
 import { backupMetrics } from "../metrics/backup-metrics.js";
 

@@ -5,18 +5,18 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { ONE_OFF_LABEL, ONE_OFF_STACK_LABEL } from "../../../shared/model/one-off.js";
 import { isAddressJob } from "../../../shared/model/schedule.js";
 import { isGlobal, isJob } from "../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../shared/model/service-name.js";
+import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
+import { withCurrentFiles } from "../../lookup/core/file-kind.js";
 import { routerVariables } from "../../orchestration/orchestrator/core/address-environment.js";
-import { isAvailable } from "../../orchestration/orchestrator/core/slot-placement.js";
 import { factsOfRequestedRun } from "../../routes/address-jobs/core/plan-address-job.js";
 import type { StoreView } from "../../store/core/view.js";
-import type { VolumeUser } from "../../volumes/core/mounts.js";
-import { namesOfSlot } from "../../volumes/core/volume-users.js";
-import { withCurrentFiles } from "../../lookup/core/file-kind.js";
+import { namesOfSlot } from "../../volumes/core/lookup/volume-users.js";
+import type { VolumeUser } from "../../volumes/core/model/mounts.js";
+import { isAvailable } from "../../volumes/core/placement/slot-placement.js";
 
 /** With `-run-` between them, these fill the 63 characters of a name. */
 const PREFIX_LENGTH = 52;

@@ -5,8 +5,8 @@ import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { OneOffFacts } from "../../../shared/records/one-off.js";
-import { volumePlace } from "../../orchestration/orchestrator/core/volume-node.js";
 import type { StoreView } from "../../store/core/view.js";
+import { volumePlace } from "../../volumes/core/placement/volume-node.js";
 
 export function showOneOff(
   view: StoreView,

@@ -11,7 +11,7 @@ import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
-import { VolumeIndex } from "../../volumes/core/volume-index.js";
+import { VolumeIndex } from "../../volumes/core/lookup/volume-index.js";
 import { planEvictions } from "./core/evictions.js";
 import { planOrphans } from "./core/orphans.js";
 import { rebalanceSettings } from "./core/rebalancer/rebalance-settings.js";

@@ -4,7 +4,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { serviceName } from "../../../shared/model/service.js";
 import type { StoreView } from "../../store/core/view.js";
-import { outdatedVolumes } from "../../volumes/core/outdated-volumes.js";
+import { outdatedVolumes } from "../../volumes/core/history/outdated-volumes.js";
 import { runsOnce } from "./migrations.js";
 import { releasesOf } from "./read-releases.js";
 import { restoredFrame } from "./restored-frame.js";

@@ -3,16 +3,16 @@ import { MINUTE_MS } from "../../../shared/core/time.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { isDown, type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { Task } from "../../../shared/model/task.js";
-import type { CopyName } from "../../../shared/model/volume-orders.js";
+import type { CopyName } from "../../../shared/model/volumes/volume-orders.js";
 import type { Volume, VolumeCopy } from "../../../shared/records/volume.js";
 import type { Part } from "../../../shared/records/volume-operation.js";
 import { fail, waitUpTo } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
-import type { VolumeUser } from "../../volumes/core/mounts.js";
-import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/read-volumes.js";
-import { lastKeptCopy, revertCommand } from "../../volumes/core/volume-commands.js";
-import { currentCopy } from "../../volumes/core/volume-state.js";
-import { usersOf } from "../../volumes/core/volume-users.js";
+import { lastKeptCopy, revertCommand } from "../../volumes/core/lookup/advice.js";
+import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/lookup/read-volumes.js";
+import { usersOf } from "../../volumes/core/lookup/volume-users.js";
+import type { VolumeUser } from "../../volumes/core/model/mounts.js";
+import { currentCopy } from "../../volumes/core/model/volume-state.js";
 import type { Situation, Step } from "./step.js";
 
 export function volumeOf(view: StoreView, key: string): Volume {

@@ -13,27 +13,35 @@ import { findRecord } from "../../records/core/read-records.js";
 import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
-import { allOperations, findDistributed, policyOf } from "../../volumes/core/read-volumes.js";
-import { planBackup } from "./back-up.js";
-import { chooseNode, firstKey } from "./choose-node.js";
-import { planCopies } from "./clean-up.js";
+import {
+  allOperations,
+  findDistributed,
+  policyOf,
+} from "../../volumes/core/lookup/read-volumes.js";
+import { end, reasonOfFailure } from "./backup-log/ending.js";
+import { hashPolicies, havePoliciesChanged } from "./backup-log/first-verification.js";
+import { planListing } from "./backup-log/listing.js";
+import { planBackup } from "./backups/back-up.js";
+import {
+  planArchiveVerification,
+  planDumpOfCopy,
+  planRestoreBeside,
+} from "./backups/restore-beside.js";
+import { planVerification } from "./backups/verify.js";
 import { untilConnected } from "./copies.js";
 import { planAttempt } from "./distributed/attempt.js";
 import { planDistributedBackup } from "./distributed/back-up.js";
 import { planHolders } from "./distributed/content.js";
 import { planDistributedRestore } from "./distributed/restore.js";
-import { end, reasonOfFailure } from "./ending.js";
-import { planFailback } from "./failback.js";
-import { hashPolicies, havePoliciesChanged } from "./first-verification.js";
-import { planHandover } from "./handover.js";
-import { planListing } from "./listing.js";
-import { planRecovery } from "./recovery.js";
-import { planReplacement } from "./replace.js";
-import { planArchiveVerification, planDumpOfCopy, planRestoreBeside } from "./restore-beside.js";
-import { planSchedule, withVerification } from "./schedule.js";
+import { chooseNode, firstKey } from "./nodes/choose-node.js";
+import { planFailback } from "./replace/failback.js";
+import { planHandover } from "./replace/handover.js";
+import { planRecovery } from "./replace/recovery.js";
+import { planReplacement } from "./replace/replace.js";
+import { planSchedule, withVerification } from "./schedules/schedule.js";
+import { planArchive } from "./schedules/watch-archive.js";
 import { change, insist, type Run, type Situation, type Step } from "./step.js";
-import { planVerification } from "./verify.js";
-import { planArchive } from "./watch-archive.js";
+import { planCopies } from "./steps/clean-up.js";
 
 /** An operation that ends one leader after the other is given up. */
 const ATTEMPTS_MAX = 3;

@@ -14,7 +14,7 @@ import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
-import { mountOf } from "../../volumes/core/distributed.js";
+import { describeOtherKeys } from "../../volumes/core/lookup/advice.js";
 import {
   backupLogOf,
   blockingOperationOf,
@@ -22,23 +22,23 @@ import {
   findVolume,
   policyOf,
   repositoryFacts,
-} from "../../volumes/core/read-volumes.js";
-import { describeOtherKeys } from "../../volumes/core/volume-commands.js";
-import { groupOf } from "../../volumes/core/volume-group.js";
-import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./choose-node.js";
+} from "../../volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../volumes/core/lookup/volume-group.js";
+import { mountOf } from "../../volumes/core/model/distributed.js";
+import { isVolumeKey } from "./backup-log/listing.js";
+import { type Backup, backupWarnings, chooseBackups } from "./backup-log/moments.js";
+import { checkRestoredCopy } from "./backups/restore-beside.js";
 import { homeOf, volumeOf } from "./copies.js";
 import { checkDistributed, distributedWarnings } from "./distributed/request.js";
-import { isVolumeKey } from "./listing.js";
-import { type Backup, backupWarnings, chooseBackups } from "./moments.js";
-import { checkRestoredCopy } from "./restore-beside.js";
+import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./nodes/choose-node.js";
+import type { Situation } from "./step.js";
 import {
   checkMayStop,
   keptSources,
   lostWarnings,
   unfinishedWarnings,
   withRestOfGroup,
-} from "./sources.js";
-import type { Situation } from "./step.js";
+} from "./steps/sources.js";
 
 export interface OperationRequest extends Pick<
   VolumeOperation,

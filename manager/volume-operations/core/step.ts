@@ -4,7 +4,7 @@ import { SECOND_MS } from "../../../shared/core/time.js";
 import type { DiskRoom } from "../../../shared/model/disk-room.js";
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
-import type { NodeOrder } from "../../../shared/model/volume-orders.js";
+import type { NodeOrder } from "../../../shared/model/volumes/volume-orders.js";
 import type {
   Archive,
   BackupLog,

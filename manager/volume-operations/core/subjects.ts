@@ -2,7 +2,7 @@
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { allOperations, allVolumes, operationOf } from "../../volumes/core/read-volumes.js";
+import { allOperations, allVolumes, operationOf } from "../../volumes/core/lookup/read-volumes.js";
 import type { Subject } from "./planner.js";
 
 export function allSubjects(view: StoreView, unclosed: readonly string[]): Subject[] {

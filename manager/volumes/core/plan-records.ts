@@ -3,11 +3,11 @@ import { HOUR_MS } from "../../../shared/core/time.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreView } from "../../store/core/view.js";
-import { isNumbered, userOfSlot } from "./mounts.js";
-import { operationOf } from "./read-volumes.js";
-import { VolumeIndex } from "./volume-index.js";
-import { mayHaveBackups } from "./volume-state.js";
-import { recordUse } from "./volume-use.js";
+import { recordUse } from "./history/volume-use.js";
+import { operationOf } from "./lookup/read-volumes.js";
+import { VolumeIndex } from "./lookup/volume-index.js";
+import { isNumbered, userOfSlot } from "./model/mounts.js";
+import { mayHaveBackups } from "./model/volume-state.js";
 
 /** Long enough for users to read why an operation failed that has left nothing else. */
 const HISTORY_MS = HOUR_MS;

@@ -14,7 +14,7 @@ import type {
   CopyOrder,
   CopyProgress,
   NodeOrder,
-} from "../../../shared/model/volume-orders.js";
+} from "../../../shared/model/volumes/volume-orders.js";
 import { silentLogger as logger } from "../../../shared/ports/logger.js";
 import { seededRandom } from "../../../shared/ports/random.js";
 import { systemClock as clock } from "../../../shared/ports/system-clock.js";

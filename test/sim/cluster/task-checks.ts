@@ -5,9 +5,9 @@
  */
 import type { StoreView } from "../../../manager/store/core/view.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, observedRank, shouldRun } from "../../../shared/model/task-state.js";
+import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import type { EngineOperation } from "../simulated-engine.js";
 import type { ReportViolation } from "./checks.js";
 import type { SimCluster } from "./sim-cluster.js";

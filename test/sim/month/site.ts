@@ -1,19 +1,19 @@
 /** A site of three managers and a worker: the simulation of releases, with the loops of volumes and the keeper of problems. */
 import { EventEmitter } from "node:events";
 
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { runningOperations } from "../../../manager/operations/core/read-operations.js";
 import { isUpdateInProgress } from "../../../manager/orchestration/orchestrator/core/updater/update-settings.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";
+import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
-import { lastFailure } from "../../../manager/volume-operations/core/failures.js";
+import { lastFailure } from "../../../manager/volume-operations/core/backup-log/failures.js";
 import {
   allOperations,
   allVolumes,
   backupLogOf,
   repositoryFacts,
-} from "../../../manager/volumes/core/read-volumes.js";
+} from "../../../manager/volumes/core/lookup/read-volumes.js";
 import { putRepository } from "../../../manager/volumes/write-volumes.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";

@@ -34,14 +34,14 @@ export const MINIMUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a move ignores the minimum",
-    file: "manager/orchestration/orchestrator/core/volume-stops.ts",
+    file: "manager/volumes/core/placement/volume-stops.ts",
     find: ' || operation === "move"',
     replace: "",
     caughtBy: "test/sim/volumes/minimum.sim.test.ts",
   },
   {
     name: "two operations claim the same spare task",
-    file: "manager/orchestration/orchestrator/core/volume-stops.ts",
+    file: "manager/volumes/core/placement/volume-stops.ts",
     find: " ?? operation.claimed",
     replace: "",
     caughtBy: "test/sim/volumes/minimum.sim.test.ts",

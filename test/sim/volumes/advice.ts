@@ -1,12 +1,15 @@
 /** A user who has lost a volume runs the commands that its waiting task names, until one works. */
 import { findNode } from "../../../manager/lookup/core/find-object.js";
-import { copyToRevertTo, volumeToMove } from "../../../manager/api/volumes/core/choose-volume.js";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
-import { backupKeyOf } from "../../../manager/volumes/core/read-volumes.js";
+import {
+  copyToRevertTo,
+  volumeToMove,
+} from "../../../manager/volume-operations/core/user-requests/choose-volume.js";
+import { backupKeyOf } from "../../../manager/volumes/core/lookup/read-volumes.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { newId } from "../../../shared/model/ids.js";
-import { VOLUME_SLOT_LABEL } from "../../../shared/model/local-volumes.js";
+import { VOLUME_SLOT_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import { adviceIn } from "../../setup/advice.js";
 import type { Administrator } from "./administrator.js";
 import { type WorkloadName, workloadNameOf } from "./workloads.js";

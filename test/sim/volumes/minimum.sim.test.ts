@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
-import { allOperations } from "../../../manager/volumes/core/read-volumes.js";
+import { allOperations } from "../../../manager/volumes/core/lookup/read-volumes.js";
 import { switchOff } from "./random-events.js";
 import { closeScene, openScene, type Scene } from "./scene.js";
 import type { VolumeHost } from "./volume-host.js";

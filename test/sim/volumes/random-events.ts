@@ -1,6 +1,6 @@
 /** What users, hosts and the network do in a run. The seed chooses the events and their objects. */
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
-import { allOperations, allVolumes } from "../../../manager/volumes/core/read-volumes.js";
+import { allOperations, allVolumes } from "../../../manager/volumes/core/lookup/read-volumes.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { Volume } from "../../../shared/records/volume.js";

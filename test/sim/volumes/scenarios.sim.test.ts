@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
-import { allOperations, allVolumes } from "../../../manager/volumes/core/read-volumes.js";
+import { allOperations, allVolumes } from "../../../manager/volumes/core/lookup/read-volumes.js";
 import { cutHost } from "../cluster/faults.js";
 import { createEmpty, followAdvice } from "./advice.js";
 import { servicesThatWait } from "./checks/deviations.js";

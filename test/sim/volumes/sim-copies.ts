@@ -9,7 +9,7 @@ import {
   removeHelpers,
   untilRunning,
 } from "../../../manager/backups/operation-helpers.js";
-import { policyOf } from "../../../manager/volumes/core/read-volumes.js";
+import { policyOf } from "../../../manager/volumes/core/lookup/read-volumes.js";
 import type { Archive } from "../../../shared/records/backups.js";
 import type { Term } from "../cluster/sim-manager.js";
 

@@ -1,14 +1,14 @@
-/** Carries out orders on simulated disks, as `shared/model/volume-orders.ts` specifies them. */
-import type { NodeVolumes } from "../../../manager/node-access/volumes/node-volumes.js";
+/** Carries out orders on simulated disks, as `shared/model/volumes/volume-orders.ts` specifies them. */
+import type { NodeVolumes } from "../../../manager/volume-operations/transport/node-volumes.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
-import { VOLUME_COPY_LABEL } from "../../../shared/model/local-volumes.js";
+import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import type {
   CopyName,
   CopyOrder,
   DiscardOrder,
   NodeOrder,
   RenameOrder,
-} from "../../../shared/model/volume-orders.js";
+} from "../../../shared/model/volumes/volume-orders.js";
 import type { Copy } from "./facts.js";
 import type { Call, NodeCalls } from "./node-calls.js";
 import type { VolumeHost } from "./volume-host.js";

@@ -8,7 +8,7 @@ import {
   localVolumes,
   VOLUME_RESTORED_LABEL,
   VOLUME_SLOT_LABEL,
-} from "../../../shared/model/local-volumes.js";
+} from "../../../shared/model/volumes/local-volumes.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";

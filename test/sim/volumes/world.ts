@@ -12,7 +12,7 @@ import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { volumeOperationKeeper } from "../../../manager/volume-operations/volume-operations.js";
-import { backupLogOf } from "../../../manager/volumes/core/read-volumes.js";
+import { backupLogOf } from "../../../manager/volumes/core/lookup/read-volumes.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
 import type { Term } from "../cluster/sim-manager.js";

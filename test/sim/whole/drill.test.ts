@@ -5,17 +5,17 @@
 import { expect, test } from "vitest";
 
 import { predictLosses } from "../../../manager/drill/core/predict-loss.js";
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { taskName } from "../../../manager/orchestration/explain/core/task-name.js";
+import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { JudgedLoss, Loss } from "../../../shared/docker-api/drill.js";
 import { MIN_AVAILABLE_LABEL, minAvailable } from "../../../shared/model/availability.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
-import { VOLUMES_STAY_LABEL } from "../../../shared/model/local-volumes.js";
 import { isJob, serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import { worstOf } from "../../../shared/model/verdict.js";
+import { VOLUMES_STAY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { byTier } from "../../setup/tier.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";

@@ -2,9 +2,9 @@
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import type { Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
+import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
 import type { Assignment } from "./apply-assignments.js";
 

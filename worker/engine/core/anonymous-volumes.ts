@@ -6,7 +6,7 @@ import {
   isAnonymousMount,
   isSamePath,
   mountAt,
-} from "../../../shared/model/anonymous-volumes.js";
+} from "../../../shared/model/volumes/anonymous-volumes.js";
 
 /** On a mount, it tells a volume that was taken over from one that the user has mounted by its name. */
 export const INHERITED_LABEL = "skep.inherited";

@@ -14,14 +14,14 @@ import { readReplaceableJson, replaceFile } from "../../../shared/durable-file.j
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import { type EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
 import { EngineUnavailableError } from "../../../shared/errors/engine-errors.js";
+import type { TaskId } from "../../../shared/model/ids.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
 import {
   compareUse,
   isGeneratedVolumeName,
   isSamePath,
   tracksAnonymousVolumes,
-} from "../../../shared/model/anonymous-volumes.js";
-import type { TaskId } from "../../../shared/model/ids.js";
-import { canonicalText } from "../../../shared/model/stable-hash.js";
+} from "../../../shared/model/volumes/anonymous-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import {
   followUses,

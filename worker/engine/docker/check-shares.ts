@@ -11,7 +11,7 @@ import { isMissing } from "../../../shared/engine/response-status.js";
 import { TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import { readSetting } from "../../../shared/model/settings/setting.js";
 import { SHARED } from "../../../shared/model/settings/table/volumes.js";
-import { usesPlugin } from "../../../shared/model/shared-volumes.js";
+import { usesPlugin } from "../../../shared/model/volumes/shared-volumes.js";
 import type { ContainerConfig } from "./container-config.js";
 
 /**

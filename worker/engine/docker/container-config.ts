@@ -12,16 +12,16 @@ import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { containerOptions, targetAndOptions } from "../../../shared/model/container-options.js";
 import { containerImageName } from "../../../shared/model/image-name.js";
+import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
+import { isOneOff } from "../../../shared/model/one-off.js";
+import { portKey } from "../../../shared/model/port-key.js";
+import type { HostPortConfig } from "../../../shared/model/revision.js";
 import {
   isReservedVolumeName,
   localVolumes,
   VOLUME_COPY_LABEL,
   VOLUME_SLOT_LABEL,
-} from "../../../shared/model/local-volumes.js";
-import { PREDEFINED_NETWORKS } from "../../../shared/model/network.js";
-import { isOneOff } from "../../../shared/model/one-off.js";
-import { portKey } from "../../../shared/model/port-key.js";
-import type { HostPortConfig } from "../../../shared/model/revision.js";
+} from "../../../shared/model/volumes/local-volumes.js";
 import {
   fillEnvironment,
   fillPlaceholders,

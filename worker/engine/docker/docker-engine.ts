@@ -15,10 +15,10 @@ import {
 import { isMissing, undefinedIfMissing } from "../../../shared/engine/response-status.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../../shared/errors/engine-errors.js";
 import type { Measurements } from "../../../shared/metrics/measurements.js";
-import { tracksAnonymousVolumes } from "../../../shared/model/anonymous-volumes.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import { localVolumes } from "../../../shared/model/local-volumes.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
+import { tracksAnonymousVolumes } from "../../../shared/model/volumes/anonymous-volumes.js";
+import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";

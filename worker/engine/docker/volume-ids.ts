@@ -5,7 +5,7 @@ import { readFile, stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { dirname } from "node:path";
 
-import { VOLUME_COPY_LABEL } from "../../../shared/model/local-volumes.js";
+import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 
 /** Label of a copy that was renamed: `2:data`, how often, and its former name. */
 export const RENAMED_LABEL = "skep.renamed";

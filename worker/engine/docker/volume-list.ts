@@ -6,14 +6,14 @@ import { Limiter } from "../../../shared/async/limiter.js";
 import type { ReportedVolumes, VolumeDetail } from "../../../shared/docker-api/node-spec.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
-import { isGeneratedVolumeName } from "../../../shared/model/anonymous-volumes.js";
+import { canonicalText } from "../../../shared/model/stable-hash.js";
+import { isGeneratedVolumeName } from "../../../shared/model/volumes/anonymous-volumes.js";
 import {
   isLocalVolume,
   VOLUME_COPY_LABEL,
   VOLUME_RESTORED_LABEL,
   VOLUME_SLOT_LABEL,
-} from "../../../shared/model/local-volumes.js";
-import { canonicalText } from "../../../shared/model/stable-hash.js";
+} from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import type { AnonymousVolumes } from "./anonymous-volumes.js";
 import {

@@ -2,12 +2,12 @@
 import type { TaskTemplate } from "../../../shared/model/assignment.js";
 import { isKeepalived } from "../../../shared/model/floating-address.js";
 import type { TaskId } from "../../../shared/model/ids.js";
-import { volumesAreReplicated } from "../../../shared/model/local-volumes.js";
 import { hasPrimaryCheck } from "../../../shared/model/primary.js";
 import { reservationOf } from "../../../shared/model/resources.js";
 import { isRouter } from "../../../shared/model/router.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
+import { volumesAreReplicated } from "../../../shared/model/volumes/local-volumes.js";
 
 export type AssignedTasks = ReadonlyMap<
   TaskId,

@@ -9,7 +9,7 @@ import {
   FailedPreconditionError,
   UnavailableError,
 } from "../../../shared/errors/cluster-error.js";
-import type { CopyProgress } from "../../../shared/model/volume-orders.js";
+import type { CopyProgress } from "../../../shared/model/volumes/volume-orders.js";
 
 /** During a `live` pass the original may change. The `last` one compares contents. */
 export type Pass = "live" | "last";

@@ -14,7 +14,7 @@
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
-import { localVolumes, volumesStay } from "../../../../shared/model/local-volumes.js";
+import { localVolumes, volumesStay } from "../../../../shared/model/volumes/local-volumes.js";
 import {
   type ClusterNode,
   instanceOf,

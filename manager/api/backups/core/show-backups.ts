@@ -9,20 +9,21 @@ import {
   isBackupOperation,
   NO_REPOSITORY,
 } from "../../../../shared/model/backup.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { Archive, BackupLog } from "../../../../shared/records/backups.js";
 import { findRestoredCopy, type RestoredCopy } from "../../../backups/core/restored-copy.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { lastFailure } from "../../../volume-operations/core/backup-log/failures.js";
+import { firstVerificationOf } from "../../../volume-operations/core/backup-log/first-verification.js";
 import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
-import { lastFailure } from "../../../volume-operations/core/failures.js";
-import { firstVerificationOf } from "../../../volume-operations/core/first-verification.js";
-import { recoveryOf } from "../../../volume-operations/core/recovery.js";
+import { recoveryOf } from "../../../volume-operations/core/replace/recovery.js";
 import {
   isOverdue,
   nextBackupMs,
   policyInEffect,
-} from "../../../volume-operations/core/schedule.js";
+} from "../../../volume-operations/core/schedules/schedule.js";
 import {
   allVolumes,
   backupLogOf,
@@ -30,9 +31,8 @@ import {
   operationOf,
   policyOf,
   repositoryFacts,
-} from "../../../volumes/core/read-volumes.js";
-import { groupOf } from "../../../volumes/core/volume-group.js";
-import { formatTime } from "../../../../shared/model/format-time.js";
+} from "../../../volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "../../volumes/core/show-operations.js";
 
 export function showBackups(view: StoreView, atMs: number): BackupList {

@@ -2,12 +2,12 @@
 import type { ClientRole } from "../../../../shared/docker-api/client-certificate.js";
 import type { Operation } from "../../../../shared/docker-api/operation.js";
 import { AmbiguousError, NotFoundError } from "../../../../shared/errors/cluster-error.js";
-import { asOperation } from "../../../../shared/model/volume-operation-view.js";
+import { asOperation } from "../../../../shared/model/volumes/volume-operation-view.js";
 import { findOperation } from "../../../operations/core/read-operations.js";
 import { findRecord, listRecords } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { allOperations } from "../../../volumes/core/read-volumes.js";
-import { endedOperations } from "../../../volumes/core/stops.js";
+import { endedOperations } from "../../../volumes/core/lookup/read-operations.js";
+import { allOperations } from "../../../volumes/core/lookup/read-volumes.js";
 import { showEnded, showRunning } from "../../volumes/core/show-operations.js";
 
 const OPERATOR_KINDS: readonly string[] = ["deploy", "rollback", "watch"];

@@ -15,9 +15,9 @@ import type {
   VolumeOperation,
 } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { allOperations } from "../../../volumes/core/read-volumes.js";
-import { endedOperations } from "../../../volumes/core/stops.js";
-import type { RevertPreview } from "./plan-revert.js";
+import type { RevertPreview } from "../../../volume-operations/core/user-requests/plan-revert.js";
+import { endedOperations } from "../../../volumes/core/lookup/read-operations.js";
+import { allOperations } from "../../../volumes/core/lookup/read-volumes.js";
 
 type Start = Pick<VolumeOperation, "by" | "id" | "operation" | "startedAtMs">;
 type Running = Start & Pick<VolumeOperation, "nodeId" | "progress" | "step" | "volumes">;

@@ -1,12 +1,12 @@
 /** The records of volumes as the API shows them, each with all its copies. */
+import { Multimap } from "../../../../shared/core/multimap.js";
 import type { ClusterVolume, VolumeStatus } from "../../../../shared/docker-api/volume.js";
 import { NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { listCopies } from "../../../volume-operations/core/list-volumes.js";
-import { Multimap } from "../../../volumes/core/groups.js";
-import { allVolumes, operationOf } from "../../../volumes/core/read-volumes.js";
-import { describeOtherKeys } from "../../../volumes/core/volume-commands.js";
-import { groupOf } from "../../../volumes/core/volume-group.js";
+import { listCopies } from "../../../volume-operations/core/user-requests/list-volumes.js";
+import { describeOtherKeys } from "../../../volumes/core/lookup/advice.js";
+import { allVolumes, operationOf } from "../../../volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 
 export function showVolumes(view: StoreView): VolumeStatus[] {

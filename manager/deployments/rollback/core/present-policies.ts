@@ -9,10 +9,10 @@ import {
   type BackupSettings,
   backupSettingsOf,
 } from "../../../../shared/model/backup-policy.js";
-import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { hasFailed } from "../../../../shared/model/release.js";
 import { isJob, serviceName } from "../../../../shared/model/service.js";
-import { sharedVolumes } from "../../../../shared/model/shared-volumes.js";
+import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
+import { sharedVolumes } from "../../../../shared/model/volumes/shared-volumes.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";

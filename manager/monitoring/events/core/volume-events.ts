@@ -4,7 +4,7 @@ import type { StoredRecord } from "../../../../shared/records/record.js";
 import type { VolumeCopy, VolumeFacts } from "../../../../shared/records/volume.js";
 import type { EndedOperation } from "../../../../shared/records/volume-operation.js";
 import type { RecordChange } from "../../../records/core/read-records.js";
-import { operationOf } from "../../../volumes/core/read-volumes.js";
+import { operationOf } from "../../../volumes/core/lookup/read-volumes.js";
 import type { Attributes, Change, ClusterEvent, EventContext } from "./cluster-event.js";
 
 type Operation = Partial<EndedOperation> & Pick<EndedOperation, "by" | "operation">;

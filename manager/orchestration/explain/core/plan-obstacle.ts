@@ -3,11 +3,11 @@ import { minAvailable } from "../../../../shared/model/availability.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { commonMemberSources } from "../../../volumes/core/members.js";
+import { commonMemberSources } from "../../../volumes/core/placement/members.js";
+import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { groupBySlot, isRefused } from "../../orchestrator/core/slot.js";
 import { describeObstacle } from "../../orchestrator/core/updater/describe-obstacle.js";
 import { type Succession, SuccessorRoom } from "../../orchestrator/core/updater/successor-room.js";
-import { volumePlace } from "../../orchestrator/core/volume-node.js";
 import type { DryRunResult } from "./dry-run.js";
 
 /**

@@ -5,6 +5,7 @@ import { roleOf } from "../../../../shared/model/primary.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { describeAbsence } from "../../../volumes/core/placement/volume-node.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
 import { waitsForNetwork } from "../../orchestrator/core/node-eligibility.js";
 import { orphanedAfterMs } from "../../orchestrator/core/orchestration-settings.js";
@@ -13,7 +14,6 @@ import { describeBackOff, startDelayMs } from "../../orchestrator/core/restart.j
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import { slotKey, slotOf, tasksOfSlot } from "../../orchestrator/core/slot.js";
 import { describeStop } from "../../orchestrator/core/stop-slot.js";
-import { describeAbsence } from "../../orchestrator/core/volume-node.js";
 
 export function summarizeTask(
   task: Task,

@@ -11,13 +11,13 @@ import type { StoredRecord } from "../../../../shared/records/record.js";
 import { listRecords, recordChange } from "../../../records/core/read-records.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { servicesOnShare } from "../../../volumes/core/distributed.js";
-import { VolumeIndex } from "../../../volumes/core/volume-index.js";
+import { VolumeIndex } from "../../../volumes/core/lookup/volume-index.js";
+import { servicesOnShare } from "../../../volumes/core/model/distributed.js";
+import { holdsOfTasks } from "../../../volumes/core/placement/volume-stops.js";
 import { affectsEligibility, waitsForNetwork } from "./node-eligibility.js";
 import { isRefused, slotKey, tasksOfSlot } from "./slot.js";
 import { isDatabase } from "./updater/awaited-database.js";
 import { isUpdateInProgress } from "./updater/update-settings.js";
-import { holdsOfTasks } from "./volume-stops.js";
 
 /** Objects to reconcile. */
 export interface AffectedObjects {

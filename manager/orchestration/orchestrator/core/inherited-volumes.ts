@@ -2,17 +2,17 @@
  * The anonymous volumes that a new task takes over from its slot. They may hold a database or only a
  * cache, so the task goes to their node while that accepts it, and waits only for its network.
  */
-import {
-  compareUse,
-  INHERITED_VOLUMES_FORMAT,
-  tracksAnonymousVolumes,
-} from "../../../../shared/model/anonymous-volumes.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isDown, type Node } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import {
+  compareUse,
+  INHERITED_VOLUMES_FORMAT,
+  tracksAnonymousVolumes,
+} from "../../../../shared/model/volumes/anonymous-volumes.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -21,13 +21,13 @@ import {
   type AnonymousCopy,
   keepsAnonymousVolumes,
   mountedCopies,
-} from "../../../volumes/core/anonymous-volumes.js";
-import { hasMembers } from "../../../volumes/core/members.js";
-import { slotName } from "../../../volumes/core/mounts.js";
+} from "../../../volumes/core/model/anonymous-volumes.js";
+import { slotName } from "../../../volumes/core/model/mounts.js";
+import { hasMembers } from "../../../volumes/core/placement/members.js";
+import type { VolumePlace } from "../../../volumes/core/placement/slot-placement.js";
+import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { Destinations } from "./destinations.js";
 import { type SlotKey, slotOf, tasksOfSlot } from "./slot.js";
-import type { VolumePlace } from "./slot-placement.js";
-import { volumePlace } from "./volume-node.js";
 
 interface UnplacedTask {
   readonly slot: SlotKey;

@@ -8,8 +8,8 @@ import { orphanedStatus, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { staysOnNode } from "../../../volumes/core/placement/volume-node.js";
 import { orphanedAfterMs } from "./orchestration-settings.js";
-import { staysOnNode } from "./volume-node.js";
 
 /** A task that stays with its volumes has no replacement that needs what it holds. */
 function isKept(view: StoreView, task: Task): boolean {

@@ -9,10 +9,10 @@ import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { OneOffFacts } from "../../../../shared/records/one-off.js";
 import { epochOf } from "../../../store/core/epoch.js";
+import { usesWrongCopy, volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { type Action, NO_RESTART_HISTORY } from "./action.js";
 import { nodeEligibility } from "./node-eligibility.js";
 import type { ServiceContext } from "./service-context.js";
-import { usesWrongCopy, volumePlace } from "./volume-node.js";
 
 /** After an election, nodes need a moment before the scheduler accepts them again. */
 const UNPLACED_MAX_MS = 5 * SECOND_MS;

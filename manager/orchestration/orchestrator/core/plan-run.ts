@@ -5,6 +5,7 @@ import { CRONJOB_LABELS, type Run } from "../../../../shared/model/schedule.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
 import { isHeldBack, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import type { Action } from "./action.js";
 import { failed, isRunning } from "./due-runs.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
@@ -12,7 +13,6 @@ import { isOnDownNode } from "./node-eligibility.js";
 import { fillSlots, type Repair, repairSlot } from "./repair-slot.js";
 import type { ServiceContext } from "./service-context.js";
 import { groupBySlot, hasStopped, latestTask, slotKey } from "./slot.js";
-import { volumePlace } from "./volume-node.js";
 
 export interface RunPlan {
   readonly repairs: readonly Repair[];

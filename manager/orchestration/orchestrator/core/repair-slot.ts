@@ -10,6 +10,8 @@ import { isUpdatePaused } from "../../../../shared/model/service.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import type { VolumePlace } from "../../../volumes/core/placement/slot-placement.js";
+import { staysOnNode, usesWrongCopy } from "../../../volumes/core/placement/volume-node.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { admitStops } from "./admit-stops.js";
 import { passVolumesOn, placeOfTask } from "./inherited-volumes.js";
@@ -19,10 +21,8 @@ import { stopTimeoutMs } from "./orchestration-settings.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
 import type { ServiceContext } from "./service-context.js";
 import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";
-import type { VolumePlace } from "./slot-placement.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
-import { staysOnNode, usesWrongCopy } from "./volume-node.js";
 
 export interface Repair {
   readonly actions: readonly Action[];

@@ -14,7 +14,6 @@ import {
   parseConstraints,
 } from "../../../../shared/model/constraint.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
-import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { drainDeadlineMs, type Node } from "../../../../shared/model/node.js";
 import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
 import { primaryOf } from "../../../../shared/model/primary.js";
@@ -24,8 +23,11 @@ import { isRouted } from "../../../../shared/model/route.js";
 import { isGlobal, isJob, type Service } from "../../../../shared/model/service.js";
 import { SUCCESSOR_FORMAT } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { staysOnNode, usesWrongCopy } from "../../../volumes/core/placement/volume-node.js";
+import { holdsOfTasks } from "../../../volumes/core/placement/volume-stops.js";
 import type { Goal } from "./action.js";
 import { Availability } from "./availability.js";
 import { type NodeEligibility, nodeEligibility, waitsForNetwork } from "./node-eligibility.js";
@@ -37,8 +39,6 @@ import {
   type RestartDecision,
 } from "./restart.js";
 import { type Slot, slotKey } from "./slot.js";
-import { staysOnNode, usesWrongCopy } from "./volume-node.js";
-import { holdsOfTasks } from "./volume-stops.js";
 
 /** Time of the plan on both clocks. */
 export interface PlanTime {

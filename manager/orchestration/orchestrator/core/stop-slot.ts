@@ -7,12 +7,12 @@
  */
 import { isPlaced, isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { operationOf } from "../../../volumes/core/read-volumes.js";
-import { volumesOfSlot } from "../../../volumes/core/volume-users.js";
+import { operationOf } from "../../../volumes/core/lookup/read-volumes.js";
+import { volumesOfSlot } from "../../../volumes/core/lookup/volume-users.js";
+import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import type { Action, NewTask } from "./action.js";
 import type { ServiceContext } from "./service-context.js";
 import { type Slot, slotKey } from "./slot.js";
-import { volumePlace } from "./volume-node.js";
 
 /** No update or rebalance changes such a slot. */
 export function isStopped({ active }: Slot, context: ServiceContext): boolean {

@@ -15,7 +15,7 @@ import type { Service } from "../../../../shared/model/service.js";
 import type { TaskLookup } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { hasMembers } from "../../../volumes/core/members.js";
+import { hasMembers } from "../../../volumes/core/placement/members.js";
 import type { Demand } from "./demand.js";
 import { couldUnblock, freesCapacity, hasEnded, hasSameLoad, isWaiting } from "./event-effects.js";
 import { avoidanceSettings } from "./failure-log.js";

@@ -2,10 +2,10 @@
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
+import { describeVolumes } from "../../../volumes/core/placement/slot-volumes.js";
 import { explainRefusal, filterFailures, type RefusalCause } from "./filters.js";
 import type { NodeLoad } from "./node-load.js";
 import type { RevisionState } from "./revision-state.js";
-import { describeVolumes } from "./slot-volumes.js";
 
 /** @param service undefined if it was removed */
 export function explainBoundRefusal(

@@ -17,7 +17,7 @@ import { missingSupport } from "../../../../shared/model/option-support.js";
 import { matchesPlatform } from "../../../../shared/model/platform.js";
 import { ADDRESS_JOB_FORMAT } from "../../../../shared/model/schedule.js";
 import { IMAGES_FORMAT } from "../../../../shared/model/stored-image.js";
-import { reportOf } from "../../../volumes/core/reports.js";
+import { reportOf } from "../../../volumes/core/model/reports.js";
 import type { Demand, Feature } from "./demand.js";
 import {
   constraintFailure,

@@ -1,9 +1,9 @@
 /** A stack depends on every host that has one of its single volumes, so a new one joins the others. */
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { hasOneCopy, localVolumes } from "../../../../shared/model/local-volumes.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { hasOneCopy, localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
 import type { NodeIndex } from "./node-index.js";
 
 export interface KnownServices {

@@ -4,8 +4,8 @@ import { serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { isLasting, lastFailure } from "../../../volume-operations/core/failures.js";
-import { allVolumes, policyOf } from "../../../volumes/core/read-volumes.js";
+import { isLasting, lastFailure } from "../../../volume-operations/core/backup-log/failures.js";
+import { allVolumes, policyOf } from "../../../volumes/core/lookup/read-volumes.js";
 import type { Finding, RuleInput } from "../finding.js";
 import { taskCauses } from "./service-causes.js";
 

@@ -13,10 +13,10 @@ import { formatUtc } from "../../../../shared/model/timestamp.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { EndedOperation } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { isLasting, lastFailure } from "../../../volume-operations/core/backup-log/failures.js";
 import { volumeOf } from "../../../volume-operations/core/copies.js";
 import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
-import { isLasting, lastFailure } from "../../../volume-operations/core/failures.js";
-import { isOverdue, policyInEffect } from "../../../volume-operations/core/schedule.js";
+import { isOverdue, policyInEffect } from "../../../volume-operations/core/schedules/schedule.js";
 import {
   allVolumes,
   backupLogOf,
@@ -25,8 +25,8 @@ import {
   operationOf,
   type OwnedPolicy,
   repositoryFacts,
-} from "../../../volumes/core/read-volumes.js";
-import { currentCopy } from "../../../volumes/core/volume-state.js";
+} from "../../../volumes/core/lookup/read-volumes.js";
+import { currentCopy } from "../../../volumes/core/model/volume-state.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 import { downNodeKeys } from "./down-nodes.js";
 import { taskCauses } from "./service-causes.js";

@@ -13,11 +13,11 @@ import {
   isRollback,
   isUpdateInProgress,
 } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
-import { describeAbsence } from "../../../orchestration/orchestrator/core/volume-node.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { runningWatch } from "../../../releases/watch/core/watched-services.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { describeAbsence } from "../../../volumes/core/placement/volume-node.js";
 import { DAMPING_MS } from "../damping.js";
 import { type Finding, findingKey } from "../finding.js";
 import {

@@ -13,9 +13,9 @@ import {
   slotOf,
   tasksOfSlot,
 } from "../../../orchestration/orchestrator/core/slot.js";
-import { stopReason } from "../../../orchestration/orchestrator/core/volume-stops.js";
 import { isOnDownNode } from "../../../store/core/task-counts.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { stopReason } from "../../../volumes/core/placement/volume-stops.js";
 import type { RuleInput } from "../finding.js";
 
 /** This number of restarts of one slot within the window is a crash loop. */

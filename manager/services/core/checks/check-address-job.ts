@@ -2,10 +2,10 @@
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
-import { localVolumes } from "../../../../shared/model/local-volumes.js";
 import { isAddressJob } from "../../../../shared/model/schedule.js";
 import { routerSettings } from "../../../../shared/model/settings/table/router.js";
 import { ON_ROUTERS, SCHEDULE } from "../../../../shared/model/settings/table/schedule.js";
+import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
 import { unknownAddressProblem } from "../../../routes/address-jobs/core/public-routers.js";
 import type { StoreView } from "../../../store/core/view.js";
 

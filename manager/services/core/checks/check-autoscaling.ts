@@ -10,17 +10,17 @@ import {
 } from "../../../../shared/model/autoscaling.js";
 import { requestedMinimum } from "../../../../shared/model/availability.js";
 import { comparableSpec } from "../../../../shared/model/comparable-spec.js";
-import {
-  localVolumes,
-  VOLUMES_STAY_LABEL,
-  volumesAreReplicated,
-  volumesStay,
-} from "../../../../shared/model/local-volumes.js";
 import { isRouted } from "../../../../shared/model/route.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { AUTOSCALE } from "../../../../shared/model/settings/table/autoscale.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import {
+  localVolumes,
+  VOLUMES_STAY_LABEL,
+  volumesAreReplicated,
+  volumesStay,
+} from "../../../../shared/model/volumes/local-volumes.js";
 
 const LABELS = AUTOSCALE.labels;
 /** The load must be able to exceed the target by more than the tolerance of 10 %. */

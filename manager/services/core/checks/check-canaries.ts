@@ -6,12 +6,12 @@ import {
   canarySettings,
   ROUTED_CANARY_LABELS,
 } from "../../../../shared/model/canary.js";
+import { isRouted } from "../../../../shared/model/route.js";
 import {
   localVolumes,
   VOLUMES_STAY_LABEL,
   volumesStay,
-} from "../../../../shared/model/local-volumes.js";
-import { isRouted } from "../../../../shared/model/route.js";
+} from "../../../../shared/model/volumes/local-volumes.js";
 
 /** @throws InvalidArgumentError */
 export function checkCanaries(spec: ServiceSpec): void {

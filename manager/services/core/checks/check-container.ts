@@ -19,7 +19,7 @@ import { containerOptions, targetAndOptions } from "../../../../shared/model/con
 import { parseImageReference } from "../../../../shared/model/image-reference.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
-import { sharedLabelProblem } from "../../../../shared/model/shared-volumes.js";
+import { sharedLabelProblem } from "../../../../shared/model/volumes/shared-volumes.js";
 
 /** The engine's own minimum for the durations of a health check. */
 const HEALTH_TIME_MIN_NS = NS_PER_MS;

@@ -8,19 +8,19 @@ import type {
   TaskExplanation as ShownTask,
   TaskFailure,
 } from "../../../../shared/docker-api/plan-and-explain.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { nonZeroExit, type Task, UNHEALTHY } from "../../../../shared/model/task.js";
 import type { ServiceExplanation } from "../../../orchestration/explain/core/explain-service.js";
 import type { TaskExplanation } from "../../../orchestration/explain/core/explain-task.js";
 import { signalOf } from "../../../orchestration/explain/core/last-failure.js";
+import { showSteps, showWaiting } from "../../../orchestration/explain/core/show-steps.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { formatTime } from "../../../../shared/model/format-time.js";
+import { explainVolumes } from "../../../volume-operations/core/user-requests/explain-volumes.js";
 import { showSchedule } from "../show/show-schedule.js";
 import { ignoredLabels } from "../warnings/service-warnings.js";
-import { explainVolumes } from "./explain-volumes.js";
-import { showSteps, showWaiting } from "../../../orchestration/explain/core/show-steps.js";
 
 type FromLeader = Pick<ShownService, "FromLeader">;
 

@@ -4,20 +4,20 @@ import type {
   TaskStatus as ShownStatus,
 } from "../../../../shared/docker-api/task.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import { genericResources } from "../../../../shared/model/generic-resources.js";
 import { roleOf } from "../../../../shared/model/primary.js";
 import type { HostPortConfig } from "../../../../shared/model/revision.js";
 import { isJob } from "../../../../shared/model/service.js";
 import type { ContainerStatus, Task, TaskStatus } from "../../../../shared/model/task.js";
+import { showAttachment } from "../../../networks/core/show-network.js";
 import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import { backOffSettings } from "../../../orchestration/orchestrator/core/orchestration-settings.js";
 import { describeBackOff } from "../../../orchestration/orchestrator/core/restart.js";
 import { describeStop } from "../../../orchestration/orchestrator/core/stop-slot.js";
-import { describeAbsence } from "../../../orchestration/orchestrator/core/volume-node.js";
 import { shownSlot, taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { formatTime } from "../../../../shared/model/format-time.js";
-import { showAttachment } from "../../../networks/core/show-network.js";
+import { describeAbsence } from "../../../volumes/core/placement/volume-node.js";
 
 /** The docker CLI reads `Spec.ContainerSpec.Image` without checking that it exists. */
 const NO_TEMPLATE = { ContainerSpec: { Image: "" } };

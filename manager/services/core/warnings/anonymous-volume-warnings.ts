@@ -1,12 +1,5 @@
 /** What a change does to the data in anonymous volumes, as its dry run shows it. */
 import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
-import {
-  ANONYMOUS_VOLUMES_LABEL,
-  anonymousVolumePolicy,
-  INHERITED_VOLUMES_FORMAT,
-  isAnonymousMount,
-  mountAt,
-} from "../../../../shared/model/anonymous-volumes.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
@@ -14,6 +7,13 @@ import { isJob, type Service, serviceName } from "../../../../shared/model/servi
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import {
+  ANONYMOUS_VOLUMES_LABEL,
+  anonymousVolumePolicy,
+  INHERITED_VOLUMES_FORMAT,
+  isAnonymousMount,
+  mountAt,
+} from "../../../../shared/model/volumes/anonymous-volumes.js";
 import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
 import { isRollback } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
@@ -22,7 +22,7 @@ import {
   type AnonymousCopy,
   keepsAnonymousVolumes,
   mountedCopies,
-} from "../../../volumes/core/anonymous-volumes.js";
+} from "../../../volumes/core/model/anonymous-volumes.js";
 
 /** Why a volume does not reach the new task. */
 type Loss =

@@ -2,7 +2,7 @@
 import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { volumesNamed } from "../../../volumes/core/read-volumes.js";
+import { volumesNamed } from "../../../volumes/core/lookup/read-volumes.js";
 
 /**
  * @param view after the change

@@ -12,6 +12,7 @@ import { hasSpreadEffect } from "../../../../shared/model/spread-label.js";
 import { backupWarnings } from "../../../backups/core/check-policies.js";
 import { routerImage } from "../../../routes/core/router-image.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { volumeWarnings } from "../../../volumes/core/placement/volume-warnings.js";
 import { addressJobWarnings } from "../checks/check-address-job.js";
 import { stoppedScalingWarnings } from "../checks/check-autoscaling.js";
 import { portsOfSkepd } from "../checks/check-endpoint.js";
@@ -20,7 +21,6 @@ import { readinessWarnings } from "../checks/check-readiness.js";
 import { scheduleWarnings } from "../checks/check-schedule.js";
 import { minimumWarnings } from "../min-available.js";
 import { policyWarnings } from "./policy-warnings.js";
-import { volumeWarnings } from "./volume-warnings.js";
 
 /** @param view with the service as it was just created or updated */
 export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service): string[] {

@@ -11,9 +11,9 @@ import {
   type DistributedData,
   findDistributed,
   policyOf,
-} from "../../../volumes/core/read-volumes.js";
-import { firstKey, resticObstacle } from "../choose-node.js";
+} from "../../../volumes/core/lookup/read-volumes.js";
 import { untilConnected } from "../copies.js";
+import { firstKey, resticObstacle } from "../nodes/choose-node.js";
 import {
   type Access,
   checkTasksUseShare,
@@ -21,7 +21,7 @@ import {
   dumpingMembers,
   eligibleNodes,
   writingMembers,
-} from "../distributed-access.js";
+} from "../nodes/distributed-access.js";
 import { change, type Run, type Situation, type Step } from "../step.js";
 
 /** Each can take as long as a whole dump, and the cause may be the same everywhere. */

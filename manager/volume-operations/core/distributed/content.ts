@@ -6,13 +6,13 @@ import { isKeptBackup } from "../../../../shared/model/backup.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type { DistributedContent } from "../../../../shared/records/distributed-content.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { mountedName, sourcesOf } from "../../../volumes/core/mounts.js";
 import {
   type DistributedData,
   findDistributed,
   namesakesOf,
-} from "../../../volumes/core/read-volumes.js";
-import { eligibleNodes, readyMembers } from "../distributed-access.js";
+} from "../../../volumes/core/lookup/read-volumes.js";
+import { mountedName, sourcesOf } from "../../../volumes/core/model/mounts.js";
+import { eligibleNodes, readyMembers } from "../nodes/distributed-access.js";
 import { change, type Situation, type Step } from "../step.js";
 
 /** One that survives is enough, and a share can have thousands of nodes. */

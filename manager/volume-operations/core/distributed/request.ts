@@ -7,22 +7,22 @@ import {
   REPLICATED_SUFFIX,
 } from "../../../../shared/model/backup.js";
 import { serviceName } from "../../../../shared/model/service.js";
-import { isSharedMount } from "../../../../shared/model/shared-volumes.js";
+import { isSharedMount } from "../../../../shared/model/volumes/shared-volumes.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { fail } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { mountOf } from "../../../volumes/core/distributed.js";
 import {
   type DistributedData,
   findDistributed,
   findVolume,
   policyOf,
   repositoryFacts,
-} from "../../../volumes/core/read-volumes.js";
-import { spanAt } from "../archive-spans.js";
-import { leavesDataAlone } from "../choose-node.js";
+} from "../../../volumes/core/lookup/read-volumes.js";
+import { mountOf } from "../../../volumes/core/model/distributed.js";
+import { spanAt } from "../backups/archive-spans.js";
+import { leavesDataAlone } from "../nodes/choose-node.js";
 import { contentDoubt } from "./content.js";
 
 type Request = Pick<

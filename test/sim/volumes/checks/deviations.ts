@@ -1,7 +1,7 @@
 /** What distinguishes a cluster from one in which everything runs and nothing is left over. */
 import { allHelpers } from "../../../../manager/backups/operation-helpers.js";
-import { describeAbsence } from "../../../../manager/orchestration/orchestrator/core/volume-node.js";
-import { allOperations, allVolumes } from "../../../../manager/volumes/core/read-volumes.js";
+import { allOperations, allVolumes } from "../../../../manager/volumes/core/lookup/read-volumes.js";
+import { describeAbsence } from "../../../../manager/volumes/core/placement/volume-node.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
 import { type Task, waitsForHold } from "../../../../shared/model/task.js";

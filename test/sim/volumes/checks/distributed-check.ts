@@ -3,7 +3,7 @@
  * last member's disk. Only tasks that the cluster can reach write to it.
  */
 import { findRestoredCopy } from "../../../../manager/backups/core/restored-copy.js";
-import { leavesDataAlone } from "../../../../manager/volume-operations/core/choose-node.js";
+import { leavesDataAlone } from "../../../../manager/volume-operations/core/nodes/choose-node.js";
 import { CLUSTER_BACKUP, isKeptBackup } from "../../../../shared/model/backup.js";
 import { type Backup, type Content, missingFrom } from "../facts.js";
 import { type WorkloadName, workloadNameOf, workloadOf } from "../workloads.js";

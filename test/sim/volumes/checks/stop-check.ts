@@ -1,6 +1,6 @@
 /** An operation stops only the slots that use its volumes, and a backup stops them within its limit. */
-import { leavesDataAlone } from "../../../../manager/volume-operations/core/choose-node.js";
-import { findVolume } from "../../../../manager/volumes/core/read-volumes.js";
+import { leavesDataAlone } from "../../../../manager/volume-operations/core/nodes/choose-node.js";
+import { findVolume } from "../../../../manager/volumes/core/lookup/read-volumes.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import type { Container } from "../facts.js";

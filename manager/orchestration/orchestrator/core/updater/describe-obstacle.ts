@@ -7,9 +7,9 @@ import { type Service, serviceName } from "../../../../../shared/model/service.j
 import { isHeldBack, type Task } from "../../../../../shared/model/task.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { namesakesOf } from "../../../../volumes/core/read-volumes.js";
-import { moveCommand } from "../../../../volumes/core/volume-commands.js";
-import { volumesOfSlot } from "../../../../volumes/core/volume-users.js";
+import { moveCommand } from "../../../../volumes/core/lookup/advice.js";
+import { namesakesOf } from "../../../../volumes/core/lookup/read-volumes.js";
+import { volumesOfSlot } from "../../../../volumes/core/lookup/volume-users.js";
 import { slotKey } from "../slot.js";
 import { type Succession, SuccessorRoom } from "./successor-room.js";
 

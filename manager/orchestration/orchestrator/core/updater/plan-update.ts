@@ -11,7 +11,7 @@ import type { Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import { aliasConflict } from "../../../../store/core/alias-conflict.js";
 import { missingFiles } from "../../../../store/core/missing-files.js";
-import { outdatedVolumesOfService } from "../../../../volumes/core/outdated-volumes.js";
+import { outdatedVolumesOfService } from "../../../../volumes/core/history/outdated-volumes.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY } from "../action.js";
 import { passVolumesOn } from "../inherited-volumes.js";
 import { isOccupied } from "../repair-slot.js";

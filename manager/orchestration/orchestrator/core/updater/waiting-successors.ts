@@ -5,11 +5,11 @@
  */
 import { SECOND_MS } from "../../../../../shared/core/time.js";
 import { isHeldBack, isReady } from "../../../../../shared/model/task.js";
+import { volumePlace } from "../../../../volumes/core/placement/volume-node.js";
 import type { Action, NewTask } from "../action.js";
 import type { ServiceContext } from "../service-context.js";
 import { isRefused, type SlotKey, slotKey } from "../slot.js";
 import { isStopped } from "../stop-slot.js";
-import { volumePlace } from "../volume-node.js";
 import type { SlotState } from "./next-slots.js";
 import { type Succession, SuccessorRoom } from "./successor-room.js";
 import type { UpdateSettings } from "./update-settings.js";

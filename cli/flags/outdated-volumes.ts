@@ -1,7 +1,0 @@
-/** The flag with which a rollback returns to volumes that the services have left. */
-import type { FlagSet } from "./flag.js";
-import { toggle } from "./numbers.js";
-
-export const ALLOW_OUTDATED_FLAG = {
-  "allow-outdated-volumes": toggle("Return to volumes that lack later writes"),
-} satisfies FlagSet;

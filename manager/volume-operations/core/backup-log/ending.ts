@@ -1,0 +1,84 @@
+/** The end of an operation: its record goes, and its result enters the history of each of its volumes. */
+import type {
+  EndedOperation,
+  VolumeOperation,
+} from "../../../../shared/records/volume-operation.js";
+import { RepositoryError } from "../../../backups/core/repository-error.js";
+import { revertCommand } from "../../../volumes/core/lookup/advice.js";
+import { backupLogOf, nodeOfCopy } from "../../../volumes/core/lookup/read-volumes.js";
+import { findCopy, volumeOf } from "../copies.js";
+import { change, type ChangeStep, type Run, type Situation } from "../step.js";
+import { nextLastingFromMs } from "./failures.js";
+import { afterAutomaticFailure } from "./first-verification.js";
+import { withoutNeedless } from "./log-limits.js";
+
+type Ending = Pick<Run, "atMs" | "operation" | "view">;
+
+export function end(
+  run: Ending,
+  result: EndedOperation["result"],
+  message: string | ((key: string) => string),
+  reason?: EndedOperation["reason"],
+): ChangeStep {
+  const { by, id, isAutomatic, operation, startedAtMs, volumes } = run.operation;
+  const logs = volumes.map((key) => {
+    const own = typeof message === "string" ? message : message(key);
+    // Whatever ends it late, such as a cancellation, the user must learn that the volume is replaced.
+    const text = result === "failed" ? describeFailure(run, own) : own;
+    const ended = { id, operation, by, startedAtMs, endedAtMs: run.atMs, result, message: text };
+    const log = backupLogOf(run.view, key);
+    const lastingFromMs = nextLastingFromMs(log, operation);
+    const failure = result === "failed" && {
+      ...(reason !== undefined && { reason }),
+      ...(hasChangedNothing(run.operation) && { changedNothing: true }),
+      ...(lastingFromMs !== undefined && { lastingFromMs }),
+    };
+    const history = [{ ...ended, ...failure }, ...log.history];
+    const isFirstVerification = isAutomatic && operation === "verify";
+    const rest =
+      isFirstVerification && result === "failed" ? afterAutomaticFailure(log, reason) : log;
+    return [key, withoutNeedless({ ...rest, history })] as const;
+  });
+  return change({ ended: run.operation, logs });
+}
+
+export function reasonOfFailure({ results }: Situation): EndedOperation["reason"] {
+  const causes = [...results.values()].map(({ error }) => error?.cause);
+  return causes.some((cause) => cause instanceof RepositoryError) ? "repository" : undefined;
+}
+
+function hasChangedNothing({ committed, operation, overwrite }: VolumeOperation): boolean {
+  const replaces = operation === "restore" || operation === "revert";
+  return replaces && committed === undefined && overwrite === undefined;
+}
+
+function describeFailure(run: Ending, problem: string): string {
+  if (hasChangedNothing(run.operation)) return `${problem}; no data was changed`;
+  const { committed, overwrite } = run.operation;
+  if (overwrite === undefined) return committed ? describeUnfinished(run, problem) : problem;
+  const state =
+    overwrite.done === undefined
+      ? `${problem}; the data may be partly restored`
+      : `${overwrite.done}, but ${problem}`;
+  return state + describeKept(run.operation);
+}
+
+/** The end of the result of an operation that has overwritten replicated or shared data. */
+export function describeKept({ overwrite: { keptId } = {}, volumes }: VolumeOperation): string {
+  if (keptId === undefined) return "";
+  return `; the former content is in backup ${keptId} (to return to it: \`skep volume revert --copy ${keptId} ${volumes.join()}\`)`;
+}
+
+/** For an operation that has replaced the current copies, and then met a problem. */
+export function describeUnfinished({ operation, view }: Ending, problem: string): string {
+  const { committed, parts = [] } = operation;
+  const kept = parts.flatMap(({ formerId, key }) => {
+    const former = findCopy(view, key, formerId);
+    return former && nodeOfCopy(view, former) ? { key, former } : [];
+  });
+  const names = kept.map(({ former }) => former.renameTo ?? former.name).join(" and ");
+  const back =
+    kept[0] &&
+    `; the former content is in the volume ${names} (to return to it: ${revertCommand(view, volumeOf(view, kept[0].key), kept[0].former)})`;
+  return `${committed?.message ?? ""}, but ${problem}${back ?? ""}`;
+}

@@ -1,0 +1,145 @@
+/**
+ * Backs up a group. The services wait for the last pass of a copy on their own disk, and not for the
+ * upload. One volume's failed upload fails the operation, but does not keep the others from theirs.
+ */
+import { SECOND_MS } from "../../../../shared/core/time.js";
+import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import type { Upload } from "../../../backups/core/transfers.js";
+import { fail, firstStep } from "../../../operations/core/step.js";
+import { backupLogOf, policyOf } from "../../../volumes/core/lookup/read-volumes.js";
+import { currentCopy } from "../../../volumes/core/model/volume-state.js";
+import { end, reasonOfFailure } from "../backup-log/ending.js";
+import { listRepository } from "../backup-log/listing.js";
+import { claimPruning, prune, pruningProblem } from "../backup-log/retention.js";
+import { copyOfPart, requireHome, volumeOf } from "../copies.js";
+import { stopLimitOf } from "../nodes/choose-node.js";
+import { attempt, change, changeOnce, describeError, type Run, type Step } from "../step.js";
+import { checkParts, copyParts, planParts } from "../steps/parts.js";
+import { released, whileStopped } from "../steps/stop.js";
+
+export function planBackup(run: Run): Step {
+  const { operation, view } = run;
+  const { momentMs, parts = [], pruning, volumes } = operation;
+  if (pruning !== undefined) return prune(run, pruning) ?? conclude(run);
+  if (volumes.some((key) => !policyOf(view, key))) fail("its policy was removed");
+  if (momentMs === undefined) return prepare(run);
+  const hasPart = (key: string): boolean => parts.some((part) => part.key === key);
+  // A dump needs a running task, so it precedes the stop.
+  const dumped = volumes.filter(
+    (key) => !hasPart(key) && policyOf(view, key)?.policy.dump !== undefined,
+  );
+  const step =
+    firstStep(dumped, (key) => upload(run, key, momentMs)) ??
+    copyWhileStopped(run) ??
+    firstStep(volumes, (key) => upload(run, key, momentMs));
+  if (step !== undefined) return step;
+  const stored = volumes.filter((key) => failureOf(run, key) === undefined);
+  if (stored.length === 0) return conclude(run);
+  return listRepository(run, "stored") ?? claimPruning(run, stored);
+}
+
+function prepare(run: Run): Step {
+  const { operation, view } = run;
+  const stopped = operation.volumes.filter((key) => stopLimitOf(view, key) !== undefined);
+  checkParts(run);
+  const step =
+    // No service is stopped for a repository that does not answer.
+    (stopped.length > 0 ? listRepository(run, "list") : undefined) ??
+    planParts(run, () => stopped.map((key) => ({ key }))) ??
+    copyParts(run);
+  if (step !== undefined) return step;
+  return change({ operation: { ...operation, momentMs: newMomentMs(run) } });
+}
+
+/** A whole second at which none of the volumes has a backup. */
+export function newMomentMs({ atMs, operation, view }: Run): number {
+  const taken = new Set(
+    operation.volumes.flatMap((key) => backupLogOf(view, key).snapshots.map((one) => one.atMs)),
+  );
+  let momentMs = atMs - (atMs % SECOND_MS);
+  while (taken.has(momentMs)) momentMs += SECOND_MS;
+  return momentMs;
+}
+
+function copyWhileStopped(run: Run): Step | undefined {
+  const { operation, results, view } = run;
+  const { parts = [] } = operation;
+  if (parts.length === 0 || results.has("copied")) return undefined;
+  checkParts(run);
+  const limitsMs = parts.map(({ key }) => stopLimitOf(view, key) ?? fail("its policy has changed"));
+  const uploading = { ...released(operation), step: "uploading" };
+  return whileStopped(run, Math.min(...limitsMs), () => ({
+    kind: "change",
+    name: "copied",
+    operation: uploading,
+  }));
+}
+
+function upload(run: Run, key: string, atMs: number): Step | undefined {
+  const { nodeId, operation, results } = run;
+  const name = `upload ${key}`;
+  if (!results.has(name)) {
+    // An operator can set the schedule that has taken this volume along.
+    const isByOperator =
+      operation.isByOperator === true ||
+      (operation.by === "schedule" && !operation.named?.includes(key));
+    return attempt(run, name, {
+      kind: "upload",
+      nodeId,
+      upload: { key, atMs, isByOperator, ...contentOf(run, key) },
+    });
+  }
+  return rejectIncomplete(run, key, name);
+}
+
+/** @param name that of the upload's step */
+export function rejectIncomplete(run: Run, key: string, name: string): Step | undefined {
+  const { results, view } = run;
+  const { uploaded } = results.get(name) ?? {};
+  if (uploaded?.incomplete === undefined) return undefined;
+  const log = backupLogOf(view, key);
+  return changeOnce(run, `reject ${name}`, () => ({
+    logs: [[key, { ...log, incomplete: [...log.incomplete, uploaded.id] }]],
+  }));
+}
+
+function contentOf(
+  { nodeId, operation, view }: Run,
+  key: string,
+): Pick<Upload, "lineage" | "source"> {
+  if (key === CLUSTER_BACKUP) return { source: { content: "state" }, lineage: "" };
+  const part = operation.parts?.find((one) => one.key === key);
+  if (part !== undefined) {
+    const { lineage, name } = copyOfPart(view, part);
+    return { source: { content: "files", name }, lineage };
+  }
+  if (stopLimitOf(view, key) !== undefined) fail("its policy has changed");
+  const volume = volumeOf(view, key);
+  if (requireHome(view, volume).id !== nodeId)
+    fail(`volume ${key} is on another node than its group`);
+  const hasDump = policyOf(view, key)?.policy.dump !== undefined;
+  return {
+    source: hasDump ? { content: "dump" } : { content: "files", name: volume.name },
+    lineage: currentCopy(volume)?.lineage ?? "",
+  };
+}
+
+function failureOf({ nodeId, results, view }: Run, key: string): string | undefined {
+  const { error, uploaded } = results.get(`upload ${key}`) ?? {};
+  return error ? describeError(error, view.node(nodeId)) : uploaded?.incomplete;
+}
+
+function conclude(run: Run): Step {
+  const failed = run.operation.volumes.find((key) => failureOf(run, key) !== undefined);
+  const problem = pruningProblem(run);
+  const others =
+    failed === undefined
+      ? ""
+      : `, but that of ${failed} has failed: ${failureOf(run, failed) ?? ""}`;
+  const warning = problem === undefined ? "" : `; old backups stay until the next one: ${problem}`;
+  const messageOf = (key: string): string => {
+    const { id = "" } = run.results.get(`upload ${key}`)?.uploaded ?? {};
+    return failureOf(run, key) ?? `backup ${id} is stored${others}${warning}`;
+  };
+  return end(run, failed === undefined ? "completed" : "failed", messageOf, reasonOfFailure(run));
+}

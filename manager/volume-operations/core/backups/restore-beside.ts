@@ -1,0 +1,164 @@
+/** Restores an archive or a dump into a copy of the service, and leaves the live data alone. */
+import { assert } from "../../../../shared/errors/assert.js";
+import { ARCHIVES_FORMAT, KEPT_LINEAGE } from "../../../../shared/model/backup.js";
+import { docsCommand } from "../../../../shared/model/docs-command.js";
+import { serviceName } from "../../../../shared/model/service.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { formatUtc } from "../../../../shared/model/timestamp.js";
+import type { Archive } from "../../../../shared/records/backups.js";
+import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { findRestoredCopy, restoredCopyName } from "../../../backups/core/restored-copy.js";
+import { describeSnapshot } from "../../../backups/core/snapshots.js";
+import type { ArchiveRestore } from "../../../backups/core/transfers.js";
+import { fail } from "../../../operations/core/step.js";
+import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../store/core/view.js";
+import {
+  backupLogOf,
+  findDistributed,
+  policyOf,
+} from "../../../volumes/core/lookup/read-volumes.js";
+import { end } from "../backup-log/ending.js";
+import { listedSnapshots, listRepository } from "../backup-log/listing.js";
+import { chooseBackups } from "../backup-log/moments.js";
+import { firstKey, type Intent } from "../nodes/choose-node.js";
+import { writingMembers } from "../nodes/distributed-access.js";
+import { attempt, change, perform, type Run, type Situation, type Step } from "../step.js";
+import { untilRoomForCopies } from "../steps/room.js";
+import { chooseSpan } from "./archive-spans.js";
+import { newMomentMs } from "./back-up.js";
+
+const RESTORE = "restore";
+
+/** Checks a request that creates or uses a restored copy. @throws FailedPreconditionError */
+export function checkRestoredCopy(view: StoreView, intent: Intent): void {
+  const { operation, usesRestoredCopy } = intent;
+  if (operation !== "restore-beside" && operation !== "verify-archive" && !usesRestoredCopy) return;
+  checkReadableByManagers(view, ARCHIVES_FORMAT);
+  const key = firstKey(intent);
+  if (operation === "restore-beside") checkRestoreBeside(view, intent);
+  else if (operation === "verify-archive") chooseSpan(requireArchive(view, key), intent.untilMs);
+  else requireCopy(view, key);
+}
+
+function requireArchive(view: StoreView, key: string): Archive {
+  return (
+    backupLogOf(view, key).archive ??
+    fail(`the archive of ${key} is off: see ${docsCommand("point-in-time")}`)
+  );
+}
+
+function requireCopy(view: StoreView, key: string): Task {
+  const copy =
+    findRestoredCopy(view, key) ??
+    fail(`volume ${key} has no restored copy: first run \`skep backup restore --beside ${key}\``);
+  const name = serviceName(copy.service.frame);
+  return (
+    copy.task ??
+    fail(
+      `the restored copy has stopped: remove it with \`skep service rm ${name}\`, and restore it again`,
+    )
+  );
+}
+
+function checkRestoreBeside(view: StoreView, intent: Intent): void {
+  const key = firstKey(intent);
+  const { policy, service } = policyOf(view, key) ?? {};
+  if (service === undefined || policy?.load === undefined)
+    fail(
+      `only a volume whose policy has dump and load can be restored beside its service, and ${key} has none`,
+    );
+  const name = restoredCopyName(service);
+  if (view.serviceByName(name) !== undefined)
+    fail(`service ${name} exists already: remove it first with \`skep service rm ${name}\``);
+  const { archive } = backupLogOf(view, key);
+  if (archive !== undefined && intent.snapshotId === undefined) chooseSpan(archive, intent.untilMs);
+}
+
+export function planRestoreBeside(run: Run): Step {
+  const { nodeId, operation, view } = run;
+  const key = firstKey(operation);
+  if (backupLogOf(view, key).archive !== undefined && operation.snapshotId === undefined) {
+    const time = operation.untilMs === undefined ? "its end" : formatUtc(operation.untilMs);
+    return restoreArchive(run, "keep") ?? keep(run, `the archive up to ${time}`);
+  }
+  const listing = listRepository(run, "list");
+  if (listing !== undefined) return listing;
+  const [backup] = chooseBackups(view, operation, listedSnapshots(run, "list"));
+  if (backup?.snapshot.content !== "dump") fail(`that backup of ${key} has files, and no dump`);
+  return (
+    untilRoomForCopies(run, [backup]) ??
+    perform(run, RESTORE, { kind: "restore-dump", nodeId, download: { ...backup, into: "" } }) ??
+    keep(run, describeSnapshot(backup.snapshot))
+  );
+}
+
+export function planArchiveVerification(run: Run): Step {
+  const { check } = policyOf(run.view, firstKey(run.operation))?.policy ?? {};
+  const checked = check === undefined ? "; the policy has no check" : ", and has passed the check";
+  return (
+    restoreArchive(run, "check") ?? end(run, "completed", `the archive was restored${checked}`)
+  );
+}
+
+/**
+ * The first part of a restore from the restored copy. Its dump becomes a backup that no other
+ * displaces and no later restore chooses, and the operation goes on as a restore of that backup.
+ */
+export function planDumpOfCopy(now: Situation, operation: VolumeOperation): Step {
+  const key = firstKey(operation);
+  const { id: taskId, nodeId } = requireCopy(now.view, key);
+  assert(nodeId !== undefined, "a running task has a node");
+  const { momentMs: atMs, ...rest } = operation;
+  if (atMs === undefined)
+    return change({
+      operation: { ...operation, momentMs: newMomentMs({ ...now, operation, nodeId }) },
+    });
+  const lineage = `${KEPT_LINEAGE}${operation.id}-copy`;
+  const source = { content: "dump", taskId } as const;
+  const upload = { key, source, atMs, lineage, isByOperator: false };
+  const step = perform(now, "dump of the copy", { kind: "upload", nodeId, upload });
+  if (step !== undefined) return step;
+  const { id = "", incomplete } = now.results.get("dump of the copy")?.uploaded ?? {};
+  return incomplete === undefined
+    ? change({ operation: { ...rest, snapshotId: id } })
+    : fail(incomplete);
+}
+
+function restoreArchive(run: Run, purpose: ArchiveRestore["purpose"]): Step | undefined {
+  const { nodeId, operation, results, view } = run;
+  if (results.has(RESTORE) && results.get(RESTORE)?.error === undefined) return undefined;
+  const { untilMs } = operation;
+  const key = firstKey(operation);
+  const archive = requireArchive(view, key);
+  const span = chooseSpan(archive, untilMs);
+  const restore = { key, span, untilMs, purpose };
+  return (
+    (span.toMs === undefined ? flush(run, key) : undefined) ??
+    untilRoomForCopies(run, [{ key, bytes: span.bytes }]) ??
+    perform(run, RESTORE, { kind: "restore-archive", nodeId, restore })
+  );
+}
+
+/** An earlier time may be in the archive already, so a failure ends only a restore of its end. */
+function flush(run: Run, key: string): Step | undefined {
+  const { operation, results, view } = run;
+  const data = findDistributed(view, key);
+  const [primary] = data === undefined ? [] : writingMembers(view, data);
+  if (primary === undefined || results.has("has room")) return undefined;
+  const member = { key, taskId: primary.task.id };
+  const effect = { kind: "flush-archive", nodeId: primary.node.id, member } as const;
+  const carryOut = operation.untilMs === undefined ? perform : attempt;
+  return carryOut(run, "flush", effect, "archiving the last commits");
+}
+
+function keep(run: Run, source: string): Step {
+  const { restored } = run.results.get(RESTORE) ?? {};
+  const service = restored && run.view.service(restored.serviceId);
+  if (restored === undefined || service === undefined) fail("the restored copy was removed");
+  const note = restored.note === "" ? "" : `; ${restored.note}`;
+  return {
+    ...end(run, "completed", `service ${serviceName(service.frame)} has ${source}${note}`),
+    restoredCopy: { serviceId: service.id, source },
+  };
+}

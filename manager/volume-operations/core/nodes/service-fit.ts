@@ -1,0 +1,108 @@
+/** Why the services of some volumes could not run together on a node. The scheduler's filters decide. */
+import { isBackupHelper } from "../../../../shared/model/backup.js";
+import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import { isEncrypted } from "../../../../shared/model/network.js";
+import {
+  isDown,
+  type Node,
+  nodeAvailability,
+  nodeHostname,
+} from "../../../../shared/model/node.js";
+import { holdsResources } from "../../../../shared/model/resources.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { parseStoreReference } from "../../../../shared/model/stored-image.js";
+import type { Task } from "../../../../shared/model/task.js";
+import type { Volume } from "../../../../shared/records/volume.js";
+import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import { holdersOf } from "../../../images/core/image-use.js";
+import { demandOf } from "../../../orchestration/scheduler/core/demand.js";
+import type { FilterFailure } from "../../../orchestration/scheduler/core/filter-failure.js";
+import { filterFailures } from "../../../orchestration/scheduler/core/filters.js";
+import { NodeLoad } from "../../../orchestration/scheduler/core/node-load.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { allOperations } from "../../../volumes/core/lookup/read-volumes.js";
+import { usersOf } from "../../../volumes/core/lookup/volume-users.js";
+import type { VolumeUser } from "../../../volumes/core/model/mounts.js";
+import { slotsOf, tasksOfUser, volumeOf } from "../copies.js";
+
+export function constraintObstacle(
+  view: StoreView,
+  volumes: readonly Volume[],
+  node: Node,
+): string | undefined {
+  const user = volumes
+    .flatMap((volume) => usersOf(view, volume))
+    .find(({ service }) => !isAllowed(view, service, node));
+  return (
+    user &&
+    `the constraints of service ${serviceName(user.service.frame)} exclude node ${nodeHostname(node)}`
+  );
+}
+
+/** The slots that other operations are bringing to the node count as if they were there. */
+export function roomObstacle(
+  view: StoreView,
+  volumes: readonly Volume[],
+  node: Node,
+): string | undefined {
+  const encrypted = view.networks().filter(isEncrypted);
+  // The operation waits for a node that has yet to connect to a new leader.
+  const load = new NodeLoad({ ...node, status: { ...node.status, state: "ready" } }, 0);
+  const add = (id: ServiceId, number: number, task?: Task): FilterFailure | undefined => {
+    const revision = view.revision(id, number);
+    if (revision === undefined) return undefined;
+    const demand = demandOf(revision, encrypted);
+    const [failure] = task ? [] : filterFailures(load, demand, id);
+    if (failure !== undefined) return failure;
+    load.reserve(demand, task ? task.generics : load.chooseGenerics(demand.generics));
+    load.countTask(id, 1);
+    return undefined;
+  };
+  const isThere = (task: Task): boolean => task.nodeId === node.id && holdsResources(task);
+  const arriving = (some: readonly Volume[]): VolumeUser[] =>
+    slotsOf(view, some).filter((user) => !tasksOfUser(view, user).some(isThere));
+  for (const task of view.tasksOfNode(node.id).filter(isThere))
+    if (!isBackupHelper(view.service(task.serviceId)?.frame))
+      add(task.serviceId, task.revision, task);
+  const others = allOperations(view)
+    .flatMap((operation) => (isBoundFor(operation, node) ? operation.volumes : []))
+    .filter((key) => volumes.every((own) => own.key !== key));
+  for (const { service } of arriving(others.map((key) => volumeOf(view, key))))
+    add(service.id, service.revision);
+  for (const { service, slot } of arriving(volumes)) {
+    const name = `service ${serviceName(service.frame)}`;
+    const own = typeof slot === "number" || slot === node.id ? undefined : view.node(slot);
+    if (own && !isDown(own) && nodeAvailability(own) !== "drain" && isAllowed(view, service, own))
+      return `${name} is global, and its task on ${nodeHostname(own)} needs the volume`;
+    const failure = add(service.id, service.revision);
+    if (failure) return `${name} cannot run on node ${nodeHostname(node)}, which ${failure.reason}`;
+  }
+  return undefined;
+}
+
+/** Only of the cluster's own images is it known whether a node can get them. */
+export function imageObstacle(view: StoreView, volumes: readonly Volume[]): string | undefined {
+  const user = slotsOf(view, volumes).find(({ service }) => {
+    const { ContainerSpec } = view.revision(service.id, service.revision)?.template ?? {};
+    const digest = parseStoreReference(ContainerSpec?.Image ?? "")?.digest;
+    if (digest === undefined) return false;
+    const image = view.image(digest);
+    return image === undefined || holdersOf(view, image).every((id) => isDown(view.node(id)));
+  });
+  return (
+    user && `no manager that is up has the image of service ${serviceName(user.service.frame)}`
+  );
+}
+
+/** Whether the operation puts its volumes on the node. */
+export function isBoundFor(operation: VolumeOperation | undefined, node: Node): boolean {
+  return (
+    operation?.nodeId === node.id && ["restore", "move", "revert"].includes(operation.operation)
+  );
+}
+
+function isAllowed(view: StoreView, service: Service, node: Node): boolean {
+  const template = view.revision(service.id, service.revision)?.template;
+  return matchesNode(parseConstraints(template?.Placement?.Constraints ?? []), node);
+}

@@ -1,0 +1,138 @@
+/**
+ * A recovery can fail for reasons that no scheduler knows, such as an image that only the lost host has.
+ * If that host returns before a service has run on the recovered copies, the group returns to it, once.
+ * It stays if another service has written to them, because those writes may be the newer ones.
+ */
+import { SECOND_MS } from "../../../../shared/core/time.js";
+import { isJob, type Service } from "../../../../shared/model/service.js";
+import type { Task } from "../../../../shared/model/task.js";
+import { writableVolumes } from "../../../../shared/model/volumes/local-volumes.js";
+import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
+import { waitUpTo } from "../../../operations/core/step.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { blockingOperationOf } from "../../../volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
+import { slotName } from "../../../volumes/core/model/mounts.js";
+import { currentCopy } from "../../../volumes/core/model/volume-state.js";
+import { liveNodeOf, reports, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
+import { roomObstacle } from "../nodes/service-fit.js";
+import { newOperation } from "../request.js";
+import { change, type Situation, type Step } from "../step.js";
+
+/** Without a health check, a program that crashes on its data also runs for a moment. */
+const STARTED_AFTER_MS = 10 * SECOND_MS;
+/** This can last for days, so it does not follow each change of a task. */
+const LATER: Step = { kind: "wait", name: "failback", wakeInMs: 2 * SECOND_MS };
+
+/** A slot that was failing before the loss says nothing about a recovery. */
+export function workingSlots(view: StoreView, volume: Volume): string[] {
+  return slotsOf(view, [volume])
+    .filter((user) => keepsRunning(user.service) && !isFailing(tasksOfUser(view, user)))
+    .map(slotName);
+}
+
+export function withUnstarted(volume: Volume, unstarted: string[]): Volume {
+  const copies = volume.copies.map(({ unstarted: _, ...copy }) =>
+    copy.role === "current" && unstarted.length > 0 ? { ...copy, unstarted } : copy,
+  );
+  return { ...volume, copies };
+}
+
+export function planFailback(now: Situation, key: string): Step | undefined {
+  const { view } = now;
+  const volume = volumeOf(view, key);
+  const copy = currentCopy(volume);
+  // A restored state does not know what has run since.
+  if (copy?.unstarted === undefined || copy.doubt !== undefined) return undefined;
+  const { nodeId, unstarted } = copy;
+  const slots = slotsOf(view, [volume])
+    .filter(
+      (user) =>
+        keepsRunning(user.service) &&
+        tasksOfUser(view, user).some(({ status }) => status.state !== "complete"),
+    )
+    .map((user) => ({
+      name: slotName(user),
+      writes: writesToVolumes(view, user.service),
+      tasks: tasksOfUser(view, user).filter((task) => task.nodeId === nodeId),
+    }));
+  const waiting = slots.filter(
+    ({ name, tasks }) => unstarted.includes(name) && !tasks.some(isRunning),
+  );
+  const isWritten = slots.some(({ tasks, writes }) => writes && tasks.some(isRunning));
+  if (isWritten || waiting.length < unstarted.length) {
+    const ids = slots.flatMap(({ tasks }) => tasks.filter(isRunning)).map(({ id }) => id);
+    const left = waiting.map(({ name }) => name);
+    const volumes = isWritten
+      ? groupOf(view, key).map((one) => withUnstarted(one, []))
+      : [withUnstarted(volume, left)];
+    return waitUpTo(now, `running ${ids.join()}`, STARTED_AFTER_MS) ?? change({ volumes });
+  }
+  const recovery = volume.backups.history.find(({ id }) => id === copy.origin.operationId);
+  const hasFailed = recovery?.result === "failed" || waiting.some(({ tasks }) => isFailing(tasks));
+  return (hasFailed ? beginRevert(now, volume, copy) : undefined) ?? LATER;
+}
+
+/** A move that has failed keeps its originals. A recovery prefers them to backups that are older. */
+export function returnToOriginals(now: Situation, volume: Volume): Step | undefined {
+  const copy = currentCopy(volume);
+  const isUnchanged = (one: Volume): boolean => {
+    const { doubt, origin } = currentCopy(one) ?? {};
+    const last = one.backups.history.find(({ operation }) =>
+      ["move", "restore", "revert"].includes(operation),
+    );
+    return (
+      doubt === undefined &&
+      last?.operation === "move" &&
+      last.id === origin?.operationId &&
+      (one.backups.lastGoodMs ?? 0) < origin.atMs
+    );
+  };
+  return copy && groupOf(now.view, volume.key).every(isUnchanged)
+    ? beginRevert(now, volume, copy)
+    : undefined;
+}
+
+/** Undefined unless the former host is back with all copies, and can run the services. */
+function beginRevert(now: Situation, volume: Volume, current: VolumeCopy): Step | undefined {
+  const { view } = now;
+  const former = volume.copies.find(({ replacedAtMs = 0 }) => replacedAtMs >= current.origin.atMs);
+  const node = liveNodeOf(view, former);
+  if (former === undefined || node?.status.state !== "ready") return undefined;
+  const group = groupOf(view, volume.key);
+  const isBack = ({ copies, key }: Volume): boolean =>
+    !blockingOperationOf(view, key) &&
+    copies.some(
+      (copy) => copy.replacedAtMs === former.replacedAtMs && !copy.renameTo && reports(node, copy),
+    );
+  if (!group.every(isBack) || roomObstacle(view, group, node) !== undefined) return undefined;
+  const request = {
+    volumes: group.map(({ key }) => key),
+    named: [volume.key],
+    copy: former.id,
+    nodeId: node.id,
+  };
+  return change({
+    volumes: group.map((one) => withUnstarted(one, [])),
+    operation: newOperation(now, { ...request, operation: "revert", by: "recovery" }),
+  });
+}
+
+function keepsRunning({ frame, schedule }: Service): boolean {
+  return !isJob(frame) && schedule === undefined;
+}
+
+function writesToVolumes(view: StoreView, { id, revision }: Service): boolean {
+  return writableVolumes(view.revision(id, revision)?.template).length > 0;
+}
+
+function isRunning({ status }: Task): boolean {
+  return status.state === "running";
+}
+
+function isFailing(tasks: readonly Task[]): boolean {
+  return (
+    !tasks.some(isRunning) &&
+    tasks.some(({ status }) => ["failed", "rejected"].includes(status.state))
+  );
+}

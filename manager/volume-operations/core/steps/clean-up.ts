@@ -1,0 +1,125 @@
+/**
+ * Brings the nodes in line with the records: it renames copies, and removes the scratch copies
+ * that no operation names. It needs no operation, so it also reaches a node that returns much later.
+ */
+import { SECOND_MS } from "../../../../shared/core/time.js";
+import type { Node } from "../../../../shared/model/node.js";
+import { holdsResources } from "../../../../shared/model/resources.js";
+import { isHeldBack, waitsForHold } from "../../../../shared/model/task.js";
+import {
+  VOLUME_LINEAGE_LABEL,
+  VOLUME_RESTORED_LABEL,
+} from "../../../../shared/model/volumes/local-volumes.js";
+import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
+import { hasSucceeded } from "../../../operations/core/step.js";
+import { epochOf } from "../../../store/core/epoch.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { findVolume, nodeOfCopy, operationOf } from "../../../volumes/core/lookup/read-volumes.js";
+import { usersOf } from "../../../volumes/core/lookup/volume-users.js";
+import { currentCopy } from "../../../volumes/core/model/volume-state.js";
+import { reports, tasksOfUser } from "../copies.js";
+import { orderObstacle } from "../nodes/choose-node.js";
+import { change, insist, ordering, type Situation, type Step } from "../step.js";
+
+const WAIT: Step = { kind: "wait", name: "others" };
+
+export function planCopies(now: Situation, key: string): Step | undefined {
+  const { view } = now;
+  const volume = findVolume(view, key);
+  // The disks may be ahead of a restored state.
+  if (volume?.epoch !== epochOf(view)) return undefined;
+  const steps = volume.copies
+    // The services wait for the current copy.
+    .toSorted((a, b) => Number(b.role === "current") - Number(a.role === "current"))
+    .flatMap((copy) => (copy.role === "scratch" ? discard : rename)(now, volume, copy) ?? []);
+  return mostUrgent(now, steps);
+}
+
+export function dropCopy(volume: Volume, { id }: VolumeCopy): Step {
+  return change({
+    volumes: [{ ...volume, copies: volume.copies.filter((copy) => copy.id !== id) }],
+  });
+}
+
+function discard(now: Situation, volume: Volume, copy: VolumeCopy): Step | undefined {
+  const { view } = now;
+  const {
+    id,
+    name,
+    origin: { operationId = "" },
+  } = copy;
+  const operation = operationOf(view, volume.key);
+  if (operation?.parts?.some(({ copyId }) => copyId === id)) return undefined;
+  const node = nodeOfCopy(view, copy);
+  if (node === undefined || (hasSucceeded(now, `discard ${id}`) && !reports(node, copy)))
+    return dropCopy(volume, copy);
+  if (!takesOrders(node)) return undefined;
+  // A helper service may still mount it.
+  if (operation?.id !== operationId && now.unclosed().includes(operationId))
+    return { kind: "wait", name: "helpers", wakeInMs: SECOND_MS };
+  return insist(now, `discard ${id}`, ordering(node.id, { kind: "discard", copy: { id, name } }));
+}
+
+function rename(now: Situation, volume: Volume, copy: VolumeCopy): Step | undefined {
+  const { view } = now;
+  const { id, name, renameTo: to, role } = copy;
+  const node = to === undefined ? undefined : nodeOfCopy(view, copy);
+  if (to === undefined || node === undefined || !takesOrders(node)) return undefined;
+  const { committed, operation, parts = [] } = operationOf(view, volume.key) ?? {};
+  // A move removes its original instead.
+  if (committed && operation === "move" && parts.some(({ formerId }) => formerId === id))
+    return undefined;
+  const isTaken = volume.copies.some(
+    (one) =>
+      one.renameTo && reports(node, { id: one.id, name: to }) && !hasSucceeded(now, renaming(one)),
+  );
+  if (isTaken || hasStrayTasks(view, volume, node)) return WAIT;
+  const labels =
+    role === "current"
+      ? { [VOLUME_RESTORED_LABEL]: newestStamp(now, volume), [VOLUME_LINEAGE_LABEL]: copy.lineage }
+      : {};
+  return insist(
+    now,
+    renaming(copy),
+    ordering(node.id, { kind: "rename", copy: { id, name }, to, labels }),
+  );
+}
+
+/** The name of the step. A copy can become current, and be replaced, more than once. */
+function renaming({ id, name, replacedAtMs = 0 }: VolumeCopy): string {
+  return `rename ${id} ${name} ${replacedAtMs}`;
+}
+
+/** The copy with the latest time counts, also if an earlier leader's clock was ahead. */
+function newestStamp({ atMs, view }: Situation, { copies }: Volume): string {
+  const earlierMs = copies.flatMap((copy) => [
+    copy.replacedAtMs ?? 0,
+    Date.parse(nodeOfCopy(view, copy)?.description?.RestoredVolumes?.[copy.name] ?? "") || 0,
+  ]);
+  return new Date(Math.max(atMs, ...earlierMs.map((ms) => ms + 1))).toISOString();
+}
+
+/** Whether the node still has tasks of slots whose volume is elsewhere now. One that waits has no container. */
+function hasStrayTasks(view: StoreView, volume: Volume, node: Node): boolean {
+  const current = currentCopy(volume);
+  if (current === undefined || nodeOfCopy(view, current)?.id === node.id) return false;
+  return usersOf(view, volume)
+    .flatMap((user) => tasksOfUser(view, user))
+    .some(
+      (task) =>
+        task.nodeId === node.id && holdsResources(task) && !isHeldBack(task) && !waitsForHold(task),
+    );
+}
+
+function takesOrders(node: Node): boolean {
+  return node.status.state === "ready" && orderObstacle(node) === undefined;
+}
+
+/** One step that waits must not hold up the others, and an order that is under way is finished first. */
+function mostUrgent({ present }: Situation, steps: readonly Step[]): Step | undefined {
+  const delayMs = (step: Step): number => {
+    if (step.kind === "wait") return step.wakeInMs ?? Number.MAX_SAFE_INTEGER;
+    return step.kind === "effect" && step.name === present?.name ? -1 : 0;
+  };
+  return steps.toSorted((a, b) => delayMs(a) - delayMs(b))[0];
+}

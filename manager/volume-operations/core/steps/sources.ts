@@ -1,0 +1,140 @@
+/** Decides what each volume of a group gets in a restore, a move or a revert. */
+import type { NodeId } from "../../../../shared/model/ids.js";
+import { isDown, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
+import { isHeldBack } from "../../../../shared/model/task.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import type { VolumeCopy } from "../../../../shared/records/volume.js";
+import { fail } from "../../../operations/core/step.js";
+import { taskName } from "../../../orchestration/explain/core/task-name.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { nodeOfCopy } from "../../../volumes/core/lookup/read-volumes.js";
+import { tasksOfVolume } from "../../../volumes/core/lookup/volume-users.js";
+import { scratchName } from "../../../volumes/core/model/copy-names.js";
+import { currentCopy } from "../../../volumes/core/model/volume-state.js";
+import { canRestore, hasOptions, homeOf, liveNodeOf, requireHome, volumeOf } from "../copies.js";
+import { firstKey, type Intent, orderObstacle, refuse } from "../nodes/choose-node.js";
+import type { Source } from "./parts.js";
+
+/**
+ * Adds the rest of the group to the volumes that get a backup or a kept copy. These others stay if they
+ * are on the node, and are otherwise moved along.
+ * @throws FailedPreconditionError
+ */
+export function withRestOfGroup(
+  view: StoreView,
+  intent: Intent,
+  chosen: readonly Source[],
+): readonly Source[] {
+  return intent.volumes.flatMap((key) => {
+    const volume = volumeOf(view, key);
+    const own = chosen.find((one) => one.key === key);
+    const isNeeded =
+      intent.operation === "move" && (volume.copies.length > 0 || key === firstKey(intent));
+    const home = isNeeded ? requireHome(view, volume) : homeOf(view, volume);
+    if (own === undefined && (home === undefined || home.id === intent.nodeId)) return [];
+    // A copy that has the volume's name already is chosen as it is.
+    if (own?.kept?.name !== volume.name && hasOptions(view, volume))
+      fail(describeOptions(key, own));
+    refuse(home && orderObstacle(home));
+    return own ?? { key };
+  });
+}
+
+export function describeOptions(key: string, source?: Source): string {
+  const options = `volume ${key} has options of its driver, such as a device`;
+  return source?.snapshot
+    ? `${options}, which a restore would lose: restore its files with restic itself`
+    : `${options}, which a copy would lose: it stays as it is`;
+}
+
+/** The copy that a revert names comes first, and then those that were replaced with it. @throws FailedPreconditionError */
+export function keptSources(
+  view: StoreView,
+  intent: Intent,
+): { readonly nodeId: NodeId; readonly sources: readonly Source[] } {
+  const { copy: wanted, nodeId } = intent;
+  const key = firstKey(intent);
+  const keptOn = (one: string, id: NodeId | undefined): VolumeCopy[] =>
+    volumeOf(view, one).copies.filter(
+      (copy) => copy.role === "kept" && (id === undefined || nodeOfCopy(view, copy)?.id === id),
+    );
+  const [kept, next] = keptOn(key, nodeId)
+    .filter(
+      ({ id, name, renameTo }) => wanted === undefined || [id, name, renameTo].includes(wanted),
+    )
+    .sort((a, b) => (b.replacedAtMs ?? 0) - (a.replacedAtMs ?? 0));
+  if (kept === undefined) {
+    const which = `${wanted === undefined ? "" : ` ${wanted}`}${nodeId === undefined ? "" : " on that node"}`;
+    fail(`volume ${key} has no kept copy${which}: see \`skep volume ls\``);
+  }
+  if (next !== undefined && next.replacedAtMs === kept.replacedAtMs)
+    fail(
+      `volume ${key} has several kept copies: choose one of \`skep volume ls\` by its name, or with --copy`,
+    );
+  const node =
+    liveNodeOf(view, kept) ??
+    fail(`the copy ${kept.name} is on node ${kept.hostname}, which is down or no longer has it`);
+  const others = intent.volumes.flatMap((other) => {
+    // Copies that were never current belong together only where they fill a gap.
+    if (other === key || (kept.replacedAtMs === undefined && homeOf(view, volumeOf(view, other))))
+      return [];
+    const [twin, further] = keptOn(other, node.id).filter(
+      (copy) => copy.replacedAtMs === kept.replacedAtMs && liveNodeOf(view, copy),
+    );
+    return twin && !further ? { key: other, kept: twin } : [];
+  });
+  return { nodeId: node.id, sources: [{ key, kept }, ...others] };
+}
+
+/** A restored state keeps scratch copies, and does not know how far they had come. */
+export function unfinishedWarnings(view: StoreView, sources: readonly Source[]): string[] {
+  return sources.flatMap(({ kept, key }) =>
+    kept &&
+    kept.replacedAtMs === undefined &&
+    kept.name === scratchName(volumeOf(view, key).name, kept.id)
+      ? `the copy ${kept.name} is left from an interrupted operation, and may be incomplete`
+      : [],
+  );
+}
+
+/** Names the volumes of the group that get nothing, and that the services will wait for. */
+export function lostWarnings(
+  view: StoreView,
+  intent: Intent,
+  provided: readonly Pick<Source, "key">[],
+): string[] {
+  return intent.volumes.flatMap((key) => {
+    const volume = volumeOf(view, key);
+    const copy = currentCopy(volume);
+    if (!copy || !isDown(nodeOfCopy(view, copy)) || provided.some((one) => one.key === key))
+      return [];
+    const { hostname } = copy;
+    const demotion = view.node(copy.nodeId)?.manager
+      ? `, after \`skep node demote ${hostname}\``
+      : "";
+    const way = canRestore(volume)
+      ? `restore it with \`skep backup restore ${key}\``
+      : `it has no backup, and \`skep node rm --force ${hostname}\` lets it start empty${demotion}`;
+    return `the services also need the volume ${key} of node ${hostname}, which is down: ${way}`;
+  });
+}
+
+/** @throws FailedPreconditionError a move would stop tasks, and may not */
+export function checkMayStop(
+  view: StoreView,
+  intent: Intent,
+  moved: readonly Pick<Source, "key">[],
+): void {
+  if (intent.operation !== "move" || intent.mayStop === true) return;
+  for (const { key } of moved) {
+    const volume = volumeOf(view, key);
+    const home = requireHome(view, volume);
+    const tasks = tasksOfVolume(view, volume).filter(
+      (task) => shouldRun(task.desired) && !isHeldBack(task),
+    );
+    if (tasks.length > 0 && nodeAvailability(home) !== "drain")
+      fail(
+        `volume ${key} on ${nodeHostname(home)} is in use by ${tasks.map((task) => taskName(view, task)).join(", ")}: stop it first, or add --stop to stop its service until the volume is moved`,
+      );
+  }
+}

@@ -1,0 +1,70 @@
+/** What the records of its volumes mean for a service, above all while their node is down. */
+import { formatDuration } from "../../../../shared/core/format-duration.js";
+import { docsCommand } from "../../../../shared/model/docs-command.js";
+import { isDown } from "../../../../shared/model/node.js";
+import { operationNoun } from "../../../../shared/model/operation-noun.js";
+import type { Service } from "../../../../shared/model/service.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import type { Volume } from "../../../../shared/records/volume.js";
+import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { findDistributed, operationOf } from "../../../volumes/core/lookup/read-volumes.js";
+import { tasksOfVolume, volumesOfSlot } from "../../../volumes/core/lookup/volume-users.js";
+import { declaredSources } from "../../../volumes/core/model/distributed.js";
+import { currentNode, isReplica } from "../../../volumes/core/model/volume-state.js";
+import { homeOf } from "../copies.js";
+import { recoveryOf } from "../replace/recovery.js";
+
+export function explainVolumes(view: StoreView, service: Service, atMs: number): string[] {
+  const slots = new Set(view.tasksOfService(service.id).map(slotKey));
+  const volumes = new Set(
+    [...slots].flatMap((slot) => volumesOfSlot(view, service, slot, service.revision)),
+  );
+  const distributed = [...declaredSources(service).keys()].flatMap(
+    (key) => findDistributed(view, key)?.volume ?? [],
+  );
+  return [...volumes, ...distributed].flatMap((volume) => {
+    const { backups, copies, key } = volume;
+    const running = operationOf(view, key);
+    if (running)
+      return `a ${operationNoun(running.operation)} of volume "${key}" is running: ${running.step}`;
+    const [last] = backups.history;
+    const kept = new Set(copies.flatMap(({ hostname, role }) => (role === "kept" ? hostname : [])));
+    return [
+      ...(last?.result === "failed"
+        ? [`the last ${operationNoun(last.operation)} of volume "${key}" failed: ${last.message}`]
+        : []),
+      ...(kept.size > 0
+        ? [`volume "${key}" has kept copies on ${[...kept].join(", ")}: see \`skep volume ls\``]
+        : []),
+      ...(homeOf(view, volume) ? [] : describeLastBackup(view, volume, atMs)),
+    ];
+  });
+}
+
+function describeLastBackup(view: StoreView, volume: Volume, atMs: number): string[] {
+  const { backups, key, memberOf, policy } = volume;
+  if ((memberOf ?? policy?.distributed) !== undefined) return [];
+  if (backups.lastGoodMs === undefined) return describeNoBackup(view, volume);
+  const age = `the last backup of volume "${key}" is ${formatDuration(Math.max(0, atMs - backups.lastGoodMs))} old`;
+  const command = `\`skep backup restore ${key}\``;
+  const recovery = recoveryOf(view, key);
+  if (recovery.kind === "recovers")
+    return [
+      `${age}; it is restored on another node once its own has been down for ${formatDuration(recovery.afterMs)}, or now with ${command}`,
+    ];
+  return [
+    ...(recovery.isWanted ? [`volume "${key}" is not recovered: ${recovery.reason}`] : []),
+    `${age}; to start from it on another node, and give up what was written since: ${command}`,
+  ];
+}
+
+function describeNoBackup(view: StoreView, volume: Volume): string[] {
+  const fact = `volume "${volume.key}" has no backup`;
+  const isAwaited =
+    isDown(currentNode(view, volume)) &&
+    tasksOfVolume(view, volume).some(({ desired }) => shouldRun(desired));
+  if (!isAwaited || isReplica(view, volume)) return volume.policy ? [fact] : [];
+  const page = docsCommand("volumes when-the-node-is-not-available");
+  return [`${fact}; if its node does not return, see ${page}`];
+}

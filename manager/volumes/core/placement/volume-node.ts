@@ -1,0 +1,124 @@
+/**
+ * The node that has the local volumes of a slot. A new task of the slot is bound to it, so that it
+ * does not start elsewhere with empty volumes.
+ */
+import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
+import { describeNodeState } from "../../../../shared/model/node.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import {
+  hasOneCopy,
+  localVolumes,
+  volumesStay,
+} from "../../../../shared/model/volumes/local-volumes.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { blockingOperationOf, namesakesOf } from "../lookup/read-volumes.js";
+import { namesOfTask, slotName, sourcesOf, userOfTask, type VolumeUser } from "../model/mounts.js";
+import { currentCopy } from "../model/volume-state.js";
+import { oneOffPlace } from "./one-off-place.js";
+import { ANYWHERE, SlotPlacement, type VolumePlace } from "./slot-placement.js";
+import { describeVolumes, type SlotVolumes } from "./slot-volumes.js";
+import { volumePeers } from "./volume-peers.js";
+import { stopReason } from "./volume-stops.js";
+
+export function volumePlace(
+  view: StoreView,
+  service: Service,
+  slot: VolumeUser["slot"],
+  revision: number,
+): VolumePlace {
+  const stopped = stopReason(view, service, slot, revision);
+  if (stopped !== undefined) return { wait: { for: "backup", reason: stopped } };
+  if (isOneOff(service.frame)) {
+    const template = view.revision(service.id, revision)?.template ?? {};
+    const known = oneOffPlace(view, service);
+    return known === ANYWHERE ? placeOfPeers(view, { service, slot: 1, template }) : known;
+  }
+  if (sourcesOf(view, service, revision).length === 0) return ANYWHERE;
+  const place = new SlotPlacement(view, { service, slot }, revision).decide();
+  // In a global service the node is the slot.
+  if (typeof slot !== "number") return place.wait === undefined ? ANYWHERE : place;
+  if (!volumesStay(service.frame.Labels)) return place;
+  const volumes = { service, slot, template: view.revision(service.id, revision)?.template ?? {} };
+  return (
+    placeWithoutReport(view, volumes) ?? (place === ANYWHERE ? placeOfPeers(view, volumes) : place)
+  );
+}
+
+/** Whether the task has mounted another copy than its slot's current one. An operation stops its tasks itself. */
+export function usesWrongCopy(view: StoreView, task: Task): boolean {
+  if (!isPlaced(task) || isTerminal(task.status.state)) return false;
+  return namesOfTask(view, task).some((name) => {
+    const { byNode, bySlot } = namesakesOf(view, name);
+    const [present, user] = [task.nodeId && byNode.get(task.nodeId), userOfTask(view, task)];
+    if (present === undefined || user === undefined) return false;
+    const { key } = bySlot.get(slotName(user)) ?? present.volume;
+    const isWrong = present.copy.role === "kept" || key !== present.volume.key;
+    return isWrong && blockingOperationOf(view, key) === undefined;
+  });
+}
+
+/** Whether the task must stay on its node, because the volumes of its slot are there. */
+export function staysOnNode(view: StoreView, task: Task, revision = task.revision): boolean {
+  if (!isPlaced(task) || isTerminal(task.status.state)) return false;
+  const user = userOfTask(view, task);
+  if (user === undefined) return false;
+  return task.nodeId === volumePlace(view, user.service, user.slot, revision).nodeId;
+}
+
+/** Why the task is not replaced while its node is down; undefined for others. */
+export function describeAbsence(view: StoreView, task: Task): string | undefined {
+  const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
+  if (node?.status.state !== "down" || !shouldRun(task.desired)) return undefined;
+  const service = view.service(task.serviceId);
+  if (service === undefined || !staysOnNode(view, task)) return undefined;
+  const template = view.revision(service.id, task.revision)?.template ?? {};
+  return `${describeVolumes(node, { service, slot: task.slot, template }) ?? ""}, which ${describeNodeState(node)}`;
+}
+
+/** Release 0.1.0 reports no volumes, so they have no records: its node has those of the slot's last task. */
+function placeWithoutReport(
+  view: StoreView,
+  { service, slot, template }: SlotVolumes,
+): VolumePlace | undefined {
+  // A waiting task was bound because of an earlier one.
+  const [last] = view
+    .tasksOfSlot(service.id, slot)
+    .filter(
+      (task) => task.ranAtMs !== undefined || (!isPlaced(task) && task.relieves === undefined),
+    )
+    .sort((a, b) => b.version - a.version || b.createdAtMs - a.createdAtMs)
+    .flatMap(({ nodeId }) => (nodeId && view.node(nodeId)) ?? []);
+  if (last === undefined || last.description?.Volumes !== undefined) return undefined;
+  const isKnown = (name: string): boolean => {
+    const { all, bySlot } = namesakesOf(view, name);
+    return (
+      bySlot.has(slotName({ service, slot })) ||
+      all.some((one) => currentCopy(one)?.origin.kind === "archive")
+    );
+  };
+  return localVolumes(template).some(isKnown) ? undefined : { nodeId: last.id };
+}
+
+/** No node has reported the volumes yet. A service that shares one may be on its way to create it. */
+function placeOfPeers(view: StoreView, volumes: SlotVolumes): VolumePlace {
+  if (!hasOneCopy(volumes.service)) return ANYWHERE;
+  const constraints = parseConstraints(volumes.template.Placement?.Constraints ?? []);
+  let place = ANYWHERE;
+  for (const peer of volumePeers(view, volumes).filter(({ service }) => hasOneCopy(service))) {
+    for (const task of view.tasksOfService(peer.service.id)) {
+      if (isTerminal(task.status.state) || !shouldRun(task.desired)) continue;
+      const node = task.nodeId && isPlaced(task) ? view.node(task.nodeId) : undefined;
+      if (node !== undefined && node.status.state !== "down" && matchesNode(constraints, node))
+        return { nodeId: node.id };
+      // A task with an error has found no node, or no address.
+      if (isPlaced(task) || isHeldBack(task) || task.status.error !== undefined) continue;
+      const name = serviceName(peer.service.frame);
+      const reason = `waits for the node of ${name}, with which it shares a volume`;
+      place = { wait: { for: "peer", reason } };
+    }
+  }
+  return place;
+}

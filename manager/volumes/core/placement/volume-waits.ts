@@ -1,0 +1,96 @@
+/** Why a task cannot start on its volumes, with the commands by which a user chooses. */
+import { isUnconfirmed, type Node, nodeHostname } from "../../../../shared/model/node.js";
+import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { lastKeptCopy, moveCommand, revertCommand } from "../lookup/advice.js";
+import { namesakesOf, volumesNamed } from "../lookup/read-volumes.js";
+import { isNumbered } from "../model/mounts.js";
+import { reportOf } from "../model/reports.js";
+import {
+  currentCopy,
+  currentNode,
+  hasBackups,
+  isLostMember,
+  mayHaveBackups,
+} from "../model/volume-state.js";
+
+/** The reason is stored with the task. */
+const COPIES_SHOWN = 5;
+
+/** @param target the only node on which the task can start */
+export function describeAbsent(view: StoreView, volume: Volume, target?: Node): string {
+  const { key, name, slots } = volume;
+  const node = currentNode(view, volume);
+  if (node !== undefined && isUnconfirmed(node))
+    return describeUnconfirmed(name, nodeHostname(node));
+  const host = target && nodeHostname(target);
+  const slot =
+    node === undefined && volumesNamed(view, name).length > 1 ? slots.find(isNumbered) : undefined;
+  const label = slot === undefined ? "" : `--label skep.slot=${slot} `;
+  const empty = `start empty with \`docker volume create ${label}${name}\` on ${host ?? "a node"}`;
+  const restore = `restore it with \`skep backup restore ${host === undefined ? "" : `--node ${host} `}${key}\``;
+  if (node?.status.state !== "ready" && !hasBackups(volume) && mayHaveBackups(view, volume))
+    return `volume "${name}" may have backups that are newer than the restored state: find them with \`skep backup ls --refresh\`, or ${empty}`;
+  if (node?.status.state === "ready" || (node !== undefined && !hasBackups(volume)))
+    return `volume "${name}" is only on ${nodeHostname(node)}: take it along with ${moveCommand(view, volume, host ?? "NODE")}, or ${empty}`;
+  if (node !== undefined)
+    return `volume "${name}" is on ${nodeHostname(node)}, which is not ready, and has backups: ${restore}, or ${empty}`;
+  const kept = lastKeptCopy(view, volume);
+  const choices = [
+    ...(currentCopy(volume)?.doubt === "missing"
+      ? ["wait for the host that it may have moved to"]
+      : []),
+    ...(isLostMember(view, volume) ? ["wait for a ready member that has the data"] : []),
+    ...(hasBackups(volume) ? [restore] : []),
+    ...(kept ? [describeReturn(view, volume, kept)] : []),
+  ];
+  return `volume "${name}" is missing${hasBackups(volume) ? ", and has backups" : ""}: ${choices.join(", ")}, or ${empty}`;
+}
+
+/** A node has room for only one volume of a name, and another replica may have started there. */
+function describeReturn(view: StoreView, volume: Volume, kept: VolumeCopy): string {
+  const other = namesakesOf(view, volume.name).byNode.get(kept.nodeId);
+  const move =
+    other?.copy.role === "current" ? `${moveCommand(view, other.volume, "NODE")} and then ` : "";
+  return `return to a kept copy with ${move}${revertCommand(view, volume, kept)}`;
+}
+
+export function describeUnconfirmed(name: string, hostname: string): string {
+  return `volume "${name}" may be on ${hostname}, which has not connected since the cluster was restored`;
+}
+
+export function describeApart(view: StoreView, volumes: readonly Volume[]): string {
+  const places = volumes.map(
+    (one) => `volume "${one.name}" is on ${currentCopy(one)?.hostname ?? "another node"}`,
+  );
+  const [target = "NODE"] = volumes.map((volume) => currentCopy(volume)?.hostname);
+  const moves = volumes
+    .filter((volume) => currentCopy(volume)?.hostname !== target)
+    .map((volume) => moveCommand(view, volume, target));
+  return `${places.join(", and ")}: bring them together with ${moves.join(" and ")}`;
+}
+
+export function describeOutdated({ hostname, name }: VolumeCopy): string {
+  return `${hostname} has an outdated copy of volume "${name}", which is not set aside yet: see \`skep volume ls\``;
+}
+
+export function describeCopies(
+  view: StoreView,
+  name: string,
+  copies: readonly VolumeCopy[],
+): string {
+  const places = copies.map(({ hostname, nodeId }) => {
+    const { slot = "" } = reportOf(view.node(nodeId), name) ?? {};
+    return `${hostname} (${slot === "" ? "restored, or made by hand" : `created for ${slot}`})`;
+  });
+  // Copies that no service has used are separate volumes, so none is a kept copy of another.
+  const { key } =
+    volumesNamed(view, name).find((one) => copies.every((copy) => one.copies.includes(copy))) ?? {};
+  const means =
+    key === undefined ? "a constraint on its node" : `\`skep volume revert --node NODE ${key}\``;
+  const more = places.length > COPIES_SHOWN ? ["others"] : [];
+  return (
+    `volume "${name}" has copies on ${[...places.sort().slice(0, COPIES_SHOWN), ...more].join(" and ")}: ` +
+    `choose one with ${means}`
+  );
+}

@@ -1,0 +1,28 @@
+/** A copy of a volume in the words of the command line and of the dashboard. */
+import type { ClusterVolume } from "../../docker-api/volume.js";
+
+/** As in the names of kept copies, and as restic shows its snapshots. */
+const ID_WIDTH = 8;
+
+const UNREACHABLE = { down: "node down", gone: "node gone", missing: "missing" };
+
+export function shortCopyId({ CopyID = "" }: Pick<ClusterVolume, "CopyID">): string {
+  return CopyID.slice(0, ID_WIDTH);
+}
+
+export function copyState({ Role, Unreachable }: ClusterVolume): string {
+  return [Role, Unreachable && UNREACHABLE[Unreachable]].filter(Boolean).join(", ");
+}
+
+export function copyOrigin({ From = "", Kind }: NonNullable<ClusterVolume["Origin"]>): string {
+  const backup = `backup ${From.slice(0, ID_WIDTH)}`.trim();
+  return {
+    empty: "created empty",
+    found: "found",
+    archive: "restored from an archive",
+    backup: "copied for a backup",
+    restore: `restored from ${backup}`,
+    recovery: `recovered from ${backup}`,
+    move: `moved from ${From}`,
+  }[Kind];
+}
