@@ -34,7 +34,10 @@ export interface Actor extends Deployer {
   readonly random: Random;
 }
 
-/** @returns the lines of the operation's log, in the words of `docker stack deploy` @throws ClusterError */
+/**
+ * @returns the lines for the operation's log, in the words of `docker stack deploy`
+ * @throws ClusterError
+ */
 export function applyAction(tx: Transaction, actor: Actor, action: Action): LogLine[] {
   const { random, stack } = actor;
   switch (action.kind) {
@@ -49,11 +52,10 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
     case "create-network": {
       const { network } = action;
       createNetwork(tx, newId<NetworkId>(random), network, random);
+      const log: LogLine[] = [{ Text: `Creating network ${network.Name ?? ""}` }];
       const warning = ignoredSettings(network);
-      return [
-        { Text: `Creating network ${network.Name ?? ""}` },
-        ...(warning ? [{ Text: `WARNING: ${warning}`, IsWarning: true }] : []),
-      ];
+      if (warning) log.push({ Text: `WARNING: ${warning}`, IsWarning: true });
+      return log;
     }
     case "adopt-secret":
       adoptSecret(tx, stack, action.name);
@@ -79,11 +81,8 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
     case "remove-service": {
       const service = tx.view.service(action.id as ServiceId);
       if (service !== undefined) tx.apply({ kind: "remove-service", serviceId: service.id });
-      return [
-        {
-          Text: `Removing service ${action.name}${action.changesMode === true ? " to change its mode" : ""}`,
-        },
-      ];
+      const purpose = action.changesMode === true ? " to change its mode" : "";
+      return [{ Text: `Removing service ${action.name}${purpose}` }];
     }
     case "deploy-service":
       return deployService(tx, actor, action.service);
@@ -160,7 +159,7 @@ function putFile(tx: Transaction, { random, stack }: Actor, file: FileName): Log
     tx.apply(kind.create({ id, version: 0, createdAtMs: atMs, updatedAtMs: atMs, spec, data }));
     return [{ Text: `Creating ${Kind} ${Name}` }];
   }
-  // Another stack has generated it since the dry run.
+  // Another stack has generated this secret since the dry run, and both stacks share it.
   if (Kind === "secret" && wanted.GeneratedSecrets?.includes(Name) === true) return [];
   if (current.spec.Labels?.[STACK_LABEL] !== spec.Labels?.[STACK_LABEL])
     throw new NameConflictError(Kind, Name);

@@ -1,4 +1,4 @@
-/** What a deployment asks the nodes: whether a route answers, and what its failed tasks printed last. */
+/** Asks the nodes, for a deployment, whether a route answers and what failed tasks printed last. */
 import type { LogReader } from "../node-access/logs/log-reader.js";
 import type { Tunnels } from "../node-access/tunnels/tunnels.js";
 import type { RouterObservations } from "../routes/route-publisher.js";
@@ -33,9 +33,9 @@ import { describeFailure, type FailedTaskReport } from "./core/describe-failure.
 /** An application may answer 503 for a while after it has opened its port. */
 const PROBE_LIMIT_MS = 30 * SECOND_MS;
 const PROBE_PAUSE_MS = 500;
-/** The undo waits for the last lines. */
+/** The reading of a task's last lines delays the undo, so it has a short limit. */
 const READ_LIMIT_MS = 5 * SECOND_MS;
-/** A release stores these lines. */
+/** A failed release stores the last lines of at most this many services. */
 const SERVICES_READ_MAX = 3;
 
 export interface NodeAsker {
@@ -68,7 +68,7 @@ export async function probeUntilAnswered(
   return { ...probe, host };
 }
 
-/** What cannot be read is left out, so that it hides no failure. */
+/** Adds the causes and the last lines of failed tasks. If a node does not answer, the failure is reported without them. */
 export async function explainFailure(
   asker: NodeAsker,
   { message, services }: Pick<DeploymentFailure, "message" | "services">,
@@ -112,14 +112,14 @@ async function reportOf(
 
   const error = task.status.error?.replaceAll(/\s*\n\s*/g, " ") ?? "";
   const container = view.revision(service.id, task.revision)?.template.ContainerSpec;
-  const key = shortName(stackOf(service), name);
+  const composeName = shortName(stackOf(service), name);
   // The full name of a job's task counts from 0, and so differs from its name in `skep ps`.
   const shownName = service.frame.Mode?.ReplicatedJob
-    ? `${key}.${task.slot}`
+    ? `${composeName}.${task.slot}`
     : taskName(view, task);
   let cause = failure && showFailure(view, failure, shownName).Words;
   if (cause === undefined) {
-    const inspected = await attempt(asker, signal, (limited) =>
+    const inspected = await readWithinLimit(asker, signal, (limited) =>
       inspectContainer(asker, task, limited),
     );
     const check = failedCheck(inspected, storedSecretsToMask(view, container));
@@ -128,7 +128,7 @@ async function reportOf(
         ? `${shownName} is ${error || "still starting"}`
         : `${shownName} is not healthy yet: ${check}`;
   }
-  const lines = await attempt(asker, signal, (limited) =>
+  const lines = await readWithinLimit(asker, signal, (limited) =>
     asker.manager.logs.lastLines(task.id, LAST_LINES_COUNT, limited),
   );
   const [masked = "", ...output] = formatLastLines({
@@ -138,7 +138,7 @@ async function reportOf(
     cause,
     log: lines?.join("\n") ?? "",
   });
-  return { service: key, error, cause: masked, output };
+  return { service: composeName, error, cause: masked, output };
 }
 
 async function inspectContainer(
@@ -151,7 +151,8 @@ async function inspectContainer(
   return await callEngine<CheckedContainer>({ clock, signal, tunnels }, nodeId, path);
 }
 
-async function attempt<T>(
+/** @returns undefined if the read fails or takes too long */
+async function readWithinLimit<T>(
   { clock, logger }: NodeAsker,
   signal: AbortSignal,
   read: (limited: AbortSignal) => Promise<T>,

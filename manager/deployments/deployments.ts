@@ -56,6 +56,7 @@ export class Deployments implements OperationKind<
   readonly name = "deployments";
   readonly #options: DeploymentOptions;
   readonly #runDry: RunDryRun;
+  /** The observations of each running deployment, by the id of its operation. */
   readonly #seen = new Map<string, StageObservations>();
 
   constructor(options: DeploymentOptions) {
@@ -98,15 +99,14 @@ export class Deployments implements OperationKind<
     const state = { ...former, ...writes.state };
     const log = [...(writes.log ?? [])];
     if (plan !== undefined) putPart(tx, actor.stack, "stages", plan);
-    if (action !== undefined) {
-      const name = action.kind === "deploy-service" ? action.service.name : undefined;
-      const before = name === undefined ? undefined : statusOf(tx.view, name);
+    if (action?.kind === "deploy-service") {
+      const { name } = action.service;
+      const before = statusOf(tx.view, name);
       log.push(...applyAction(tx, actor, action));
-      if (name !== undefined)
-        state.deployed = [
-          ...state.deployed,
-          { name, id: findService(tx.view, name).id, ...(before && { before }) },
-        ];
+      const deployed = { name, id: findService(tx.view, name).id, ...(before && { before }) };
+      state.deployed = [...state.deployed, deployed];
+    } else if (action !== undefined) {
+      log.push(...applyAction(tx, actor, action));
     }
     updateOperation(tx, id, {
       operation: withProgress(operation, { log, rows }),
@@ -154,7 +154,7 @@ export class Deployments implements OperationKind<
   }
 }
 
-/** What a rollout compares with, to tell the result of its own update from an earlier one. */
+/** A rollout compares with this status, to distinguish the result of its own update from an earlier result. */
 function statusOf(view: StoreView, name: string): DeploymentState["deployed"][number]["before"] {
   const service = view.serviceByName(name);
   if (service === undefined) return undefined;

@@ -67,11 +67,11 @@ export function endDeploymentOperation(
   }
 }
 
-/** A deployment that has changed nothing gets the verdict of the release that it has found. */
+/** Finds the watch of the stack's newest release. A deployment that has changed nothing reports the verdict of that watch. */
 function newestWatch(view: StoreView, stack: string): string | undefined {
   const release = releaseRecords(view, stack).at(-1);
   if (release === undefined) return undefined;
-  // A stack that is removed and deployed again repeats its numbers.
+  // A stack that is removed and deployed again repeats its release numbers, so older watches are left out.
   return listRecords(view, "operation")
     .filter(({ createdAtMs }) => createdAtMs >= release.createdAtMs)
     .find(

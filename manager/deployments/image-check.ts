@@ -46,7 +46,10 @@ export function applyImageCheck(
   }
 }
 
-/** The service's networks and files may not exist yet, and its predecessor still has the room. */
+/**
+ * Keeps only the image of a template. The service's networks and files may not exist yet, and the
+ * service that it replaces still holds its resources.
+ */
 function imageOnly({ ContainerSpec: container = {} }: TaskSpec, nodeId: string): TaskSpec {
   const { platform, pull } = containerOptions(container);
   const Labels = withOptionLabels({}, { ...(platform && { platform }), ...(pull && { pull }) });

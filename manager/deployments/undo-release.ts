@@ -34,13 +34,9 @@ export function undoRelease(
   const release = history.at(-1)?.release;
   const target = undoTarget(history);
   if (failed.policy === "never" || release === undefined) return { notes: [] };
-  // The client reads these causes from the result of the deployment.
-  if (
-    target === undefined ||
-    target.Services.length === 0 ||
-    outdatedVolumesOf(tx, target).length > 0
-  )
-    return { notes: [] };
+  // These two cases need no note, because the client reads them from the result of the deployment.
+  if (target === undefined || target.Services.length === 0) return { notes: [] };
+  if (outdatedVolumesOf(tx, target).length > 0) return { notes: [] };
 
   const input = {
     view: tx.view,

@@ -28,10 +28,11 @@ interface UndoInput {
 
 interface UndoChoice {
   readonly undoes: boolean;
+  /** The names of the services that the undo leaves at the failed release. */
   readonly keeps: readonly string[];
-  /** Sentences for the user. */
+  /** The sentences that explain the choice to the user. */
   readonly notes: readonly string[];
-  /** Why a rollback would endanger data. */
+  /** The reason why a rollback would endanger data, if it would. */
   readonly danger?: string;
 }
 
@@ -98,7 +99,7 @@ function changedServices({ release, target }: UndoInput): string[] {
   return release.Services.filter(({ Digest }) => !digests.has(Digest)).map(({ Name }) => Name);
 }
 
-/** The services that an undo would remove, although these services need them. */
+/** Lists the dependencies of the given services that the release has added, and that an undo would therefore remove. */
 function addedDependencies({ release, target }: UndoInput, services: readonly string[]): string[] {
   const needed = new Set(services);
   for (const { DependsOn, Name } of release.Source?.Services.toReversed() ?? [])
@@ -106,7 +107,7 @@ function addedDependencies({ release, target }: UndoInput, services: readonly st
   return [...needed].filter((name) => !target.Services.some(({ Name }) => Name === name));
 }
 
-/** The tasks of the service that have become ready since the target, in whichever deployment. */
+/** Lists the tasks of a service that have become ready since the target release, in any deployment. */
 function readyTasks({ atMs, target, view }: UndoInput, name: string): ReadyTask[] {
   const service = view.serviceByName(name);
   if (service === undefined) return [];
@@ -119,11 +120,13 @@ function readyTasks({ atMs, target, view }: UndoInput, name: string): ReadyTask[
     const [test = "NONE"] = template.ContainerSpec?.Healthcheck?.Test ?? [];
     const isChecked = test !== "NONE" || hasReadinessSettings(template) || isRouted(service.frame);
     // A database without a check runs for a moment even if it refuses the data of another version.
+    // Such a task therefore counts only once it has served for a while.
     if (isChecked || hasServed(task, atMs)) ready.push({ task, template });
   }
   return ready;
 }
 
+/** Whether a ready task had another image than the former spec, and could write to the same data. */
 function mayHaveUpgraded(
   name: string,
   { task, template }: ReadyTask,

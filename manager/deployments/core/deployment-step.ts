@@ -1,4 +1,4 @@
-/** What the planner of a deployment reads, and the steps that it answers with. */
+/** The input of the deployments' planner, and the steps that it returns. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Operation, OperationRow } from "../../../shared/docker-api/operation.js";
 import type { DeploymentEnd } from "../../../shared/docker-api/release.js";
@@ -11,15 +11,15 @@ import { type PlanningInput, type Step, waitUpTo } from "../../operations/core/s
 import type { ExplainedFailure } from "../../releases/watch/core/plan-watch.js";
 import type { Action, StagedPlan } from "./stage.js";
 
-/** Routers report outside the store, and a silent node changes nothing in it. */
+/** A waiting planner polls, because the reports of routers and the silence of a node cause no event in the store. */
 const POLL_MS = 100;
-/** A shorter wait is shown only in a terminal. */
+/** A wait that is shorter than this is routine: a terminal shows it, and a log does not. */
 export const ROUTINE_WAIT_MS = 30 * SECOND_MS;
 const WAITING_ROW = "waiting";
 
 export type DeploymentStep = Step<DeploymentWrites, DeploymentEffect>;
 
-/** The writes of one transaction, in this order. */
+/** The writes of one transaction. They are made in the order of these fields. */
 export interface DeploymentWrites extends Progress {
   readonly plan?: StagedPlan;
   readonly action?: Action;
@@ -28,7 +28,7 @@ export interface DeploymentWrites extends Progress {
 }
 
 export interface DeploymentEnding {
-  /** `refused`: nothing has changed, and no release is stored. */
+  /** The outcome `refused` means that nothing has changed, and that no release is stored. */
   readonly outcome: DeploymentEnd["Outcome"];
   readonly message?: string;
   readonly lastLines?: readonly string[];
@@ -51,6 +51,7 @@ export interface DeploymentAnswer {
 export interface StageObservations {
   readonly stage: number;
   readonly states: ServiceStates;
+  /** A number that grows as the services of the stage make progress. */
   readonly progress: number;
   /** When the stage began, or last made progress. */
   readonly progressAtMs: number;
@@ -64,7 +65,7 @@ export interface DeploymentInput extends PlanningInput<DeploymentAnswer> {
   readonly operation: Operation;
   readonly epoch: number;
   readonly state: DeploymentState;
-  /** Undefined before the dry run. */
+  /** The plan is undefined until the dry run has ended. */
   readonly plan: StagedPlan | undefined;
   readonly routes: () => RouteList;
 }
@@ -92,7 +93,7 @@ export function waitedMs({ nowMs, seen }: StageInput): number {
   return nowMs - seen.progressAtMs;
 }
 
-/** @returns undefined once this wait has lasted for the time, however long the stage has */
+/** @returns undefined once the wait for this reason has lasted `limitMs`; earlier waits of the stage do not count */
 export function waitAtMost(
   input: StageInput,
   reason: string,
@@ -109,13 +110,8 @@ export function failAndKeep(message: string, reasonToKeep: string): DeploymentSt
 /** @param reason completes "waiting: " */
 export function waitFor(input: StageInput, reason: string): DeploymentStep {
   const row = { Name: WAITING_ROW, Text: reason, IsRoutine: waitedMs(input) < ROUTINE_WAIT_MS };
-  return (
-    showRows(input, [...serviceRows(input.operation), row]) ?? {
-      kind: "wait",
-      name: reason,
-      wakeInMs: POLL_MS,
-    }
-  );
+  const rowsChange = showRows(input, [...serviceRows(input.operation), row]);
+  return rowsChange ?? { kind: "wait", name: reason, wakeInMs: POLL_MS };
 }
 
 /** @returns undefined if the operation already has these rows */

@@ -26,10 +26,10 @@ import type { StoreView } from "../../store/core/view.js";
 import { imageCheckStages } from "./image-check.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
 
-/** All in which a deployment and a rollback differ. */
+/** The changes of a deployment or of a rollback, in a form that both share. */
 interface StackChanges extends Moves, Pick<DeploymentPlan, "GainedSources" | "Remove"> {
   readonly RemovesFirst: boolean;
-  /** The networks and files. */
+  /** The actions on networks, secrets and configs. */
   readonly objects: readonly Action[];
   readonly services: readonly StagedService[];
 }
@@ -102,7 +102,7 @@ export function wantedFile(
   return file;
 }
 
-/** A rotation leaves out the services of the stack: each is updated once, in its turn. */
+/** The rotation of a file updates only the services outside the stack. The stack's own services are updated once, in their turn. */
 function fileActions(kind: FileName["Kind"], { Do, Name, Others }: FileStep): Action[] {
   if (Do === "keep") return [];
   const file = { Kind: kind, Name };
@@ -212,7 +212,7 @@ function switchStages(services: readonly StagedService[], moves: readonly RouteM
   ];
 }
 
-/** Shows that the stack answers. */
+/** Returns the last stages, which check that the routes of the stack answer. */
 function checkStages(specs: readonly ServiceSpec[]): Stage[] {
   const routed = specs.filter((spec) => routesOf(spec).length > 0).map(serviceName);
   const jobs = specs.filter(isAddressJob).map(serviceName);

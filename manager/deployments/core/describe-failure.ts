@@ -2,12 +2,13 @@
 import type { ExplainedFailure } from "../../releases/watch/core/plan-watch.js";
 
 export interface FailedTaskReport {
-  /** The name of its service in the Compose file. */
+  /** The name of the task's service in the Compose file. */
   readonly service: string;
-  /** Its error, as the verdict may quote it. */
+  /** The task's error, in the form in which the verdict may quote it. */
   readonly error: string;
-  /** The same in plain words, with the host. */
+  /** The error in plain words, with the name of the host. */
   readonly cause: string;
+  /** The last lines that the task printed. */
   readonly output: readonly string[];
 }
 
@@ -23,11 +24,15 @@ export function describeFailure(
   const lastLines: string[] = [];
   for (const { cause, error, output, service } of tasks) {
     const index = lines.findIndex((line) => lines.length === 1 || line.startsWith(`${service}: `));
-    const line = lines[index] ?? "";
-    if (index === -1) lines.push(cause);
-    else if (error !== "" && line.endsWith(`: ${error}`))
+    const line = lines[index];
+    if (line === undefined) {
+      lines.push(cause);
+    } else if (error !== "" && line.endsWith(`: ${error}`)) {
+      // The plain words replace the raw error.
       lines[index] = line.slice(0, -error.length) + cause;
-    else if (!isQuoted(error, line)) lines[index] = `${line}: ${cause}`;
+    } else if (!isQuoted(error, line)) {
+      lines[index] = `${line}: ${cause}`;
+    }
     if (lines.length > 1 && output.length > 0) lastLines.push(`The last lines of ${service}:`);
     lastLines.push(...output);
   }

@@ -1,4 +1,4 @@
-/** The tasks that a deployment must wait for: running migrations, and removed tasks that still write. */
+/** Finds the tasks that a deployment must wait for: running migrations, and removed tasks that still write. */
 import { MINUTE_MS, NS_PER_MS } from "../../../shared/core/time.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { writtenSources } from "../../../shared/model/hand-overs.js";
@@ -23,7 +23,7 @@ export function liveTasksOf(view: StoreView, serviceId: string): Task[] {
   });
 }
 
-/** An earlier command may have removed these tasks. */
+/** Lists the tasks of removed or stopped services that still write to these volumes and folders. An earlier command may have removed them. */
 export function formerWriters(view: StoreView, sources: readonly string[]): Task[] {
   const isStopped = (service: Service | undefined): boolean =>
     service === undefined || service.frame.Mode?.Replicated?.Replicas === 0;
@@ -36,7 +36,10 @@ export function formerWriters(view: StoreView, sources: readonly string[]): Task
     );
 }
 
-/** @param which names the tasks for people @returns undefined once they have stopped */
+/**
+ * @param which the words for these tasks in messages
+ * @returns undefined once the tasks have stopped
+ */
 export function untilStopped(
   input: StageInput,
   tasks: readonly Task[],

@@ -38,9 +38,8 @@ export function observeStage(
 
   const known = new Map<string, ServiceState>(seen.states);
   let { nextAtMs } = seen;
-  for (const { before, name } of state.deployed.filter(
-    (service) => !seen.states.has(service.name),
-  )) {
+  const newlyDeployed = state.deployed.filter(({ name }) => !seen.states.has(name));
+  for (const { before, name } of newlyDeployed) {
     const service = stage.services.find((staged) => staged.name === name);
     known.set(name, justDeployed(before, service));
     if (service?.write !== "keep") nextAtMs = Math.max(nextAtMs, nowMs + INTERVAL_MS);

@@ -25,7 +25,7 @@ import { planRouteStage, unfinishedSwitch } from "./route-stages.js";
 import { stagedServices } from "./stage.js";
 import { unusedFiles } from "./unused-files.js";
 
-/** A file that cannot be removed fails no deployment, and the next one tries again. */
+/** The names of the steps that remove unused files begin with this. Their failure fails no deployment, and the next deployment tries again. */
 const CLEAN_UP = "clean up";
 const RESTORED = "the cluster was restored, or lost its quorum, during the deployment";
 
@@ -73,7 +73,7 @@ function advance(input: StageInput): DeploymentStep {
     if (error?.isRefusal === true && !name.startsWith(CLEAN_UP)) fail(error.message);
   const stage = plan.stages[state.stage];
   if (stage === undefined) return end({ outcome: plan.isDetached ? "detached" : "succeeded" });
-  // Not even a cancellation leaves a service deleted.
+  // A service whose mode changes is created again even after a cancellation, so that it does not stay deleted.
   const removed = halfReplacedService(input, stage);
   if (removed !== undefined) return deploy(input, removed);
   if (operation.IsCancelled === true)
@@ -86,14 +86,11 @@ function advance(input: StageInput): DeploymentStep {
         action.kind === "remove-service" ? untilMigrated(input, action.name) : undefined;
       return waiting ?? nextStage(input, { action });
     }
-    case "await-writers":
-      return (
-        untilStopped(
-          input,
-          formerWriters(view, stage.sources),
-          "the removed tasks that write to the same data",
-        ) ?? nextStage(input)
-      );
+    case "await-writers": {
+      const writers = formerWriters(view, stage.sources);
+      const waiting = untilStopped(input, writers, "the removed tasks that write to the same data");
+      return waiting ?? nextStage(input);
+    }
     case "check-image":
       return planImageCheck(input, stage);
     case "roll-out":
@@ -119,7 +116,7 @@ function removeUnusedFiles(input: StageInput): DeploymentStep {
   return nextStage(input, { log });
 }
 
-/** It is empty if the cancellation has only ended the wait. */
+/** Names the services that were not deployed. The text is empty if the cancellation has only ended the wait. */
 function describeCancellation({ operation, plan, state }: StageInput): string {
   const left = stagedServices(plan.stages.slice(state.stage))
     .filter(

@@ -33,7 +33,7 @@ export function planRollout(input: StageInput, services: readonly StagedService[
   return showRows(input, rows) ?? { kind: "wait", name: "stage", wakeInMs: nextLookInMs(input) };
 }
 
-/** Whether a change of mode has removed a service, and not yet created it again. */
+/** Finds the service that a change of mode has removed, and not yet created again. */
 export function halfReplacedService(
   { view }: StageInput,
   stage: Stage | undefined,
@@ -65,7 +65,10 @@ export function deploy(input: StageInput, service: StagedService): DeploymentSte
   return untilStopped(input, liveTasksOf(view, replaces), `the removed tasks of ${name}`) ?? step;
 }
 
-/** The rows of earlier stages stay. The cause of a failure is in the operation's message, and not here. */
+/**
+ * Returns the rows of progress, including those of earlier stages. A failed service has only the word
+ * "failed", because the operation's message has the cause.
+ */
 function rowsOf(
   input: StageInput,
   services: readonly StagedService[],
@@ -92,26 +95,27 @@ function failureOf(
   services: readonly StagedService[],
   { rows, verdict }: RolloutStep<StagedService>,
 ): DeploymentFailure {
-  const isOpen = (name: string): boolean => seen.states.get(name)?.kind !== "converged";
+  const isUnfinished = (name: string): boolean => seen.states.get(name)?.kind !== "converged";
   const changed = new Set(services.filter(({ write }) => write !== "keep").map(({ name }) => name));
   // An unchanged service whose turn has not come runs as before.
   const lines = rows
-    .filter(({ id }) => isOpen(id) && (changed.has(id) || seen.states.has(id)))
+    .filter(({ id }) => isUnfinished(id) && (changed.has(id) || seen.states.has(id)))
     .map(({ id, text }) => `${shortName(operation.Subject, id)}: ${text}`);
   if (verdict === "waiting")
     lines.unshift(`no progress for ${goDuration(state.timeoutMs * NS_PER_MS)}`);
-  const open = services.filter(({ name }) => isOpen(name));
+  const unfinished = services.filter(({ name }) => isUnfinished(name));
   // A change may break the services that depend on it.
   const isAffected = ({ dependencies, name }: StagedService): boolean =>
     changed.has(name) || dependencies.some((dependency) => changed.has(dependency.name));
-  const isUnrelated = plan.moves.length === 0 && !open.some(isAffected);
+  const isUnrelated = plan.moves.length === 0 && !unfinished.some(isAffected);
   return {
     message: lines.join("\n"),
-    services: open.map(({ name }) => name).filter((name) => seen.states.has(name)),
+    services: unfinished.map(({ name }) => name).filter((name) => seen.states.has(name)),
     ...(isUnrelated && { reasonToKeep: "the deployment has not changed the services that fail" }),
   };
 }
 
+/** Returns the time until the services are observed again. Without a change of the store, only the end of a monitor period matters. */
 function nextLookInMs({ nowMs, seen, view }: StageInput): number {
   if (seen.sequence !== view.sequence) return seen.nextAtMs - nowMs;
   let dueMs = nowMs + SECOND_MS;

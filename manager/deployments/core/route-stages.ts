@@ -36,7 +36,7 @@ import {
 } from "./deployment-step.js";
 import { type Action, type RouteStage, stagedServices } from "./stage.js";
 
-/** This is enough to notice hosts that cannot reach each other. */
+/** A route is tried through this many routers, which is enough to notice hosts that cannot reach each other. */
 const ROUTERS_TRIED = 3;
 const CLIENT_ERROR = 400;
 const SERVER_ERROR = 500;
@@ -134,7 +134,7 @@ function awaitDelivery(input: StageInput): DeploymentStep {
   return waitFor(input, "until all routers have the moved routes");
 }
 
-/** Routers count the requests only of services that have a route, so the whole limit passes. */
+/** Waits for the requests that the former services still answer. Routers no longer count these requests, so the wait lasts for the whole limit. */
 function awaitRequests(input: StageInput): DeploymentStep {
   const { plan, view } = input;
   const former = presentServices(
@@ -149,7 +149,7 @@ function awaitRequests(input: StageInput): DeploymentStep {
   return waitFor(input, `${goDuration(limitMs * NS_PER_MS)} for requests under way`);
 }
 
-/** Routers send a request to each route. That needs no DNS record and no open port. */
+/** Lets routers send a request to each route. This works without a DNS record and without an open port. */
 function tryRoutes(input: StageInput, services: readonly string[]): DeploymentStep {
   const routes = presentServices(input.view, services)
     .map(({ frame }) => frame)
@@ -158,8 +158,10 @@ function tryRoutes(input: StageInput, services: readonly string[]): DeploymentSt
     )
     .flatMap(routesOf)
     .filter(({ target }) => target.kind === "tasks");
-  const all = input.routes().Routers;
-  const routers = all.filter(({ Health, State }) => State === "ready" && Health !== "unhealthy");
+  const allRouters = input.routes().Routers;
+  const routers = allRouters.filter(
+    ({ Health, State }) => State === "ready" && Health !== "unhealthy",
+  );
   const log: LogLine[] = [];
   for (const route of routes) {
     const url = routeUrl(route);
@@ -183,7 +185,8 @@ function tryRoutes(input: StageInput, services: readonly string[]): DeploymentSt
     const probes = result.probes ?? fail(`${url} was not tried: ${result.error?.message ?? ""}`);
     // The loss of a router's host says nothing about the release.
     const failed = probes.filter(
-      ({ host, Outcome }) => Outcome === "failed" && all.some(({ Hostname }) => Hostname === host),
+      ({ host, Outcome }) =>
+        Outcome === "failed" && allRouters.some(({ Hostname }) => Hostname === host),
     );
     failWith(causes(failed).map((cause) => `${url} does not work ${cause}`));
     checkMovedRoute(input, route, probes);
@@ -204,7 +207,10 @@ function hasNewRouter({ operation, view }: StageInput): boolean {
   return router === undefined || router.createdAtMs >= Date.parse(operation.StartedAt);
 }
 
-/** Readiness compares only new tasks, and a route may move to tasks that already run. */
+/**
+ * Fails if a route answers worse with its new service than with the former service. The check of readiness
+ * does not cover this, because a route may move to tasks that already run.
+ */
 function checkMovedRoute(
   { operation, plan, view }: StageInput,
   route: Route,
@@ -223,7 +229,7 @@ function checkMovedRoute(
     );
 }
 
-/** An application may have no page at its root, and still work. */
+/** Warns of a route that was not tried or answers with an error. A 404 is no error here, because an application may have no page at its root. */
 function warningOf(probes: readonly RouterProbe[]): string | undefined {
   if (probes.every(({ Outcome }) => Outcome === "untried" || Outcome === "failed"))
     return `was not tried ${causes(probes).join("; ")}`;
@@ -247,12 +253,8 @@ function lostPageWarning(
   for (const task of newTasks) {
     const before = statusIn(task.expectedAnswers);
     const status = statusIn(task.status.answers);
-    if (
-      before !== undefined &&
-      before < CLIENT_ERROR &&
-      status !== undefined &&
-      status >= CLIENT_ERROR
-    )
+    if (before === undefined || status === undefined) continue;
+    if (before < CLIENT_ERROR && status >= CLIENT_ERROR)
       return `answers with the status ${status}, and the version before answered ${before}`;
   }
   return undefined;

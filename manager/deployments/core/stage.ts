@@ -16,7 +16,7 @@ export interface StagedPlan {
 }
 
 export type Stage =
-  /** One write. */
+  /** This stage is a single write. */
   | { readonly kind: "act"; readonly action: Action }
   | { readonly kind: "roll-out"; readonly services: readonly StagedService[] }
   /** Waits until no removed task writes to these volumes and folders. */
@@ -25,7 +25,7 @@ export type Stage =
   | RouteStage
   | { readonly kind: "remove-unused-files" };
 
-/** Shows that the node can get the image of the wanted service. */
+/** A check that a node can get the image of a wanted service. */
 export interface ImageCheck {
   readonly service: string;
   readonly nodeId: string;
@@ -48,7 +48,7 @@ export type Action =
   | ImageCheckAction
   | { readonly kind: "serve-routes"; readonly change: RouteSwitch }
   | { readonly kind: "create-network"; readonly network: NetworkCreateRequest }
-  /** A secret that came from a file until now is generated: it loses the stack's label. */
+  /** Removes the stack's label from a secret that came from a file until now, and is generated from now on. */
   | { readonly kind: "adopt-secret"; readonly name: string }
   | {
       readonly kind: "put-file" | "label-file" | "restore-file" | "remove-file";
@@ -64,15 +64,17 @@ export type Action =
     }
   | { readonly kind: "deploy-service"; readonly service: StagedService };
 
-/** All names are full names. */
+/** A service in a stage. All its names have the stack's prefix. */
 export interface StagedService extends Dependent {
   /** `put` writes the wanted spec, and `restore` the spec of the rollback's target. `keep` only awaits the service. */
   readonly write: "put" | "restore" | "keep";
-  /** The id of the service in another mode, which is removed first. */
+  /** The id of the service that has this name and another mode. It is removed first. */
   readonly replaces?: string | undefined;
   /** The addresses of the routes that the service must serve until the switch. */
   readonly keptRoutes?: readonly string[];
+  /** The tasks are replaced even if the spec is unchanged. */
   readonly isForced?: boolean;
+  /** The task template changes, so the new revision records the Git commit. */
   readonly createsRevision?: boolean;
   readonly isLongRunning?: boolean;
 }

@@ -1,4 +1,4 @@
-/** Finds the shipped files of a stack to which no rollback can return. */
+/** Finds the secrets and configs that a stack has shipped from local files, and to which no rollback can return. */
 import type { FileName } from "../../../shared/docker-api/deployment.js";
 import { SHIPPED_LABEL } from "../../../shared/model/secret.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";

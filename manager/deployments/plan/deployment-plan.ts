@@ -85,7 +85,7 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
   };
 }
 
-/** The size of the dry run. */
+/** Counts the objects of a release, as a measure of how long its dry run takes. */
 export function countWanted({
   Configs = [],
   Networks = [],
@@ -120,7 +120,10 @@ function describeHandOver(change: SpecChange, losing: readonly string[]): string
   );
 }
 
-/** The former services serve until the new ones are ready, unless only the other order is possible. */
+/**
+ * Chooses between two orders. Normally the former services of a route serve until the new services are ready.
+ * They stop first only if that order is refused, or leaves more tasks waiting.
+ */
 function* planBestOrder(input: DeploymentInput, order: Order): Steps<Order & StackPlan> {
   if (!hasSwitch(order)) return yield* planInOrder(input, order);
   try {
@@ -138,8 +141,12 @@ function* planBestOrder(input: DeploymentInput, order: Order): Steps<Order & Sta
   }
 }
 
+/** Lists the reasons why tasks of this plan would wait. */
 function waitingIn({ Services }: StackPlan): string[] {
-  return Services.flatMap(({ Plan }) => Plan.Obstacle ?? Plan.Waiting.map(({ Reason }) => Reason));
+  return Services.flatMap(({ Plan }) => {
+    if (Plan.Obstacle !== undefined) return [Plan.Obstacle];
+    return Plan.Waiting.map(({ Reason }) => Reason);
+  });
 }
 
 function* planInOrder(input: DeploymentInput, order: Order): Steps<Order & StackPlan> {

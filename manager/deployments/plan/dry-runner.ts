@@ -18,7 +18,7 @@ export type RunDryRun = <T>(
 ) => Promise<T>;
 
 export function dryRunnerOn(clock: Clock, findManager: () => Promise<DryRunSource>): RunDryRun {
-  // Each large plan has its own indexes of the state.
+  // Large plans take turns, because each holds its own indexes of the state in memory.
   const oneAtATime = new Limiter(1);
   return async (plan, objects, signal) => {
     const manager = await findManager();

@@ -51,7 +51,7 @@ export interface PlannedState {
 
 /** The change of a network, a secret or a config. */
 export interface ObjectChange {
-  /** Its kind and name, such as `secret shop_key`. */
+  /** The kind and the name of the object, such as `secret shop_key`. */
   readonly object: string;
   /** @throws ClusterError */
   plan(state: PlannedState): readonly Change[];
@@ -59,11 +59,14 @@ export interface ObjectChange {
 
 export interface ServiceChange {
   readonly name: string;
-  /** The service of this name that is removed just before, because its mode differs. */
+  /** The service that has this name and another mode. It is removed just before this change. */
   readonly replaces?: Service | undefined;
   /** If one of these earlier services gets new tasks, this service is restarted. */
   readonly restartsWith: readonly string[];
-  /** @returns the change of the service first, or nothing if it stays as it is @throws ClusterError */
+  /**
+   * @returns the change of the service, followed by its further changes; nothing if the service stays as it is
+   * @throws ClusterError
+   */
   plan(state: PlannedState & { readonly isForced: boolean }): readonly Change[];
 }
 
@@ -79,7 +82,7 @@ export interface StackChanges {
   readonly unread?: ReadonlySet<string>;
   /** Whether this effect restarts the services that follow the changed service. */
   restartsFollowers(effect: ServiceEffect): boolean;
-  /** It may throw, to end the dry run at the first refusal. */
+  /** Is called for each refused change. It may throw, to end the dry run at the first refusal. */
   onRefusal?(object: string, cause: ClusterError): void;
 }
 
@@ -97,20 +100,20 @@ export interface ServiceEffect {
 
 export interface ServiceOutcome {
   readonly name: string;
-  /** The service has failed for good, or follows another service. */
+  /** The tasks are replaced in any case, because the service has failed for good or follows a restarted service. */
   readonly isForced: boolean;
   /** The change was accepted only after the changes of all other services. */
   readonly isPostponed: boolean;
-  /** Undefined if the service stays as it is. */
+  /** The effect is undefined if the service stays as it is. */
   readonly effect: ServiceEffect | undefined;
 }
 
 export interface StackOutcome {
   /** The state after all accepted changes. */
   readonly view: StoreView;
-  /** In the order in which their changes were accepted. */
+  /** The services, in the order in which their changes were accepted. */
   readonly services: readonly ServiceOutcome[];
-  /** By kind and name. */
+  /** The errors of refused changes, by the kind and the name of their object. */
   readonly refusals: ReadonlyMap<string, ClusterError>;
   /** The warnings about the stack as a whole. */
   readonly warnings: readonly string[];
@@ -228,12 +231,15 @@ class StackDryRun {
     };
   }
 
-  /** Tries the changes and takes them back. @returns undefined if they are refused */
+  /**
+   * Tries the changes, and takes them back.
+   * @returns undefined if the changes are refused
+   */
   #check(object: string, plan: ObjectChange["plan"]): readonly Change[] | undefined {
     const { unread = new Set<string>() } = this.#changes;
     const { atMs } = this.#simulation.time;
     const view = this.#head;
-    // A head takes back all changes since this mark.
+    // The draft's rollback takes back all changes since the head was last marked as proposed.
     view.proposed();
     const draft = new Draft(view, { atMs, sequence: view.sequence + 1 });
     try {

@@ -68,7 +68,7 @@ export function* planStackChanges(input: DryRunInput, request: StackPlanRequest)
   } = request;
   const view = input.copyState();
   for (const { LosesLogin, Spec = {} } of Services)
-    if (LosesLogin === true) about("service", Spec.Name, () => checkKeepsLogin(view, Spec));
+    if (LosesLogin === true) namingObject("service", Spec.Name, () => checkKeepsLogin(view, Spec));
   const files = fileChanges(input, request);
   const removeFirst = yield* mapInSteps(Remove, (id) => findService(view, id));
   const removedNames = new Set(removeFirst.map(({ frame }) => serviceName(frame)));
@@ -152,7 +152,7 @@ function replacesTasks({ after, before, plan }: ServiceEffect): boolean {
   return canaryRevision(after) === undefined && plan.Totals.Created > 0;
 }
 
-/** The same spec continues an update that is paused. */
+/** Whether the change continues a paused update, which writing the same spec again does. */
 function continuesUpdate({ after, before }: ServiceEffect): boolean {
   return after.revision === before?.revision && isUpdatePaused(before.update);
 }
@@ -243,7 +243,7 @@ function planFile(
   const spec = checkFileSpec(kind, sent, { base64: "", bytes });
   const { Name = "" } = spec;
   kind.checkNotReserved(Name);
-  // The digest stands for the data, which no dry run reads.
+  // The digest stands in for the data, because the client uploads the data only after the dry run.
   const next = { id, data: Buffer.from(digest).toString("base64") };
   const current = kind.byName(view, Name);
   if (current === undefined) {
@@ -268,7 +268,7 @@ function planFile(
   const others = usersOf(kind, view, Name, own).services;
   for (const service of others) checkService(view, service, client);
   const { data } =
-    earlierVersions(kind, view, Name).find((one) => digestOf(one) === digest) ?? next;
+    earlierVersions(kind, view, Name).find((version) => digestOf(version) === digest) ?? next;
   const changes = planNewVersion(kind, view, current, { ...next, data });
   return {
     step: { Name, Do: "rotate", Others: others.map(({ frame }) => serviceName(frame)) },
@@ -289,7 +289,8 @@ class RefusedChangeError extends ClusterError {
   }
 }
 
-function about<T>(kind: string, name: string | undefined, act: () => T): T {
+/** Runs `act`, and puts the kind and the name of the object before the message of a refusal. */
+function namingObject<T>(kind: string, name: string | undefined, act: () => T): T {
   try {
     return act();
   } catch (error) {

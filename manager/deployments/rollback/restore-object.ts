@@ -19,12 +19,14 @@ export function restoreChanges(
   random: Random,
 ): readonly Change[] {
   const { Keeps: keeps, RollbackOf } = leaseOf(view, deployer).facts.release;
-  const target = releasesOf(view, deployer.stack).find(({ Number }) => Number === RollbackOf);
+  const target = releasesOf(view, deployer.stack).find((release) => release.Number === RollbackOf);
   if (target === undefined) throw new FailedPreconditionError("this deployment is no rollback");
-  const file = target.Files.find((one) => one.Kind === Kind && one.Name === Name && one.IsCurrent);
+  const file = target.Files.find(
+    (released) => released.Kind === Kind && released.Name === Name && released.IsCurrent,
+  );
   if (file !== undefined) return restoreFile(view, target, file);
   const spec = specsToRestore(view, target, releasedSpecs, keeps).find(
-    (one) => Kind === "service" && one.Name === Name,
+    (restored) => Kind === "service" && restored.Name === Name,
   );
   if (spec === undefined) throw new NotFoundError(Kind, `${Name} of release ${target.Number}`);
   return restoreService(view, target, {

@@ -136,7 +136,10 @@ function removedNames({ removed }: Rollback): string[] {
   return removed.map(({ frame }) => serviceName(frame));
 }
 
-/** Added services go last if they can, because the newer version of a service may need them until it is replaced. */
+/**
+ * Chooses when the services that the target lacks are removed. They go last if that works, because the newer
+ * version of another service may need them until it is replaced.
+ */
 function* bestAttempt(rollback: Rollback, change: SpecChange): Steps<Attempt> {
   const losing = [...removedNames(rollback), ...rollback.moves.map(({ From }) => From)];
   const passesData = dataHandOvers(change).some(({ from }) => losing.includes(serviceName(from)));
@@ -299,7 +302,7 @@ function imageWarnings(
   return warnings;
 }
 
-/** Such a service may be a server, which the user expects to be rolled back. */
+/** Warns of services that count as migrations, but have not completed. Such a service may be a server, which the user expects to be rolled back. */
 function migrationWarnings({ jobs, target, view }: Rollback): string[] {
   return servicesOf(view, target.Stack)
     .filter(({ frame }) => jobs.includes(serviceName(frame)) && !isJob(frame))

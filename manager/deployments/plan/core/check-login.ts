@@ -1,4 +1,4 @@
-/** A change of mode removes a service, and with it the registry credential that was sent with it. */
+/** Refuses a change of mode that would lose a registry credential. Such a change removes the service, and with it the credential. */
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { limitedTo } from "../../../../shared/model/registry-credential.js";
@@ -6,7 +6,10 @@ import { registryOfImage } from "../../../../shared/model/registry-host.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** @param spec of the service that replaces the present one @throws FailedPreconditionError */
+/**
+ * @param spec the spec of the service that replaces the present service
+ * @throws FailedPreconditionError
+ */
 export function checkKeepsLogin(view: StoreView, spec: ServiceSpec): void {
   const service = view.serviceByName(serviceName(spec));
   const own = service && view.registryCredential(service.id);

@@ -7,7 +7,7 @@ import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { STORE_HOST } from "../../../../shared/model/stored-image.js";
 
 /**
- * For a deployment that prunes nothing. Different programs may well share a volume.
+ * Checks a deployment that prunes nothing. Only the same program is refused, because different programs may well share a volume.
  * @throws FailedPreconditionError if a service would run under both its former and its new name
  */
 export function checkNoneRenamed(change: SpecChange): void {
@@ -20,6 +20,7 @@ export function checkNoneRenamed(change: SpecChange): void {
   }
 }
 
+/** Returns a text that is equal for two specs that run the same program, in whichever version. */
 function programOf({ TaskTemplate: task = {} }: ServiceSpec): string {
   const { Args = [], Command = [], Env = [], Image = "", Mounts = [] } = task.ContainerSpec ?? {};
   // A built image has the name of its service, and another digest after each build without a cache.

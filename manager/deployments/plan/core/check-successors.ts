@@ -19,7 +19,7 @@ export function checkSuccessors(view: StoreView, plan: OrderedPlan): void {
   if (lines.length > 0) throw new FailedPreconditionError(lines.join("\n"));
 }
 
-/** The services whose mode changes, and the new services that may be pruned ones under another name. */
+/** Lists the services that are created after a removal: those whose mode changes, and new services that may be pruned services under another name. */
 export function createdAfterRemoval(view: StoreView, plan: OrderedPlan): ServicePlan[] {
   const prunesFirst = plan.Remove.length > 0 && !hasSwitch(plan);
   return plan.Services.filter(({ Do }) => Do === "create")

@@ -11,7 +11,7 @@ interface UpdatedService extends AcceptedSpec {
   readonly inheritsVolumes: boolean;
 }
 
-/** @param serving the tasks before the update */
+/** @param serving the tasks that serve before the update */
 export function interruptionOf(
   spec: UpdatedService,
   serving: readonly Task[],

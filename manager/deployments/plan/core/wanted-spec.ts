@@ -45,8 +45,8 @@ export function completeWantedSpec(
 }
 
 /**
- * Only such a step records the commit, or each commit would replace all tasks. The placement does not count,
- * because its change leaves the tasks that still fit.
+ * Whether a step changes the task template. Only such a step records the Git commit, because each commit would
+ * otherwise replace all tasks. A change of the placement does not count, because it leaves the tasks that still fit.
  */
 export function createsRevision({
   Differences = [],
@@ -57,7 +57,10 @@ export function createsRevision({
   return Do === "create" || Differences.some(isOfTask);
 }
 
-/** The mode of a service is fixed, as in Docker. @returns the service that must be removed before `spec` is created */
+/**
+ * Finds the service that must be removed before `spec` is created. As in Docker, the mode of a service
+ * cannot change.
+ */
 export function serviceInOtherMode(view: StoreView, spec: ServiceSpec): Service | undefined {
   const present = view.serviceByName(serviceName(spec));
   if (present === undefined || stackOf(present) !== spec.Labels?.[STACK_LABEL]) return undefined;

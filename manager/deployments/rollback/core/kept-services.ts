@@ -12,7 +12,7 @@ import { serviceName } from "../../../../shared/model/service.js";
 import { claimedRoutes } from "../../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** Takes from the specs the routes whose requests a kept service gets now. */
+/** Removes from the specs the routes whose requests a kept service gets now. */
 export function withoutRoutesOfKept(
   view: StoreView,
   specs: readonly ServiceSpec[],

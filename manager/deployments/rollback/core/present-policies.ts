@@ -21,7 +21,26 @@ import { rollbackOrder } from "./rollback-order.js";
 
 const COMMANDS = ["preset", "dump", "load", "check", "archive"];
 
-/** The specs of the services that a rollback restores. @param keeps see `rollbackOrder` */
+/** The specs of a stack at one time. */
+interface StackState {
+  /** All services of the state were deployed, so a volume without a policy really had none. */
+  readonly isWhole: boolean;
+  readonly specs: readonly ServiceSpec[];
+}
+
+interface PolicyContext {
+  /** The specs of the services that the rollback restores. */
+  readonly restored: readonly ServiceSpec[];
+  /** The present specs of the services that the rollback leaves alone. */
+  readonly untouched: readonly ServiceFrame[];
+  /** The releases after the target, and then the present state. */
+  readonly laterStates: readonly StackState[];
+}
+
+/**
+ * Returns the specs of the services that a rollback restores.
+ * @param keeps the names of the services that are neither restored nor removed
+ */
 export function specsToRestore(
   view: StoreView,
   target: Release,
@@ -29,40 +48,59 @@ export function specsToRestore(
   keeps: readonly string[] = [],
 ): ServiceSpec[] {
   const released = specsOf(view, target);
-  const { jobs, restored } = rollbackOrder(view, target, released, keeps);
-  const returning = released.filter((spec) => restored.has(serviceName(spec)));
-  const specs = withoutRoutesOfKept(view, returning, keeps);
+  const order = rollbackOrder(view, target, released, keeps);
+  const returning = released.filter((spec) => order.restored.has(serviceName(spec)));
+  const restored = withoutRoutesOfKept(view, returning, keeps);
   const present = servicesOf(view, target.Stack).map(({ frame }) => frame);
-  const left = present.filter((frame) => [...jobs, ...keeps].includes(serviceName(frame)));
-  const later = releasesOf(view, target.Stack)
-    .filter(({ IsTooLarge, Number }) => Number > target.Number && IsTooLarge !== true)
+  const untouchedNames = [...order.jobs, ...keeps];
+  const untouched = present.filter((frame) => untouchedNames.includes(serviceName(frame)));
+  const laterReleases = releasesOf(view, target.Stack)
+    .filter((release) => release.Number > target.Number && release.IsTooLarge !== true)
     .map((release) => ({ isWhole: !hasFailed(release), specs: specsOf(view, release) }));
   // This rollback, or one that was interrupted, may already have removed the service that had a policy.
-  const states = [...later, { isWhole: false, specs: present }];
-  const withPresentPolicy = (spec: ServiceSpec, volume: string): ServiceSpec => {
-    const shares = ({ Name }: ServiceFrame): boolean =>
-      Name === spec.Name || !volume.includes(".Service.Name");
-    const declares = (one: ServiceFrame): boolean =>
-      shares(one) && backupSettingsOf(one.Labels).has(volume);
-    const mounts = (one: ServiceSpec): boolean => shares(one) && volumesOf(one).includes(volume);
-    const newest = states.findLast((one) => one.specs.some(one.isWhole ? mounts : declares));
-    const owners = new Map(
-      newest?.specs
-        .filter(declares)
-        .map(({ Labels, Name }) => [Name, backupSettingsOf(Labels).get(volume)]),
-    );
-    if (owners.size === 0) return spec;
-    const users = specs.filter(mounts);
-    if ([...users, ...left].some(({ Name }) => owners.has(Name)))
-      return withPolicy(spec, volume, owners.get(spec.Name));
-    const next = users.find(declares) ?? users.find((one) => !isJob(one)) ?? users[0];
-    return withPolicy(spec, volume, next?.Name === spec.Name ? [...owners.values()][0] : {});
-  };
-  return specs.map((spec) => volumesOf(spec).reduce(withPresentPolicy, spec));
+  const laterStates = [...laterReleases, { isWhole: false, specs: present }];
+  const context = { restored, untouched, laterStates };
+  return restored.map((spec) =>
+    volumesOf(spec).reduce((changed, volume) => withPresentPolicy(changed, volume, context), spec),
+  );
+}
+
+/** Gives a spec the newest policy of one of its volumes, or takes the policy away if another service declares it. */
+function withPresentPolicy(
+  spec: ServiceSpec,
+  volume: string,
+  { laterStates, restored, untouched }: PolicyContext,
+): ServiceSpec {
+  // A volume whose name has the service's name as a placeholder is another volume for each service.
+  const meansSameVolume = (other: ServiceFrame): boolean =>
+    other.Name === spec.Name || !volume.includes(".Service.Name");
+  const declaresPolicy = (other: ServiceFrame): boolean =>
+    meansSameVolume(other) && backupSettingsOf(other.Labels).has(volume);
+  const mountsVolume = (other: ServiceSpec): boolean =>
+    meansSameVolume(other) && volumesOf(other).includes(volume);
+
+  const newest = laterStates.findLast(({ isWhole, specs }) =>
+    specs.some(isWhole ? mountsVolume : declaresPolicy),
+  );
+  const policyByService = new Map(
+    newest?.specs
+      .filter(declaresPolicy)
+      .map(({ Labels, Name }) => [Name, backupSettingsOf(Labels).get(volume)]),
+  );
+  if (policyByService.size === 0) return spec;
+
+  const users = restored.filter(mountsVolume);
+  const ownerRemains = [...users, ...untouched].some(({ Name }) => policyByService.has(Name));
+  if (ownerRemains) return withPolicy(spec, volume, policyByService.get(spec.Name));
+
+  // The rollback removes the service that declares the policy, so one of the restored services takes it over.
+  const nextOwner = users.find(declaresPolicy) ?? users.find((user) => !isJob(user)) ?? users[0];
+  const [policy] = policyByService.values();
+  return withPolicy(spec, volume, nextOwner?.Name === spec.Name ? policy : {});
 }
 
 /**
- * A command that stays may hold a password that the rollback takes from its service, so none is shown.
+ * Warns of backup commands that differ from those of the release. The warning shows no command, because it may hold a password.
  * @param restored the result of `specsToRestore`
  */
 export function keptCommandWarnings(

@@ -1,4 +1,4 @@
-/** The changes that return one object to a release. There are none if it already is as it was then. */
+/** Builds the changes that return one object to a release. An object that is already as it was then gets none. */
 import type { Release, ReleasedFile } from "../../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
@@ -48,14 +48,14 @@ export function restoreFile(
 interface ServiceRestore {
   readonly spec: ServiceSpec;
   readonly forceUpdate: number | undefined;
-  /** For a service that no longer exists. */
+  /** The id that the service gets if it no longer exists. */
   readonly newId: ServiceId;
   readonly atMs: number;
   readonly by?: string | undefined;
 }
 
 /**
- * An update by the service's update settings, which holds at no canaries and ends a hold.
+ * Builds an update that follows the service's update settings. It starts no canaries, and ends a hold at canaries.
  * @throws ClusterError
  */
 export function restoreService(
@@ -71,7 +71,9 @@ export function restoreService(
   if (present === undefined) return [planServiceCreate(view, newId, restored, authorship)];
   // The tasks that a failed update has left are kept only if the template is exactly theirs.
   const digest = templateDigest(restored.template);
-  const alike = view.revisions(present.id).filter((one) => templateDigest(one.template) === digest);
+  const alike = view
+    .revisions(present.id)
+    .filter((revision) => templateDigest(revision.template) === digest);
   const serving = new Set(
     view
       .tasksOfService(present.id)
@@ -95,9 +97,12 @@ export function restoreService(
   // The same spec continues a paused update, and the service's own rollback, as an update that can succeed.
   const hasFailed = isUpdatePaused(present.update) || present.update?.state === "rollback_started";
   if (newRevision === undefined && isSameFrame && !hasFailed) return [];
-  const undoes = newRevision && same && same.number !== present.revision;
+  const returnsToEarlierRevision =
+    newRevision !== undefined && same !== undefined && same.number !== present.revision;
   return [
-    undoes ? { ...change, newRevision: { ...newRevision, rollbackOf: same.number } } : change,
+    returnsToEarlierRevision
+      ? { ...change, newRevision: { ...newRevision, rollbackOf: same.number } }
+      : change,
     ...planServiceCredential(view, present.id, "current"),
   ];
 }

@@ -21,7 +21,7 @@ export function restoredSpec(view: StoreView, target: Release, spec: ServiceSpec
   return { frame: restoredFrame(view, target, frame), template };
 }
 
-/** An external secret may have been rotated because it leaked, and is not the stack's to take back. */
+/** Keeps the present versions of external secrets and configs. Such a secret may have been rotated because it leaked. */
 function withExternalFiles(
   view: StoreView,
   target: Release,
@@ -39,7 +39,8 @@ function withExternalFiles(
         kind.mapReferences(mapped, ({ id, name }) => {
           if (target.Files.some(({ ID }) => ID === id)) return undefined;
           const file =
-            kind.references(mounted).find((one) => one.name === name) ?? kind.byName(view, name);
+            kind.references(mounted).find((reference) => reference.name === name) ??
+            kind.byName(view, name);
           return file && { id: file.id, name };
         }),
       container,

@@ -10,9 +10,10 @@ import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export interface RollbackOrder {
-  /** The dependencies of each service, in start order. */
+  /** The services that are restored, in start order, each with its dependencies. */
   readonly restored: ReadonlyMap<string, readonly ReleaseDependency[]>;
   readonly removed: readonly Service[];
+  /** The names of the services that run once, such as migrations. A rollback leaves them alone. */
   readonly jobs: readonly string[];
 }
 
@@ -44,16 +45,7 @@ export function rollbackOrder(
       removed.push(service);
     }
   }
-  const order = new Map<string, readonly ReleaseDependency[]>();
-  for (const { DependsOn, Name } of target.Source?.Services ?? []) {
-    // What waited for a migration still waits for the migration's database.
-    const needed = DependsOn.flatMap((one) =>
-      jobs.has(one.Name)
-        ? (order.get(one.Name) ?? []).map((its) => ({ ...its, Restarts: false }))
-        : one,
-    );
-    order.set(Name, [...new Map(needed.map((one) => [JSON.stringify(one), one])).values()]);
-  }
+  const order = startOrder(target, jobs);
   for (const name of released.keys()) if (!order.has(name)) order.set(name, []);
   const restored = new Map(
     [...order].filter(([name]) => released.has(name) && !jobs.has(name) && !keeps.includes(name)),
@@ -62,7 +54,27 @@ export function rollbackOrder(
   return { restored, removed, jobs: [...jobs].sort() };
 }
 
-/** Puts the services last that change after the routes have moved. */
+/** Returns the services of a release in start order, with their dependencies on services that are no jobs. */
+function startOrder(
+  target: Release,
+  jobs: ReadonlySet<string>,
+): Map<string, readonly ReleaseDependency[]> {
+  const order = new Map<string, readonly ReleaseDependency[]>();
+  const withoutJob = (dependency: ReleaseDependency): ReleaseDependency[] => {
+    if (!jobs.has(dependency.Name)) return [dependency];
+    // A service that waited for a migration still waits for the migration's database.
+    const indirect = order.get(dependency.Name) ?? [];
+    return indirect.map((needed) => ({ ...needed, Restarts: false }));
+  };
+  for (const { DependsOn, Name } of target.Source?.Services ?? []) {
+    const needed = DependsOn.flatMap(withoutJob);
+    const distinct = new Map(needed.map((dependency) => [JSON.stringify(dependency), dependency]));
+    order.set(Name, [...distinct.values()]);
+  }
+  return order;
+}
+
+/** Puts those services last that change after the routes have moved. */
 export function aroundSwitch(
   order: RollbackOrder["restored"],
   moves: readonly RouteMove[],
