@@ -22,7 +22,7 @@ interface ClientWithRole {
  * Also refuses changes that leave the tasks as they were: a new image or command would run with the
  * same access.
  * @param view the state after the changes
- * @param unread see `checkServiceRoutes`
+ * @param unread the ids of the secrets and configs whose data a dry run does not have
  * @throws PermissionDeniedError
  */
 export function checkServiceChanges(
@@ -38,7 +38,10 @@ export function checkServiceChanges(
   }
 }
 
-/** @param unread see `checkServiceRoutes` @throws PermissionDeniedError, InvalidArgumentError */
+/**
+ * @param unread the ids of the secrets and configs whose data a dry run does not have
+ * @throws PermissionDeniedError, InvalidArgumentError
+ */
 export function checkServiceChange(
   view: StoreView,
   after: Service,
@@ -96,8 +99,9 @@ function checkNewPorts(
 ): void {
   if (role === "admin") return;
   const added = addedPorts(frame, before?.frame);
+  if (added.size === 0) return;
   const isTaken = (port: string): boolean => added.get(port)?.PublishMode === "ingress";
-  for (const node of added.size === 0 ? [] : view.nodes()) {
+  for (const node of view.nodes()) {
     const port = node.description?.Ports?.Listening?.find(isTaken);
     if (port === undefined) continue;
     throw new PermissionDeniedError(

@@ -1,4 +1,4 @@
-/** Refuses operators whatever acts on tasks that have access to their hosts, or that Skep runs for a backup. */
+/** Refuses operators every action on tasks that have access to their hosts, or that Skep runs for a backup. */
 import { PermissionDeniedError } from "../../shared/errors/cluster-error.js";
 import { isBackupHelper } from "../../shared/model/backup.js";
 import { wantedRevisions } from "../../shared/model/canary.js";
@@ -13,7 +13,7 @@ import type { ApiClient } from "./core/api-client.js";
 type Client = Pick<ApiClient, "role">;
 
 /**
- * The labels of a service apply to all of its tasks, so those that an update has not replaced count too.
+ * Checks every revision that still has tasks, because the labels of a service also apply to tasks that an update has not replaced.
  * @throws PermissionDeniedError the client may not change this service
  */
 export function checkService(view: StoreView, service: Service, client: Client): void {
@@ -50,8 +50,8 @@ export function checkBackupTasks(
   operation: "backup" | "restore" | "verify",
   client: Client,
 ): void {
-  const volumes = keys.flatMap((key) => findVolume(view, key) ?? []);
-  const policies = keys.flatMap((key) => policyOf(view, key) ?? []);
+  const volumes = keys.map((key) => findVolume(view, key)).filter((volume) => volume !== undefined);
+  const policies = keys.map((key) => policyOf(view, key)).filter((found) => found !== undefined);
   for (const { policy, service } of policies) {
     const command = operation === "backup" ? policy.dump : (policy.load ?? policy.check);
     if (command !== undefined && service !== undefined) checkService(view, service, client);

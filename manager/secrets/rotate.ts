@@ -59,7 +59,7 @@ export async function rotate(
     const current = findFile(kind.kind, kind.all(tx.view), reference);
     kind.checkNotReserved(current.spec.Name);
     checkIsCurrent(kind, current);
-    // Now, because the services are updated by later commands.
+    // The role is checked now, because the services are updated by later commands.
     for (const service of usersOf(kind, tx.view, current.spec.Name ?? "", except).services)
       checkService(tx.view, service, client);
     for (const change of planNewVersion(kind, tx.view, current, next)) tx.apply(change);

@@ -37,7 +37,7 @@ export function acceptSpec(sent: ServiceSpec, context: { readonly random: Random
   return splitSpec(spec);
 }
 
-/** @throws ClusterError the service conflicts with the state. */
+/** @throws ClusterError if the service conflicts with the state */
 export function createChange(
   view: StoreView,
   id: ServiceId,
@@ -46,12 +46,12 @@ export function createChange(
 ): Change {
   checkEngines(view, spec.template);
   checkMinAvailable(view, spec.frame);
-  const complete = resolved(view, spec);
+  const complete = withResolvedReferences(view, spec);
   checkPrimaryAliases(view, id, complete);
   return planServiceCreate(view, id, complete, authorship);
 }
 
-/** @throws as `createChange` */
+/** @throws ClusterError if the service conflicts with the state */
 export function updateChange(
   view: StoreView,
   service: Service,
@@ -60,17 +60,20 @@ export function updateChange(
 ): Change {
   checkEngines(view, spec.template, view.revision(service.id, service.revision)?.template);
   checkMinAvailable(view, spec.frame, service.frame, planned);
-  const { frame, template } = resolved(view, spec);
+  const { frame, template } = withResolvedReferences(view, spec);
   checkPrimaryAliases(view, service.id, { frame, template });
   const change = planServiceUpdate(view, service, { frame, template }, planned);
   if (!isJob(frame)) return withCanaries(view, service, change, planned.atMs);
   if (change.newRevision === undefined) return change;
-  // A rotation leaves a job alone, until it runs again.
+  // The rotation of a secret leaves a job alone. The job gets the current versions now, because it runs again.
   const current = { frame, template: withCurrentFiles(view, template) };
   return planServiceUpdate(view, service, current, planned);
 }
 
-/** Another service may have taken a name of the earlier spec since. @throws InvalidArgumentError */
+/**
+ * Checks a rollback, because another service may have taken an alias of the earlier spec since.
+ * @throws InvalidArgumentError
+ */
 export function checkedRollback(view: StoreView, change: Change): Change {
   if (change.kind !== "update-service") return change;
   const { frame, newRevision, revision, serviceId } = change;
@@ -79,7 +82,8 @@ export function checkedRollback(view: StoreView, change: Change): Change {
   return change;
 }
 
-function resolved(view: StoreView, { frame, template }: AcceptedSpec): AcceptedSpec {
+/** Replaces the names of networks by their ids, and the name of one of the cluster's images by its digest. */
+function withResolvedReferences(view: StoreView, { frame, template }: AcceptedSpec): AcceptedSpec {
   return { frame, template: withStoredImage(view, withNetworkIds(view, template)) };
 }
 

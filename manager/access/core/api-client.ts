@@ -4,10 +4,10 @@ import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { includesRole } from "../../../shared/model/client-certificate.js";
 
 export interface ApiClient {
-  /** The name of the certificate; `local` for users of the unix socket. */
+  /** The name of the client's certificate, or `local` for users of the unix socket. */
   readonly name: string;
   readonly role: ClientRole;
-  /** IP address, or the host whose socket was used. */
+  /** The client's IP address, or the name of the host whose socket it used. */
   readonly address: string;
 }
 

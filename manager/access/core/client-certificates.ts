@@ -1,4 +1,4 @@
-/** The list of client certificates in the cluster's state: additions, revocations, and its answers. */
+/** Adds, revokes and shows the client certificates that the cluster's state lists. */
 import type { ShownClientCertificate } from "../../../shared/docker-api/client-certificate.js";
 import {
   FailedPreconditionError,
@@ -10,9 +10,9 @@ import { formatTime } from "../../../shared/model/format-time.js";
 
 type Certificates = readonly ClientCertificate[];
 
-/** The list is a part of the cluster object, which every change of the swarm replaces. */
+/** The list is short because it is a part of the cluster object, which every change of the swarm replaces. */
 const LISTED_MAX = 500;
-/** Shorter beginnings of an id are not accepted; lists show this many characters. */
+/** A prefix of an id needs at least this many characters, which is as many as lists show. */
 const ID_PREFIX_MIN = 12;
 
 /** The name that the audit log has for users of the unix socket. */
@@ -27,7 +27,10 @@ export function checkClientName(name: string): void {
   );
 }
 
-/** Adds a certificate and drops the expired ones. @throws FailedPreconditionError there are too many. */
+/**
+ * Adds a certificate, and drops the expired certificates.
+ * @throws FailedPreconditionError if the list is full
+ */
 export function addCertificate(
   present: Certificates,
   added: ClientCertificate,
@@ -41,8 +44,8 @@ export function addCertificate(
 }
 
 /**
- * Revokes all certificates of a name, or one by its id. Revoking an expired one ends its problem.
- * @throws NotFoundError none that is not revoked yet
+ * Revokes all certificates of a name, or one certificate by its id. Revoking an expired certificate ends its problem.
+ * @throws NotFoundError if every matching certificate is revoked already
  */
 export function revokeCertificates(
   present: Certificates,
@@ -50,13 +53,12 @@ export function revokeCertificates(
   nowWallMs: number,
 ): { readonly certificates: Certificates; readonly revoked: Certificates } {
   const unrevoked = present.filter(({ revokedAtMs }) => revokedAtMs === undefined);
-  const named = unrevoked.filter(({ name }) => name === reference);
-  const isPrefix = reference.length >= ID_PREFIX_MIN;
-  const revoked =
-    named.length > 0 || !isPrefix ? named : unrevoked.filter(({ id }) => id.startsWith(reference));
+  let revoked = unrevoked.filter(({ name }) => name === reference);
+  if (revoked.length === 0 && reference.length >= ID_PREFIX_MIN)
+    revoked = unrevoked.filter(({ id }) => id.startsWith(reference));
   if (revoked.length === 0) throw new NotFoundError("client certificate", reference);
-  const certificates = present.map((one) =>
-    revoked.includes(one) ? { ...one, revokedAtMs: nowWallMs } : one,
+  const certificates = present.map((certificate) =>
+    revoked.includes(certificate) ? { ...certificate, revokedAtMs: nowWallMs } : certificate,
   );
   return { certificates, revoked };
 }

@@ -48,7 +48,7 @@ function describe({ before, after, ...object }: ObjectChange): DescribedChange {
   return { ...object, action: "update", fields: changedFields(before, after).join(", ") };
 }
 
-/** Tasks, revisions and allocations follow from the objects that users change. */
+/** Tasks, revisions and allocations get no entries, because they follow from the objects that users change. */
 function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChange[] {
   const ofRecord = recordChange(event);
   if (ofRecord !== undefined) return changesOfRecord(ofRecord);
@@ -63,9 +63,11 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
   });
   switch (type) {
     case "service": {
-      const [from, to] = [event.before, event.after];
-      const frame = (to ?? from)?.frame ?? {};
-      const specs = { before: from && specOf(view, from), after: to && specOf(view, to) };
+      const frame = (event.after ?? event.before)?.frame ?? {};
+      const specs = {
+        before: event.before && specOf(view, event.before),
+        after: event.after && specOf(view, event.after),
+      };
       return [{ ...named(serviceName(frame)), ...specs }];
     }
     case "node": {
@@ -93,8 +95,11 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
       return [{ ...named(id), ...logins, objectType: "registry" }];
     }
     case "image": {
-      const [before, after] = [event.before, event.after].map((one) => one && { Names: one.names });
-      return [{ ...named(event.before?.names[0] ?? ""), before, after }];
+      const names = {
+        before: event.before && { Names: event.before.names },
+        after: event.after && { Names: event.after.names },
+      };
+      return [{ ...named(event.before?.names[0] ?? ""), ...names }];
     }
     case "backup":
       return [];
@@ -105,24 +110,23 @@ function objectChanges(view: StoreView, event: StoreEvent): readonly ObjectChang
 
 function changesOfRecord({ after, before, key, kind, uid }: RecordChange): readonly ObjectChange[] {
   const record = after ?? before;
-  // It follows from an operation, or from the removal of a copy, which have entries of their own.
+  const isUpdate = before !== undefined && after !== undefined;
+  // A volume's record changes through an operation or the removal of a copy, which have entries of their own.
   if (kind === "volume") return [];
-  // Its service has the entries.
+  // These records belong to a service, whose changes have entries.
   if (kind === "one-off" || kind === "route-owners") return [];
-  // Leases and notes on earlier releases are bookkeeping: a deployment's entry is that of its release.
-  if (
-    kind === "deployment" ||
-    kind === "deployment-part" ||
-    (kind === "release" && before && after)
-  )
-    return [];
-  // The entries of its nodes show the progress.
-  if (kind === "reboot" && before && after) return [];
+  // The entry of a deployment is the creation of its release. Leases and notes on earlier releases get none.
+  if (kind === "deployment" || kind === "deployment-part") return [];
+  if (kind === "release" && isUpdate) return [];
+  // The entries of the rebooted nodes show the progress of a reboot.
+  if (kind === "reboot" && isUpdate) return [];
   if (kind === "operation") return cancellations(before, after);
   if (kind === "repository") {
-    const [from, to] = [before, after].map((one) => ({
-      Repository: one?.kind === kind ? one.facts.settings : undefined,
-    }));
+    const settingsIn = (stored: RecordChange["before"]): object => ({
+      Repository: stored?.kind === kind ? stored.facts.settings : undefined,
+    });
+    const from = settingsIn(before);
+    const to = settingsIn(after);
     const change = {
       objectType: "backup",
       objectId: key,
@@ -163,7 +167,7 @@ function cancellations(
 }
 
 function specOf(view: StoreView, { id, revision, frame, schedule, update }: Service): object {
-  // A promotion, or the start of a run, changes nothing else.
+  // The canaries and the run count as fields, because a promotion or the start of a run changes nothing else.
   const Canaries = update?.canaryFrom;
   return {
     ...frame,
@@ -173,7 +177,7 @@ function specOf(view: StoreView, { id, revision, frame, schedule, update }: Serv
   };
 }
 
-/** Undefined for a removed network, which stays until its last task has ended. */
+/** Returns undefined for a removed network, whose object stays until its last task has ended. */
 function networkSpec(network: Network | undefined): object | undefined {
   if (network === undefined || isRemoved(network)) return undefined;
   return { ...network.spec, Subnets: network.subnets };
@@ -184,7 +188,8 @@ function clusterChanges(
   after: Cluster | undefined,
 ): readonly ObjectChange[] {
   const settings = { objectType: "swarm", objectId: "", objectName: "" };
-  const [from, to] = [settingsOf(before), settingsOf(after)];
+  const from = settingsOf(before);
+  const to = settingsOf(after);
   const hasNewSettings = changedFields(from, to).length > 0;
   return [
     ...(hasNewSettings ? [{ ...settings, before: from, after: to }] : []),
@@ -208,17 +213,21 @@ function certificateChanges(
   before: readonly ClientCertificate[],
   after: readonly ClientCertificate[],
 ): readonly ObjectChange[] {
-  return after.flatMap((certificate) => {
-    const present = before.find(({ id }) => id === certificate.id);
-    if (present?.revokedAtMs === certificate.revokedAtMs && present !== undefined) return [];
+  const changes: ObjectChange[] = [];
+  for (const certificate of after) {
     const { id, name, revokedAtMs } = certificate;
-    const object = { objectType: "client-cert", objectId: id, objectName: name };
-    // To its user, a revoked certificate is gone.
-    const isRevoked = revokedAtMs !== undefined;
-    return [
-      { ...object, before: present && certificate, after: isRevoked ? undefined : certificate },
-    ];
-  });
+    const former = before.find((stored) => stored.id === id);
+    if (former !== undefined && former.revokedAtMs === revokedAtMs) continue;
+    changes.push({
+      objectType: "client-cert",
+      objectId: id,
+      objectName: name,
+      before: former && certificate,
+      // The audit log shows a revocation as a removal.
+      after: revokedAtMs === undefined ? certificate : undefined,
+    });
+  }
+  return changes;
 }
 
 /** A longer path is not followed, because it would be repeated for each field below it. */
@@ -226,7 +235,7 @@ const PATH_LENGTH_MAX = 200;
 /** The keys of these objects are users' texts, and not fields. */
 const MAPS: ReadonlySet<string> = new Set(["DriverOpts", "Labels", "Options", "Sysctls"]);
 
-/** Names of the fields in which two specs differ: `TaskTemplate.ContainerSpec.Image`. */
+/** Lists the fields in which two specs differ, such as `TaskTemplate.ContainerSpec.Image`. */
 function changedFields(before: unknown, after: unknown, path = ""): readonly string[] {
   if (before === after) return [];
   const isMap = MAPS.has(path.slice(path.lastIndexOf(".") + 1));

@@ -29,28 +29,28 @@ export function changeForAdmins(
   before: Labels = {},
 ): string | undefined {
   for (const setting of FOR_ADMINS) {
-    const texts = [after[setting.label], before[setting.label]];
-    if (texts[0] !== texts[1] && needsAdmin(setting, texts))
+    const next = after[setting.label];
+    const former = before[setting.label];
+    if (next !== former && needsAdmin(setting, [next, former]))
       return `${setting.label} is a setting for administrators`;
   }
   for (const volume of changedPolicies(after, before)) {
-    const policies = [after, before].map((labels) => backupSettingsOf(labels).get(volume));
-    // The other settings count too: frequent or empty backups would displace those that `keep` keeps.
-    const setting = BACKUP.settings.find((one) =>
-      needsAdmin(
-        one,
-        policies.map((policy) => policy?.[one.name]),
-      ),
+    const next = backupSettingsOf(after).get(volume);
+    const former = backupSettingsOf(before).get(volume);
+    // Unchanged settings count too: frequent or empty backups would displace those that `keep` keeps.
+    const setting = BACKUP.settings.find((candidate) =>
+      needsAdmin(candidate, [next?.[candidate.name], former?.[candidate.name]]),
     );
     if (setting !== undefined)
       return `${backupLabel(volume, setting.name)} is a setting for administrators, and only they can add, change or remove a policy that has it. Once an administrator has deployed this change, operators can deploy the service while its policy stays the same`;
     if (volume.includes("{{"))
       return `the policy for ${volume} has placeholders, which could name any volume with backups`;
     if (volumesNamed(view, volume).every(({ backups }) => backups.snapshots.length === 0)) continue;
-    const [has, had] = [policies[0] !== undefined, backupPolicyOf(before, volume) !== undefined];
-    if (has && !had)
+    const hasPolicy = next !== undefined;
+    const hadPolicy = backupPolicyOf(before, volume) !== undefined;
+    if (hasPolicy && !hadPolicy)
       return `the volume ${volume} has backups, which a new policy could read and delete`;
-    if (had && !has) return `this change would end the backups of the volume ${volume}`;
+    if (hadPolicy && !hasPolicy) return `this change would end the backups of the volume ${volume}`;
   }
   return undefined;
 }
@@ -59,20 +59,21 @@ export function changeForAdmins(
 export function newlyStopped(view: StoreView, after: Labels = {}, before: Labels = {}): Service[] {
   const volumes = new Set(
     changedPolicies(after, before).filter(
-      (one) => backupPolicyOf(after, one)?.stopMs !== undefined,
+      (volume) => backupPolicyOf(after, volume)?.stopMs !== undefined,
     ),
   );
   const isStopped = ({ frame, id }: Service): boolean =>
     !isBackupHelper(frame) &&
     view
       .revisions(id)
-      .some(({ template }) => localVolumes(template).some((one) => volumes.has(one)));
+      .some(({ template }) => localVolumes(template).some((volume) => volumes.has(volume)));
   return volumes.size === 0 ? [] : view.services().filter(isStopped);
 }
 
 /** The volumes whose backup policy is added, changed or removed. */
 function changedPolicies(after: Labels, before: Labels): string[] {
-  const [next, former] = [backupSettingsOf(after), backupSettingsOf(before)];
+  const next = backupSettingsOf(after);
+  const former = backupSettingsOf(before);
   const differs = (volume: string, setting: Setting): boolean =>
     givenText(setting, next.get(volume)?.[setting.name]) !==
     givenText(setting, former.get(volume)?.[setting.name]);
@@ -81,7 +82,7 @@ function changedPolicies(after: Labels, before: Labels): string[] {
   return [...new Set([...next.keys(), ...former.keys()])].filter(
     (volume) =>
       next.has(volume) !== wasInEffect(volume) ||
-      BACKUP.settings.some((one) => differs(volume, one)),
+      BACKUP.settings.some((setting) => differs(volume, setting)),
   );
 }
 

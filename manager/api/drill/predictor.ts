@@ -8,7 +8,7 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { findImageHosts } from "../images/image-hosts.js";
 import { SerializedJson } from "../route-handler.js";
 import { runInSlices } from "../../../shared/async/run-in-slices.js";
-import { doubtfulImages } from "../../drill/core/judge-images.js";
+import { imagesToAskFor } from "../../drill/core/judge-images.js";
 import { type DrillRequest, predictLosses } from "../../drill/core/predict-loss.js";
 import { surveyStacks } from "../../drill/core/survey-stacks.js";
 
@@ -66,7 +66,7 @@ export class Predictor {
   ): Promise<T> {
     const { clock } = this.#context;
     const asking = await readCommitted(this.#context, (view, manager) =>
-      doubtfulImages(view).map(
+      imagesToAskFor(view).map(
         async (image) => [image, await findImageHosts(manager, view.nodes(), image)] as const,
       ),
     );

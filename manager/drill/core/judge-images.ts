@@ -1,4 +1,4 @@
-/** Whether the node to which a task moves can get its image. */
+/** Judges whether the node to which a task moves can get the task's image. */
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { containerOptions } from "../../../shared/model/container-options.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
@@ -13,37 +13,38 @@ import {
 import { type Observation, staysDown, unchecked } from "../../../shared/model/verdict.js";
 import { holdersOf } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
-import { isLostHost, type Scene } from "./scene.js";
+import { isLostHost, type SimulatedLoss } from "./simulated-loss.js";
 import { isDrilled } from "./service-facts.js";
 
-/** Each is a request to an engine, and they have a few seconds together. */
+/** Each question about an image is a request to an engine, and all requests together have a few seconds. */
 const QUESTIONS_MAX = 256;
 const LOOPBACK = /^(?:localhost|127\.[\d.]+)$/;
 
-/** The images of which the state does not show that every node can get them. */
-export function doubtfulImages(view: StoreView): string[] {
+/** Lists the images that a node may be unable to pull. The drill asks the engines whether they have these images. */
+export function imagesToAskFor(view: StoreView): string[] {
   const images = view
     .services()
     .filter((service) => isDrilled(service) && !isGlobal(service))
     .map(({ id, revision }) => view.revision(id, revision)?.template ?? {})
     .filter((template) => !isInRegistry(template))
-    .flatMap(({ ContainerSpec }) => ContainerSpec?.Image ?? []);
+    .map(({ ContainerSpec }) => ContainerSpec?.Image)
+    .filter((image) => image !== undefined);
   return [...new Set(images)].slice(0, Math.floor(QUESTIONS_MAX / view.nodes().length));
 }
 
-/** @returns undefined if it can */
+/** @returns undefined if the node `To` has the image or can get it */
 export function judgeImage(
-  scene: Scene,
+  loss: SimulatedLoss,
   template: TaskSpec,
   { From, To = "" }: { readonly From: string; readonly To?: string },
 ): Observation | undefined {
   const { Image: image = "" } = template.ContainerSpec ?? {};
-  const { Having = [], Lacking = [] } = scene.images.get(image) ?? {};
+  const { Having = [], Lacking = [] } = loss.images.get(image) ?? {};
   if (Having.includes(To)) return undefined;
   const [name = ""] = image.split("@");
   const reference = parseStoreReference(image);
   if (reference !== undefined) {
-    const { after } = scene;
+    const { after } = loss;
     const stored = after.image(reference.digest ?? "");
     if (stored && holdersOf(after, stored).some((id) => !isDown(after.node(id)))) return undefined;
     return unchecked(
@@ -52,7 +53,7 @@ export function judgeImage(
       `deploy or push the image again, until \`skep image ls\` shows several copies (${docsCommand("images")})`,
     );
   }
-  if (isInRegistry(template) && !isLostHost(scene, registryOf(image))) return undefined;
+  if (isInRegistry(template) && !isLostHost(loss, registryOf(image))) return undefined;
   const remedy = `run \`skep image push --from ${From} ${name}\`, and use ${STORE_HOST}/${storeNameOf(name)} without a pull policy; or put the image on the other hosts (${docsCommand("images")})`;
   const lack = `${To} ${Lacking.includes(To) ? "lacks" : "may lack"} the image ${name}`;
   if (containerOptions(template.ContainerSpec).pull !== "never")
@@ -61,7 +62,10 @@ export function judgeImage(
   return judge("image", `${lack}, and its pull policy is never`, remedy);
 }
 
-/** A client adds the digest when a registry has answered. One on a loopback address runs in the cluster. */
+/**
+ * Whether a registry outside the lost hosts is known to have the image. A client adds the digest only when a registry
+ * has answered. A registry on a loopback address does not count, because it runs in the cluster.
+ */
 function isInRegistry({ ContainerSpec }: TaskSpec): boolean {
   const { Image: image = "" } = ContainerSpec ?? {};
   if (parseStoreReference(image) !== undefined) return true;

@@ -1,4 +1,4 @@
-/** The findings of one loss: those of services, of their dependents, of the managers and of the way in. */
+/** Collects the findings of one loss: about services, their dependents, the site's addresses and the quorum. */
 import type { Finding, Loss, Verdicts } from "../../../shared/docker-api/drill.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import { canonicalAddress } from "../../../shared/model/ip-address.js";
@@ -17,30 +17,35 @@ import { claimedRoutes, stackOf } from "../../routes/core/claimed-routes.js";
 import { holdersOf } from "../../routes/floating/core/floating-groups.js";
 import { judgeService } from "./judge-service.js";
 import { MORE_MANAGERS } from "./remedies.js";
-import type { Scene } from "./scene.js";
+import type { SimulatedLoss } from "./simulated-loss.js";
 import type { ServiceFacts } from "./service-facts.js";
 
-/** Yields wherever the caller may pause. */
+/** The generator yields wherever the caller may pause. */
 export function* judgeLoss(
-  scene: Scene,
+  loss: SimulatedLoss,
   services: readonly ServiceFacts[],
   { Addresses = [], Managers: { Left, Needed, Total } }: Pick<Loss, "Addresses" | "Managers">,
 ): Generator<undefined, Verdicts> {
-  const routed = [...new Set(claimedRoutes(scene.before).map(({ service }) => stackOf(service)))];
-  const own = new Map<string, readonly Observation[]>();
+  const routedStacks = [
+    ...new Set(claimedRoutes(loss.before).map(({ service }) => stackOf(service))),
+  ];
+  const direct = new Map<string, readonly Observation[]>();
   for (const facts of services) {
-    own.set(facts.name, judgeService(scene, facts));
+    direct.set(facts.name, judgeService(loss, facts));
     yield;
   }
   const findings: Finding[] = [];
   const byName = new Map(services.map((facts) => [facts.name, facts]));
   for (const facts of services) {
     const { name, service, stacks } = facts;
-    const Stacks = stacks.length === 0 ? routed : stacks;
-    const all = [own.get(name) ?? [], judgeDependencies(facts, byName, own) ?? []].flat();
-    findings.push(...all.map((one) => ({ Subject: name, Stacks, ...one })));
-    const losesRouter = isRouter(service.frame) && scene.tasks.has(service.id);
-    const dns = losesRouter && all.length === 0 && judgeDns(scene);
+    // Skep's own services have no stack. Their loss affects every stack with a route.
+    const Stacks = stacks.length === 0 ? routedStacks : stacks;
+    const all = [...(direct.get(name) ?? [])];
+    const indirect = judgeDependencies(facts, byName, direct);
+    if (indirect !== undefined) all.push(indirect);
+    findings.push(...all.map((observation) => ({ Subject: name, Stacks, ...observation })));
+    const losesRouter = isRouter(service.frame) && loss.tasks.has(service.id);
+    const dns = losesRouter && all.length === 0 && judgeDns(loss);
     if (dns) findings.push({ Subject: "DNS", Stacks, ...dns });
     yield;
   }
@@ -50,9 +55,9 @@ export function* judgeLoss(
       Outcome === "lost"
         ? staysDown("address", Reason, remedy)
         : { Verdict: "survives", Cause: "address", Reason };
-    findings.push({ Subject: `address ${Address}`, Stacks: routed, ...address });
+    findings.push({ Subject: `address ${Address}`, Stacks: routedStacks, ...address });
   }
-  if (!scene.hasQuorum) {
+  if (!loss.hasQuorum) {
     const reason = `${Left} of ${Total} managers left, ${Needed} needed`;
     findings.push({
       Subject: "the quorum",
@@ -63,7 +68,7 @@ export function* judgeLoss(
   return verdictsOf(findings, [...new Set(services.flatMap(({ stacks }) => stacks))].sort());
 }
 
-/** A service is away while one is that it depends on, also through others. */
+/** A service is down as long as a service is down on which it depends, directly or through others. */
 function judgeDependencies(
   { dependsOn, isLasting, name }: ServiceFacts,
   services: ReadonlyMap<string, ServiceFacts>,
@@ -71,12 +76,17 @@ function judgeDependencies(
 ): Observation | undefined {
   if (!isLasting || dependsOn.length === 0) return undefined;
   const needed = new Set(dependsOn);
-  for (const one of needed) for (const next of services.get(one)?.dependsOn ?? []) needed.add(next);
-  const of = (service: string): readonly Observation[] => findings.get(service) ?? [];
-  const [own, worst] = [worstOf(of(name)), worstOf([...needed].flatMap(of))];
+  // Iteration over a Set includes the entries that the loop adds.
+  for (const dependency of needed)
+    for (const next of services.get(dependency)?.dependsOn ?? []) needed.add(next);
+  const findingsOf = (service: string): readonly Observation[] => findings.get(service) ?? [];
+  const own = worstOf(findingsOf(name));
+  const worst = worstOf([...needed].flatMap(findingsOf));
   const isWorse = worst.Verdict === "stays-down" || (worst.After ?? 0) > (own.After ?? 0);
   if (!isWorse || own.Verdict === "stays-down") return undefined;
-  const causes = someOf([...needed].filter((one) => worstOf(of(one)).Verdict === worst.Verdict));
+  const causes = someOf(
+    [...needed].filter((dependency) => worstOf(findingsOf(dependency)).Verdict === worst.Verdict),
+  );
   return {
     ...worst,
     Cause: "dependency",
@@ -85,11 +95,11 @@ function judgeDependencies(
   };
 }
 
-/** Where an address follows the routers, the names are taken to lead to it. */
-function judgeDns({ before }: Scene): Observation | undefined {
+/** If a floating address or an address job follows the routers, the drill assumes that the DNS names use it. */
+function judgeDns({ before }: SimulatedLoss): Observation | undefined {
   const { floatingAddresses } = routerSettings(before.cluster()?.spec);
   const isFloating = floatingAddresses.some(
-    (one) => holdersOf(before, canonicalAddress(one)).length > 0,
+    (address) => holdersOf(before, canonicalAddress(address)).length > 0,
   );
   if (isFloating || before.services().some(({ frame }) => isAddressJob(frame))) return undefined;
   return unchecked(

@@ -1,4 +1,4 @@
-/** What a loss does to the folders of hosts and to shares, which no record of a volume describes. */
+/** Judges the mounts that no record of a volume describes: the folders of hosts, and network shares. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import { isGlobal } from "../../../shared/model/service.js";
@@ -6,10 +6,10 @@ import { type Observation, someOf, staysDown, unchecked } from "../../../shared/
 import { isLocalVolume } from "../../../shared/model/volumes/local-volumes.js";
 import { isSharedMount } from "../../../shared/model/volumes/shared-volumes.js";
 import { SHARE_FILES } from "./remedies.js";
-import { isLostHost, type Scene } from "./scene.js";
+import { isLostHost, type SimulatedLoss } from "./simulated-loss.js";
 import type { ServiceFacts } from "./service-facts.js";
 
-/** Each host has its own of these, and a task expects no certain content in them. */
+/** Every host has these paths, and a task expects no particular content in them. */
 const OF_EVERY_HOST = [
   /^\/(?:dev|proc|sys|lib\/modules|usr\/share\/zoneinfo)(?:\/|$)/,
   /^(?:\/var)?\/run\/.*\.sock$/,
@@ -18,7 +18,10 @@ const OF_EVERY_HOST = [
   /^(?:|\/tmp|\/var\/log|\/var\/lib\/docker(?:\/containers|\/volumes)?)$/,
 ];
 
-/** For a service that loses a task. One that others stand in for needs no folder that it only reads. */
+/**
+ * Judges the bind mounts of a service that loses a task. Folders that it only reads matter only if a new
+ * task must start.
+ */
 export function judgeFolders(
   { minimum, primary, service, template }: ServiceFacts,
   { needsStart }: { readonly needsStart: boolean },
@@ -26,10 +29,11 @@ export function judgeFolders(
   const isReplicated = minimum > 0 && primary !== undefined && !needsStart;
   if (isGlobal(service) || isReplicated) return undefined;
   const mounts = (template.ContainerSpec?.Mounts ?? []).filter(
-    (one) => folderOf(one) !== undefined,
+    (mount) => folderOf(mount) !== undefined,
   );
   const written = mounts.filter(({ ReadOnly }) => ReadOnly !== true);
-  const folders = someOf((written.length > 0 ? written : mounts).flatMap((m) => folderOf(m) ?? []));
+  const affected = written.length > 0 ? written : mounts;
+  const folders = someOf(affected.map(folderOf).filter((folder) => folder !== undefined));
   if (written.length > 0) {
     const reason = `it writes to ${folders} of its host, and other hosts may lack that or its files`;
     return unchecked("bind-mount", reason, SHARE_FILES);
@@ -43,21 +47,31 @@ export function judgeFolders(
 }
 
 /** The loss of a file server also hits the tasks of other hosts. */
-export function judgeShares(scene: Scene, { template }: ServiceFacts): Observation | undefined {
+export function judgeShares(
+  loss: SimulatedLoss,
+  { template }: ServiceFacts,
+): Observation | undefined {
   for (const mount of (template.ContainerSpec?.Mounts ?? []).filter(isSharedMount)) {
-    const { device = "", o = "" } = mount.VolumeOptions?.DriverConfig?.Options ?? {};
-    const [, server] = /(?:^|,)addr=([^,]+)/.exec(o) ?? /^(?:\/\/)?([^/:]+)[/:]/.exec(device) ?? [];
-    if (server !== undefined && isLostHost(scene, server))
+    const server = serverOfShare(mount);
+    if (server !== undefined && isLostHost(loss, server))
       return staysDown("share", `${server} serves its volume ${mount.Source ?? ""}`, SHARE_FILES);
   }
   return undefined;
 }
 
+/** NFS names its server in the option `addr`. A device names it as `//SERVER/share` or `SERVER:/path`. */
+function serverOfShare(mount: Mount): string | undefined {
+  const { device = "", o: options = "" } = mount.VolumeOptions?.DriverConfig?.Options ?? {};
+  const match = /(?:^|,)addr=([^,]+)/.exec(options) ?? /^(?:\/\/)?([^/:]+)[/:]/.exec(device);
+  return match?.[1];
+}
+
+/** Returns the folder of the host that a mount depends on, if its content may differ between hosts. */
 function folderOf(mount: Mount): string | undefined {
   if (isSharedMount(mount)) return undefined;
   const driver = mount.VolumeOptions?.DriverConfig ?? {};
   const device = isLocalVolume(driver) ? undefined : driver.Options?.["device"];
   const path = (mount.Type ?? "bind") === "bind" ? mount.Source : device;
   if (path?.startsWith("/") !== true) return undefined;
-  return OF_EVERY_HOST.some((one) => one.test(path.replace(/\/$/, ""))) ? undefined : path;
+  return OF_EVERY_HOST.some((pattern) => pattern.test(path.replace(/\/$/, ""))) ? undefined : path;
 }

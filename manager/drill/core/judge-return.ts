@@ -1,4 +1,4 @@
-/** How long a service is away, and what it loses. Every figure is a setting or a measurement. */
+/** Judges how long a service is down after a loss, and which data it loses. Every figure is a setting or a measurement. */
 import { inLargestUnit } from "../../../shared/core/bytes.js";
 import { NS_PER_MS } from "../../../shared/core/time.js";
 import type { LostTask } from "../../../shared/docker-api/drill.js";
@@ -22,22 +22,22 @@ import {
   mountedCopies,
 } from "../../volumes/core/model/anonymous-volumes.js";
 import { KEEP_DATA } from "./remedies.js";
-import type { Scene } from "./scene.js";
+import type { SimulatedLoss } from "./simulated-loss.js";
 import type { ServiceFacts } from "./service-facts.js";
 
-/** The time is undefined if it has never been measured. */
+/** A part of the time until a service is back. The duration is undefined if it has never been measured. */
 type Phase = readonly [durationMs: number | undefined, purpose: string];
 
-/** @param tasks those that start on other nodes */
+/** @param tasks the lost tasks that start on other nodes */
 export function judgeReturn(
-  scene: Scene,
+  loss: SimulatedLoss,
   facts: ServiceFacts,
   tasks: readonly LostTask[],
 ): Observation {
   const { minimum, name, startMs, template } = facts;
-  const restore = slowestRestore(scene, tasks);
+  const restore = slowestRestore(loss, tasks);
   const phases: readonly Phase[] = [
-    [detectionMs(scene.before), "to notice"],
+    [detectionMs(loss.before), "to notice"],
     ...(restore?.phases ?? []),
     [startMs, "to start"],
   ];
@@ -48,7 +48,8 @@ export function judgeReturn(
     ...returnsAfter(totalMs(phases)),
     ...(phases.some(([ms]) => ms === undefined) && { TakesLonger: true }),
   };
-  const start = `it starts on ${someOf([...new Set(tasks.flatMap(({ To }) => To ?? []))])}`;
+  const nodes = new Set(tasks.map(({ To }) => To).filter((node) => node !== undefined));
+  const start = `it starts on ${someOf([...nodes])}`;
   if (restore !== undefined)
     return {
       ...outage,
@@ -57,7 +58,7 @@ export function judgeReturn(
       Reason: `${start} from a backup (${times.join(", ")}); ${restore.outlook}`,
       Remedy: `${KEEP_DATA}; or back it up more often (${docsCommand("guides/backups")})`,
     };
-  const volumes = [...writableVolumes(template), ...keptAnonymousVolumes(scene.before, facts)];
+  const volumes = [...writableVolumes(template), ...keptAnonymousVolumes(loss.before, facts)];
   if (volumes.length > 0) {
     const Reason = `${start} without the content of ${someOf(volumes)} (${times.join(", ")})`;
     return { ...outage, LosesVolume: true, Cause: "volume", Reason, Remedy: KEEP_DATA };
@@ -71,7 +72,7 @@ export function judgeReturn(
   };
 }
 
-/** Their data lasts through deployments and restarts, so the user may count on it. */
+/** Lists the anonymous volumes whose data lasts through deployments and restarts, so that the user may count on it. */
 function keptAnonymousVolumes(view: StoreView, { ready, service }: ServiceFacts): string[] {
   const paths = ready.flatMap((task) => mountedCopies(view, task)).map(({ Target }) => Target);
   if (paths.length === 0 || !keepsAnonymousVolumes(view, service)) return [];
@@ -90,23 +91,25 @@ interface Restore {
   readonly outlook: string;
 }
 
-/** It has the age of the oldest backup among all of them. */
-function slowestRestore(scene: Scene, tasks: readonly LostTask[]): Restore | undefined {
+/** Combines the duration of the slowest restore with the age of the oldest backup. */
+function slowestRestore(loss: SimulatedLoss, tasks: readonly LostTask[]): Restore | undefined {
   const restores = tasks
     .filter(({ Outcome }) => Outcome === "recovers")
-    .flatMap(({ Name }) => scene.copies.find(({ Tasks }) => Tasks.includes(Name))?.Key ?? [])
-    .flatMap((key) => restoreOf(scene, key) ?? []);
+    .map(({ Name }) => loss.copies.find(({ Tasks }) => Tasks.includes(Name))?.Key)
+    .filter((key) => key !== undefined)
+    .map((key) => restoreOf(loss, key))
+    .filter((restore) => restore !== undefined);
   const [slowest] = restores.toSorted((a, b) => totalMs(b.phases) - totalMs(a.phases));
   const [oldest] = restores.toSorted((a, b) => b.ageMs - a.ageMs);
   return slowest && oldest && { ...oldest, phases: slowest.phases };
 }
 
-/** The recovery may pass over the newest backups, so their age is not the loss. */
-function restoreOf({ after, atMs }: Scene, key: string): Restore | undefined {
+/** The loss is the age of the backups that the recovery would choose, which need not be the newest backups. */
+function restoreOf({ after, atMs }: SimulatedLoss, key: string): Restore | undefined {
   const recovery = recoveryOf(after, key);
   if (recovery.kind === "waits") return undefined;
   const snapshots = recovery.backups.map(({ snapshot }) => snapshot);
-  const takenMs = Math.min(...snapshots.map((one) => one.atMs));
+  const takenMs = Math.min(...snapshots.map((snapshot) => snapshot.atMs));
   const { size, unit } = inLargestUnit(snapshots.reduce((sum, { bytes }) => sum + bytes, 0));
   const last = backupLogOf(after, key).history.find(
     ({ operation, result }) => result === "completed" && ["restore", "verify"].includes(operation),

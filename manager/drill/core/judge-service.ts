@@ -1,4 +1,4 @@
-/** What a loss means for one service. A service that simply goes on has no finding. */
+/** Judges what a loss means for one service. A service that simply goes on has no finding. */
 import type { LostTask } from "../../../shared/docker-api/drill.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import { hasPrimaryCheck } from "../../../shared/model/primary.js";
@@ -24,21 +24,21 @@ import { judgeImage } from "./judge-images.js";
 import { judgeFolders, judgeShares } from "./judge-mounts.js";
 import { judgeReturn } from "./judge-return.js";
 import { findCause, KEEP_DATA, MORE_MANAGERS } from "./remedies.js";
-import type { Scene } from "./scene.js";
+import type { SimulatedLoss } from "./simulated-loss.js";
 import type { ServiceFacts } from "./service-facts.js";
 
-export function judgeService(scene: Scene, facts: ServiceFacts): Observation[] {
+export function judgeService(loss: SimulatedLoss, facts: ServiceFacts): Observation[] {
   const { isLasting, minimum, name, primary, ready, service, template } = facts;
-  const lost = scene.tasks.get(service.id) ?? [];
-  if (!isLasting) return judgeJob(scene, facts, lost);
-  const share = judgeShares(scene, facts);
+  const lost = loss.tasks.get(service.id) ?? [];
+  if (!isLasting) return judgeJob(loss, facts, lost);
+  const share = judgeShares(loss, facts);
   if (share !== undefined) return [share];
   const needed = Math.max(1, minimum);
-  const left = lost.length === 0 ? ready : ready.filter((task) => !isLost(scene, task));
-  const starting = lost.filter((task) => obstacleOf(scene, facts, task) === undefined);
-  const [obstacle] = lost.flatMap((task) => obstacleOf(scene, facts, task) ?? []);
-  if (obstacle !== undefined && left.length + starting.length < needed)
-    return [minimum > 0 ? belowMinimum(facts, left.length, obstacle) : obstacle];
+  const left = lost.length === 0 ? ready : ready.filter((task) => !isLost(loss, task));
+  const starting = lost.filter((task) => whyNotReplaced(loss, facts, task) === undefined);
+  const unreplaced = firstNotReplaced(loss, facts, lost);
+  if (unreplaced !== undefined && left.length + starting.length < needed)
+    return [minimum > 0 ? belowMinimum(facts, left.length, unreplaced) : unreplaced];
   if (ready.length < needed) {
     const reason = `even now it has ${readyText(ready.length)}, and needs ${needed}`;
     return [unchecked("not-ready", reason, findCause(name))];
@@ -46,32 +46,37 @@ export function judgeService(scene: Scene, facts: ServiceFacts): Observation[] {
   if (hasPrimaryCheck(template) && primary === undefined)
     return [unchecked("not-ready", "even now it has no primary", `see ${docsCommand("primary")}`)];
   if (lost.length === 0) return [];
-  // Without a minimum, nothing says that other tasks have the data of one that is recovered.
-  const needsStart =
-    left.length < needed || (minimum === 0 && starting.some((one) => one.Outcome === "recovers"));
-  const folders = judgeFolders(facts, { needsStart }) ?? [];
-  if (!needsStart)
-    return [judgeRemainder(scene, facts, left.length, obstacle) ?? [], folders].flat();
-  const images = starting.flatMap((task) => judgeImage(scene, template, task) ?? []).slice(0, 1);
-  return withDoubts(judgeReturn(scene, facts, starting), [folders, images].flat());
+  // Without a minimum, nothing says that other tasks have the data of a task that is recovered.
+  const needsRecovery = minimum === 0 && starting.some(({ Outcome }) => Outcome === "recovers");
+  const needsStart = left.length < needed || needsRecovery;
+  const ofFolders = judgeFolders(facts, { needsStart });
+  if (!needsStart) {
+    const ofRemainder = judgeRemainder(loss, facts, left.length, unreplaced);
+    return [ofRemainder, ofFolders].filter((observation) => observation !== undefined);
+  }
+  const ofImage = starting
+    .map((task) => judgeImage(loss, template, task))
+    .find((observation) => observation !== undefined);
+  const risks = [ofFolders, ofImage].filter((observation) => observation !== undefined);
+  return withRisks(judgeReturn(loss, facts, starting), risks);
 }
 
-/** A task that may not start has no time of return. A loss of data is certain all the same. */
-function withDoubts(outage: Observation, doubts: readonly Observation[]): Observation[] {
-  if (doubts.length === 0 || outage.Cause !== "restart") return [outage, ...doubts];
-  return doubts.map((doubt) => ({ ...doubt, Reason: `${doubt.Reason}; at best ${outage.Reason}` }));
+/** If a task may fail to start, its time of return is only the best case. A loss of data is certain all the same. */
+function withRisks(outage: Observation, risks: readonly Observation[]): Observation[] {
+  if (risks.length === 0 || outage.Cause !== "restart") return [outage, ...risks];
+  return risks.map((risk) => ({ ...risk, Reason: `${risk.Reason}; at best ${outage.Reason}` }));
 }
 
-/** Enough ready tasks are left, as far as the cluster knows. */
+/** Judges a service of which enough ready tasks are left, as far as the cluster knows. */
 function judgeRemainder(
-  scene: Scene,
+  loss: SimulatedLoss,
   { minimum, primary, service, stacks, template }: ServiceFacts,
   left: number,
-  obstacle: Observation | undefined,
+  unreplaced: Observation | undefined,
 ): Observation | undefined {
   const keeps = `it keeps ${readyText(left)}`;
-  const former = primary && isLost(scene, primary) ? taskName(scene.before, primary) : undefined;
-  if (!scene.hasQuorum) {
+  const former = primary && isLost(loss, primary) ? taskName(loss.before, primary) : undefined;
+  if (!loss.hasQuorum) {
     if (former !== undefined)
       return staysDown("quorum", `without a quorum, ${former} stays its primary`, MORE_MANAGERS);
     const reason = `${keeps}, but without a quorum the lost ones still get connections`;
@@ -87,7 +92,7 @@ function judgeRemainder(
         `if its tasks replicate their data, give it the label skep.volumes.replicated=true (${docsCommand("availability")}); otherwise see ${docsCommand("uploads")}`,
       );
     const hasVolumes = writableVolumes(template).length > 0;
-    const missing = hasVolumes ? missingEvidence(scene.before, service, scene.nodes) : undefined;
+    const missing = hasVolumes ? missingEvidence(loss.before, service, loss.nodes) : undefined;
     if (missing !== undefined)
       return unchecked(
         "volume",
@@ -97,11 +102,11 @@ function judgeRemainder(
     const Reason = `${keeps}, and needs ${minimum}${change}`;
     return { Verdict: "survives", Cause: former ? "primary" : "minimum", Reason };
   }
-  if (obstacle !== undefined && obstacle.Cause !== "volume" && !isGlobal(service))
+  if (unreplaced !== undefined && unreplaced.Cause !== "volume" && !isGlobal(service))
     return unchecked(
       "not-replaced",
-      `${keeps}, and has no minimum that says if that is enough; ${obstacle.Reason}`,
-      `declare how many tasks it needs with x-min-available (${docsCommand("availability")}), or ${obstacle.Remedy ?? ""}`,
+      `${keeps}, and has no minimum that says if that is enough; ${unreplaced.Reason}`,
+      `declare how many tasks it needs with x-min-available (${docsCommand("availability")}), or ${unreplaced.Remedy ?? ""}`,
     );
   if (writableVolumes(template).length === 0 && former === undefined) return undefined;
   const majority = Math.floor((service.frame.Mode?.Replicated?.Replicas ?? left + 1) / 2) + 1;
@@ -115,10 +120,10 @@ function judgeRemainder(
 function belowMinimum(
   { minimum, name, ready, service }: ServiceFacts,
   left: number,
-  obstacle: Observation,
+  unreplaced: Observation,
 ): Observation {
   const replicas = service.frame.Mode?.Replicated?.Replicas ?? ready.length;
-  if (replicas === 1) return obstacle;
+  if (replicas === 1) return unreplaced;
   const reason = `it keeps ${readyText(left)}, and needs ${minimum}`;
   if (ready.length < replicas)
     return staysDown(
@@ -128,36 +133,54 @@ function belowMinimum(
     );
   return staysDown(
     "minimum",
-    `${reason}; ${obstacle.Reason}`,
+    `${reason}; ${unreplaced.Reason}`,
     `run more than ${minimum} tasks on hosts that are not lost together, with max_replicas_per_node: 1 (${docsCommand("availability")})`,
   );
 }
 
-function judgeJob(scene: Scene, facts: ServiceFacts, lost: readonly LostTask[]): Observation[] {
+function judgeJob(
+  loss: SimulatedLoss,
+  facts: ServiceFacts,
+  lost: readonly LostTask[],
+): Observation[] {
   const { name, service } = facts;
   if (isGlobal(service)) return [];
-  const [obstacle] = lost.flatMap((task) => obstacleOf(scene, facts, task) ?? []);
-  if (obstacle !== undefined) return [obstacle];
-  if (lost.some(({ Outcome }) => Outcome === "recovers")) return [judgeReturn(scene, facts, lost)];
+  const unreplaced = firstNotReplaced(loss, facts, lost);
+  if (unreplaced !== undefined) return [unreplaced];
+  if (lost.some(({ Outcome }) => Outcome === "recovers")) return [judgeReturn(loss, facts, lost)];
   if (!isScheduled(service.frame)) return [];
-  const own = scene.copies.filter(
+  const own = loss.copies.filter(
     ({ Role, Slot }) => Role === "current" && Slot.startsWith(`${name}.`),
   );
   const reason = `its next run needs the lost volume ${someOf(own.map(({ Name }) => Name))}`;
   return own.length === 0 ? [] : [unchecked("volume", reason, KEEP_DATA)];
 }
 
-/** Why no other node runs the task. */
-function obstacleOf(scene: Scene, facts: ServiceFacts, task: LostTask): Observation | undefined {
+function firstNotReplaced(
+  loss: SimulatedLoss,
+  facts: ServiceFacts,
+  lost: readonly LostTask[],
+): Observation | undefined {
+  return lost
+    .map((task) => whyNotReplaced(loss, facts, task))
+    .find((observation) => observation !== undefined);
+}
+
+/** @returns undefined if another node runs the task */
+function whyNotReplaced(
+  loss: SimulatedLoss,
+  facts: ServiceFacts,
+  task: LostTask,
+): Observation | undefined {
   const { Name, Outcome, Reason = "" } = task;
   switch (Outcome) {
     case "moves":
     case "recovers": {
-      const image = judgeImage(scene, facts.template, task);
+      const image = judgeImage(loss, facts.template, task);
       return image?.Verdict === "stays-down" ? image : undefined;
     }
     case "stays":
-      return waitsForVolumes(scene, task);
+      return waitsForVolumes(loss, task);
     case "waits":
       return staysDown(
         "placement",
@@ -165,7 +188,7 @@ function obstacleOf(scene: Scene, facts: ServiceFacts, task: LostTask): Observat
         `add a host that fits, or relax its placement or reservations (${docsCommand("placement")})`,
       );
     case "stops":
-      return scene.hasQuorum
+      return loss.hasQuorum
         ? staysDown(
             "restart-policy",
             `${Name} is lost, and ${Reason}`,
@@ -177,7 +200,10 @@ function obstacleOf(scene: Scene, facts: ServiceFacts, task: LostTask): Observat
   }
 }
 
-function waitsForVolumes({ after, atMs, copies, hasQuorum }: Scene, task: LostTask): Observation {
+function waitsForVolumes(
+  { after, atMs, copies, hasQuorum }: SimulatedLoss,
+  task: LostTask,
+): Observation {
   const own = copies.filter(({ Tasks }) => Tasks.includes(task.Name));
   const volumes = own.map(({ LastBackupAt, Name }) => {
     const age = LastBackupAt && roughDuration(atMs - Date.parse(LastBackupAt));
@@ -202,7 +228,7 @@ function waitsForVolumes({ after, atMs, copies, hasQuorum }: Scene, task: LostTa
   );
 }
 
-function isLost({ nodes }: Scene, { nodeId }: Task): boolean {
+function isLost({ nodes }: SimulatedLoss, { nodeId }: Task): boolean {
   return nodes.some(({ id }) => id === nodeId);
 }
 

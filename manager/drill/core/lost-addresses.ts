@@ -1,4 +1,4 @@
-/** What becomes of the floating addresses of lost nodes, and of those that address jobs publish. */
+/** Predicts what becomes of the floating addresses of lost nodes, and of the addresses that address jobs publish. */
 import type { LostAddress } from "../../../shared/docker-api/drill.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import { type Node, nodeAvailability } from "../../../shared/model/node.js";
@@ -36,18 +36,18 @@ export function lostAddresses(
     const { wanted } = currentFacts(view, job);
     const removed = wanted.filter(({ nodeId }) => lostIds.has(nodeId));
     if (removed.length === 0) continue;
-    let obstacle = hasQuorum ? obstacleOf(view, job, left) : "cannot run without a quorum";
-    if (removed.length === wanted.length) obstacle ??= "has no other router";
+    let failure = hasQuorum ? whyJobCannotRun(view, job, left) : "cannot run without a quorum";
+    if (removed.length === wanted.length) failure ??= "has no other router";
     addresses.push({
       Address: removed.flatMap((router) => router.addresses).join(),
-      Outcome: obstacle === undefined ? "fails-over" : "lost",
-      Reason: `the job ${serviceName(job.frame)} ${obstacle ?? "removes it"}`,
+      Outcome: failure === undefined ? "fails-over" : "lost",
+      Reason: `the job ${serviceName(job.frame)} ${failure ?? "removes it"}`,
     });
   }
   return addresses;
 }
 
-function obstacleOf(view: StoreView, job: Service, left: readonly Node[]): string | undefined {
+function whyJobCannotRun(view: StoreView, job: Service, left: readonly Node[]): string | undefined {
   const [state] = addressJobState(view, job, currentFacts(view, job));
   if (state === "failing" || state === "suspended") return `is ${state}`;
   const template = view.revision(job.id, job.revision)?.template;

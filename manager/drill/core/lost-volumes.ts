@@ -1,4 +1,4 @@
-/** What backups can do for the volumes of lost nodes. */
+/** Predicts what backups can do for the volumes of lost nodes. */
 import { NS_PER_MS } from "../../../shared/core/time.js";
 import type { LostVolume } from "../../../shared/docker-api/drill.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
@@ -6,13 +6,13 @@ import { nodeHostname } from "../../../shared/model/node.js";
 import type { StoreView } from "../../store/core/view.js";
 import { recoveryOf } from "../../volume-operations/core/replace/recovery.js";
 
-/** A kept copy has other content than the volume's backups. */
+/** Only a current copy is shown with its last backup, because a kept copy has other content than the volume's backups. */
 export function lostVolume(copy: ClusterVolume): LostVolume {
   const { Hostname: Node, LastBackupAt: BackupAt, Name, Role, Tasks } = copy;
   return { Name, Node, Tasks, ...(Role === "current" && BackupAt !== undefined && { BackupAt }) };
 }
 
-/** @param view after the loss, and after the other tasks have moved */
+/** @param view the state after the loss, and after the other tasks have moved */
 export function predictRecovery(
   view: StoreView,
   { Key, Recovery, Role }: ClusterVolume,

@@ -1,6 +1,6 @@
 /**
- * Decides whether a node may be isolated. A label of the node has the end of its isolation, so that
- * every leader refuses a second one until then, and nothing must be cleaned up after a crash.
+ * Decides whether a live drill may isolate a node. A label of the node says when its isolation ends. Every leader
+ * refuses a second drill until then, and nothing must be cleaned up after a crash.
  */
 import { MINUTE_MS, NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { IsolationRequest } from "../../../shared/docker-api/drill.js";
@@ -43,19 +43,19 @@ export function planIsolation(
     throw new InvalidArgumentError(
       `a drill must last from ${min / SECOND_MS} seconds to ${max / MINUTE_MS} minutes`,
     );
-  const obstacle =
+  const refusalReason =
     otherDrill(view, atMs) ??
-    obstacleOf(view, node, members) ??
+    harmToCluster(view, node, members) ??
     earlyRecovery(view, node, durationMs) ??
     (IgnoreMinAvailable ? undefined : belowMinimum(view, node));
-  if (obstacle !== undefined)
-    throw new FailedPreconditionError(`cannot isolate ${nodeHostname(node)}: ${obstacle}`);
+  if (refusalReason !== undefined)
+    throw new FailedPreconditionError(`cannot isolate ${nodeHostname(node)}: ${refusalReason}`);
   const until = formatTime(atMs + ISOLATION_DELAY_MS + durationMs + MARGIN_MS);
   const Labels = { ...node.spec.Labels, [DRILL_LABEL]: until };
   return { kind: "update-node", nodeId: node.id, spec: { ...node.spec, Labels } };
 }
 
-/** After the agent has refused. */
+/** Removes the label again, after the node's agent has refused the isolation. */
 export function cancelIsolation({ id: nodeId, spec }: Node): Change {
   const { [DRILL_LABEL]: _until, ...Labels } = spec.Labels ?? {};
   return { kind: "update-node", nodeId, spec: { ...spec, Labels } };
@@ -69,7 +69,7 @@ function otherDrill(view: StoreView, atMs: number): string | undefined {
   return `the drill of ${nodeHostname(other)} lasts for ${seconds} s more (its label ${DRILL_LABEL})`;
 }
 
-function obstacleOf(
+function harmToCluster(
   view: StoreView,
   node: Node,
   members: readonly RaftMemberReport[],
@@ -79,12 +79,14 @@ function obstacleOf(
   const { Left, Needed, Total } = quorumWithout(members, [node]);
   if (Left < Needed)
     return `the managers would lose their quorum: ${Left} of ${Total} would be left, and they need ${Needed}`;
-  const twin = view
+  const sameAddress = view
     .nodes()
     .find(
       ({ id, status }) => id !== node.id && status.state !== "down" && status.address === address,
     );
-  return twin && `${nodeHostname(twin)} has the same address, and may be cut off with it`;
+  return (
+    sameAddress && `${nodeHostname(sameAddress)} has the same address, and may be cut off with it`
+  );
 }
 
 function belowMinimum(view: StoreView, node: Node): string | undefined {

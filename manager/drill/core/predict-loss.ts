@@ -1,4 +1,5 @@
-/** What the loss of a node or a zone would do to tasks, volumes, routes and the quorum. */
+/** Predicts what the loss of a node or a zone would do to tasks, volumes, routes and the quorum. */
+import { isGlobal, type Service, serviceName } from "../../../shared/model/service.js";
 import type {
   JudgedLoss,
   Loss,
@@ -15,7 +16,6 @@ import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { quorumOf } from "../../../shared/model/quorum.js";
 import { routeUrl } from "../../../shared/model/route.js";
-import { isGlobal, serviceName } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { failsDrill } from "../../../shared/model/verdict.js";
@@ -38,17 +38,17 @@ import { describeAbsence } from "../../volumes/core/placement/volume-node.js";
 import { judgeLoss } from "./judge-loss.js";
 import { lostAddresses } from "./lost-addresses.js";
 import { lostVolume, predictRecovery } from "./lost-volumes.js";
-import type { Scene } from "./scene.js";
+import type { SimulatedLoss } from "./simulated-loss.js";
 import { gatherFacts, isDrilled, type ServiceFacts, stacksOf } from "./service-facts.js";
 
 export interface DrillRequest {
-  /** Each of these is lost alone. Without them and without a label, each node is. */
+  /** Each of these nodes is lost alone. Without nodes and without a label, every node is lost in turn. */
   readonly nodes: readonly string[];
   /** `KEY` or `KEY=VALUE`: the nodes with the same value of this label are lost together. */
   readonly label?: string | undefined;
   readonly members: readonly RaftMemberReport[];
-  /** What the engines have answered about the `doubtfulImages`. */
-  readonly images: Scene["images"];
+  /** The answers of the engines about the images that a node may be unable to pull. */
+  readonly images: SimulatedLoss["images"];
   readonly time: PlanTime;
 }
 
@@ -58,9 +58,9 @@ interface Zone {
 }
 
 /**
- * Yields the losses, and undefined wherever else the caller may pause. `view` may change after the
- * first step.
- * @throws NotFoundError, AmbiguousError, FailedPreconditionError there is no such node to lose
+ * Yields each loss, and undefined wherever else the caller may pause. The first step copies `view`, which
+ * may change afterwards.
+ * @throws NotFoundError, AmbiguousError, FailedPreconditionError if there is no such node to lose
  */
 export function* predictLosses(
   view: StoreView,
@@ -94,7 +94,8 @@ function selectZones(view: StoreView, { label, nodes: references }: DrillRequest
   const [key = ""] = label.split("=");
   const zoneOf = ({ spec: { Labels = {} } }: Node): string | undefined =>
     Object.hasOwn(Labels, key) ? `${key}=${Labels[key] ?? ""}` : undefined;
-  const zones = [...new Set(all.flatMap((node) => zoneOf(node) ?? []))]
+  const zones = [...new Set(all.map(zoneOf))]
+    .filter((name) => name !== undefined)
     .filter((name) => label === key || label === name)
     .map((name) => ({ name, nodes: all.filter((node) => zoneOf(node) === name) }));
   if (zones.length === 0)
@@ -112,9 +113,9 @@ function* predictLoss(
   const Managers = quorumWithout(members, nodes);
   const hasQuorum = Managers.Left >= Managers.Needed;
   const lost = nodes.flatMap(({ id }) => before.tasksOfNode(id)).filter(isActive);
-  const services = [
-    ...new Set(lost.flatMap(({ serviceId }) => before.service(serviceId) ?? [])),
-  ].filter(isDrilled);
+  const services = [...new Set(lost.map(({ serviceId }) => before.service(serviceId)))]
+    .filter((service) => service !== undefined)
+    .filter(isDrilled);
   const simulation = new SimulatedState(new Head(before), time);
   const { view: after } = simulation;
   markDown(simulation, nodes);
@@ -124,45 +125,76 @@ function* predictLoss(
     Volumes.push({ ...lostVolume(copy), ...(hasQuorum && predictRecovery(after, copy)) });
     yield;
   }
-  const [Services, Tasks, Waiting]: [Loss["Services"], LostTask[], Loss["Waiting"]] = [[], [], []];
-  const fates = new Map<ServiceId, readonly LostTask[]>();
+  const Services: Loss["Services"] = [];
+  const Waiting: Loss["Waiting"] = [];
+  const outcomes = new Map<ServiceId, readonly LostTask[]>();
   for (const service of services) {
-    const { frame, id } = service;
-    const [[Stack], MinAvailable] = [stacksOf(service), minAvailable(frame)];
-    const own = lost.filter(({ serviceId }) => serviceId === id);
-    const tasks = own.map((task) => fate(after, task, Volumes));
-    const named = (outcome: LostTask["Outcome"]): ReadonlySet<string> =>
-      new Set(tasks.flatMap((task) => (task.Outcome === outcome ? task.Name : [])));
-    const waiting = named("waits");
-    const After = intactTasks(after, id).length + named("recovers").size;
-    Services.push({
-      ID: id,
-      Name: serviceName(frame),
-      Before: intactTasks(before, id).length,
-      After,
-      ...(Stack !== undefined && { Stack }),
-      ...(MinAvailable > 0 && { MinAvailable }),
-    });
-    for (const task of tasks) Tasks.push(task);
-    for (const group of waiting.size > 0 ? waitingTasks(simulation, id) : []) {
-      const names = group.names.filter((one) => waiting.has(one));
-      if (names.length > 0) Waiting.push(showWaiting(after, { ...group, names }));
-    }
-    fates.set(id, tasks);
+    const own = lost.filter(({ serviceId }) => serviceId === service.id);
+    const tasks = own.map((task) => predictTask(after, task, Volumes));
+    outcomes.set(service.id, tasks);
+    Services.push(summarizeService(before, after, service, tasks));
+    Waiting.push(...waitingGroups(simulation, service, tasks));
     yield;
   }
+  const Tasks = [...outcomes.values()].flat();
   const Routes = lostRoutes(before, after, new Map(Services.map(({ After, ID }) => [ID, After])));
   const Addresses = lostAddresses(before, nodes, { hasQuorum });
-  const scene = { before, after, atMs: time.atMs, hasQuorum, nodes, copies, tasks: fates, images };
-  const verdicts = yield* judgeLoss(scene, facts, { Addresses, Managers });
+  const loss = {
+    before,
+    after,
+    atMs: time.atMs,
+    hasQuorum,
+    nodes,
+    copies,
+    tasks: outcomes,
+    images,
+  };
+  const verdicts = yield* judgeLoss(loss, facts, { Addresses, Managers });
   const Survives = !verdicts.Findings.some(failsDrill);
   const Nodes = nodes.map(nodeHostname).sort();
   const details = { Managers, Services, Tasks, Waiting, Volumes, Routes, Addresses };
   return { Name, Nodes, Survives, ...verdicts, ...details };
 }
 
-/** @param task as it was before the loss */
-function fate(after: StoreView, task: Task, volumes: readonly LostVolume[]): LostTask {
+function summarizeService(
+  before: StoreView,
+  after: StoreView,
+  service: Service,
+  lost: readonly LostTask[],
+): Loss["Services"][number] {
+  const { frame, id } = service;
+  const [stack] = stacksOf(service);
+  const minimum = minAvailable(frame);
+  return {
+    ID: id,
+    Name: serviceName(frame),
+    Before: intactTasks(before, id).length,
+    After: intactTasks(after, id).length + namesWith("recovers", lost).size,
+    ...(stack !== undefined && { Stack: stack }),
+    ...(minimum > 0 && { MinAvailable: minimum }),
+  };
+}
+
+/** Groups the lost tasks that find no node by their reason. */
+function waitingGroups(
+  simulation: SimulatedState,
+  { id }: Service,
+  lost: readonly LostTask[],
+): Loss["Waiting"] {
+  const waiting = namesWith("waits", lost);
+  if (waiting.size === 0) return [];
+  return waitingTasks(simulation, id)
+    .map((group) => ({ ...group, names: group.names.filter((name) => waiting.has(name)) }))
+    .filter(({ names }) => names.length > 0)
+    .map((group) => showWaiting(simulation.view, group));
+}
+
+function namesWith(outcome: LostTask["Outcome"], tasks: readonly LostTask[]): ReadonlySet<string> {
+  return new Set(tasks.filter(({ Outcome }) => Outcome === outcome).map(({ Name }) => Name));
+}
+
+/** @param task the task as it was before the loss */
+function predictTask(after: StoreView, task: Task, volumes: readonly LostVolume[]): LostTask {
   const hostname = (nodeId: NodeId | undefined): string => {
     const node = nodeId && after.node(nodeId);
     return node ? nodeHostname(node) : "";
@@ -173,7 +205,7 @@ function fate(after: StoreView, task: Task, volumes: readonly LostVolume[]): Los
   const active = tasksOfSlot(after, task.serviceId, slotKey(task)).filter(({ desired }) =>
     shouldRun(desired),
   );
-  const next = active.find((one) => !isOnDownNode(after, one));
+  const next = active.find((successor) => !isOnDownNode(after, successor));
   if (next !== undefined) {
     if (isPlaced(next)) return { ...shown, Outcome: "moves", To: hostname(next.nodeId) };
     return { ...shown, Outcome: "waits", Reason: next.status.error ?? next.status.message };
@@ -199,16 +231,25 @@ function lostRoutes(
   left: ReadonlyMap<string, number>,
 ): LostRoute[] {
   const losesRouters = left.get(routerService(before)?.id ?? "") === 0;
-  return claimedRoutes(before).flatMap(({ owner, route, service }): LostRoute[] => {
-    if (owner !== undefined) return [];
-    const [URL, name] = [routeUrl(route), serviceName(service.frame)];
-    if (losesRouters) return [{ URL, Outcome: "lost", Reason: "no router is left" }];
-    if (route.target.kind !== "tasks" || !left.has(service.id)) return [];
-    if (left.get(service.id) === 0)
-      return [{ URL, Outcome: "lost", Reason: `no task of ${name} is left` }];
-    if (intactTasks(after, service.id).some(({ status }) => status.state === "running")) return [];
-    return [{ URL, Outcome: "interrupted", Reason: `all tasks of ${name} must start elsewhere` }];
-  });
+  const routes: LostRoute[] = [];
+  for (const { owner, route, service } of claimedRoutes(before)) {
+    // Another service has claimed this address first, so this claim gets no requests.
+    if (owner !== undefined) continue;
+    const url = routeUrl(route);
+    const name = serviceName(service.frame);
+    if (losesRouters) {
+      routes.push({ URL: url, Outcome: "lost", Reason: "no router is left" });
+      continue;
+    }
+    if (route.target.kind !== "tasks" || !left.has(service.id)) continue;
+    if (left.get(service.id) === 0) {
+      routes.push({ URL: url, Outcome: "lost", Reason: `no task of ${name} is left` });
+    } else if (!intactTasks(after, service.id).some(({ status }) => status.state === "running")) {
+      const reason = `all tasks of ${name} must start elsewhere`;
+      routes.push({ URL: url, Outcome: "interrupted", Reason: reason });
+    }
+  }
+  return routes;
 }
 
 function intactTasks(view: StoreView, serviceId: ServiceId): readonly Task[] {

@@ -20,27 +20,28 @@ import type { StoreView } from "../../store/core/view.js";
 export interface ServiceFacts {
   readonly service: Service;
   readonly name: string;
-  /** Its stack, whose name is empty outside of stacks. Skep's own services have none. */
+  /** The name of the service's stack, which is empty outside of stacks. For Skep's own services, the list is empty. */
   readonly stacks: string[];
   readonly template: TaskSpec;
-  /** It should have a ready task all the time, unlike a job. */
+  /** The service should have a ready task all the time, unlike a job. */
   readonly isLasting: boolean;
-  /** 0 if it declares none. */
+  /** The service's minimum of ready tasks, or 0 if it declares none. */
   readonly minimum: number;
   readonly ready: readonly Task[];
   readonly primary: Task | undefined;
-  /** From the creation of a task until it is ready. Undefined if no start is on record. */
+  /** The time from the creation of a task until it is ready. It is undefined if no start is on record. */
   readonly startMs: number | undefined;
   readonly dependsOn: readonly string[];
 }
 
-/** Yields wherever the caller may pause. */
+/** The generator yields wherever the caller may pause. */
 export function* gatherFacts(view: StoreView): Generator<undefined, ServiceFacts[]> {
   const dependencies = dependenciesOf(view);
   const all: ServiceFacts[] = [];
   for (const service of view.services().filter(isDrilled)) {
     const { frame, id, revision } = service;
-    const [name, tasks] = [serviceName(frame), view.tasksOfService(id)];
+    const name = serviceName(frame);
+    const tasks = view.tasksOfService(id);
     const template = view.revision(id, revision)?.template ?? {};
     all.push({
       service,
@@ -66,7 +67,7 @@ export function isLasting(view: StoreView, service: Service): boolean {
   return isWanted && !isDone && !isJob(frame) && !isScheduled(frame);
 }
 
-/** Helpers fail with their operation, which is tried again. */
+/** A drill leaves out temporary services. A helper fails with its operation, which is tried again. */
 export function isDrilled({ frame }: Service): boolean {
   return !isBackupHelper(frame) && !isOneOff(frame) && !isDnsChallenge(frame);
 }
@@ -83,15 +84,16 @@ function readyTasks(view: StoreView, tasks: readonly Task[]): Task[] {
   return [...new Map(ready.map((task) => [slotKey(task), task])).values()];
 }
 
-/** Longer ones may include a wait for a node, a predecessor or a restart delay, which a loss does not have. */
+/** The shortest start counts, because longer starts may include a wait for a node, a predecessor or a restart delay. */
 function shortestStartMs(tasks: readonly Task[]): number | undefined {
-  const times = tasks.flatMap(({ createdAtMs, holdId, ranAtMs = -Infinity }) =>
-    holdId === undefined && ranAtMs >= createdAtMs ? ranAtMs - createdAtMs : [],
-  );
+  const times = tasks
+    .filter(({ holdId }) => holdId === undefined)
+    .map(({ createdAtMs, ranAtMs = -Infinity }) => ranAtMs - createdAtMs)
+    .filter((durationMs) => durationMs >= 0);
   return times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
 }
 
-/** The `depends_on` of the newest release that has each service. */
+/** Reads each service's `depends_on` from the newest release that has the service. Jobs that must have completed are left out. */
 function dependenciesOf(view: StoreView): ReadonlyMap<string, readonly string[]> {
   const oldestFirst = (a: Release, b: Release): number => a.Number - b.Number;
   return new Map(
@@ -100,8 +102,8 @@ function dependenciesOf(view: StoreView): ReadonlyMap<string, readonly string[]>
       .flatMap(({ Source }) => Source?.Services ?? [])
       .map(({ DependsOn, Name }) => [
         Name,
-        DependsOn.flatMap((one) =>
-          one.Condition === "service_completed_successfully" ? [] : one.Name,
+        DependsOn.filter(({ Condition }) => Condition !== "service_completed_successfully").map(
+          (dependency) => dependency.Name,
         ),
       ]),
   );

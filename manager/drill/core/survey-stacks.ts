@@ -1,4 +1,4 @@
-/** The verdict of each stack for the dashboard, which asks again and again, so its cost has limits. */
+/** Computes the verdict of each stack for the dashboard. The dashboard asks again and again, so the work has limits. */
 import type { StackSurvey, Verdicts } from "../../../shared/docker-api/drill.js";
 import { isDown, nodeHostname } from "../../../shared/model/node.js";
 import { stackVerdicts, unchecked, verdictsOf, worstFirst } from "../../../shared/model/verdict.js";
@@ -12,7 +12,7 @@ const LOSSES_MAX = 32;
 const TASKS_READ_MAX = 50_000;
 const FINDINGS_PER_STACK_MAX = 20;
 
-/** Yields wherever the caller may pause. */
+/** The generator yields wherever the caller may pause. */
 export function* surveyStacks(
   view: StoreView,
   request: Omit<DrillRequest, "label" | "nodes">,
@@ -29,14 +29,14 @@ export function* surveyStacks(
     yield;
   }
   const findings = losses
-    .flatMap(({ Findings, Name }) => Findings.map((one) => ({ ...one, Loss: Name })))
+    .flatMap(({ Findings, Name }) => Findings.map((finding) => ({ ...finding, Loss: Name })))
     .sort(worstFirst);
   const Stacks: StackSurvey["Stacks"] = [];
   for (const stack of stackVerdicts(losses)) {
-    const own = findings.filter((one) => one.Stacks.includes(stack.Name));
+    const own = findings.filter((finding) => finding.Stacks.includes(stack.Name));
     const Findings = own
       .slice(0, FINDINGS_PER_STACK_MAX)
-      .map((one) => ({ ...one, Stacks: [stack.Name] }));
+      .map((finding) => ({ ...finding, Stacks: [stack.Name] }));
     Stacks.push({ ...stack, Findings, MoreFindings: own.length - Findings.length });
     yield;
   }

@@ -34,7 +34,7 @@ export function checkNodeSpec(sent: UncheckedNodeSpec): NodeSpec {
   };
 }
 
-/** Case-insensitive, as in Docker. */
+/** Matches a value regardless of its case, as Docker does. */
 function oneOf<Word extends string>(field: string, choices: readonly Word[], value: string): Word {
   const found = choices.find((choice) => choice === value.toLowerCase());
   if (found !== undefined) return found;
@@ -89,7 +89,7 @@ function withDrain(
   };
 }
 
-/** Why the node's drain cannot stop all of its tasks now. */
+/** Lists the reasons why the drain of a node cannot stop all of its tasks now. */
 export function drainWaits(view: StoreView, node: Node): string[] {
   return isDrained(node) ? minimumObstacles(view, view.tasksOfNode(node.id)) : [];
 }

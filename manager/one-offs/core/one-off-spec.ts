@@ -18,14 +18,14 @@ import { namesOfSlot } from "../../volumes/core/lookup/volume-users.js";
 import type { VolumeUser } from "../../volumes/core/model/mounts.js";
 import { isAvailable } from "../../volumes/core/placement/slot-placement.js";
 
-/** With `-run-` between them, these fill the 63 characters of a name. */
+/** The service's name and the random part have these lengths. With `-run-` between them, they fill the 63 characters of a name. */
 const PREFIX_LENGTH = 52;
 const RANDOM_LENGTH = 6;
 
-/** Traefik can find containers by their own labels. */
+/** A one-off task gets none of these labels, because they would bring it traffic. Traefik, too, finds containers by their labels. */
 const TRAFFIC_LABEL = /^(?:skep\.ready|skep\.primary|traefik)\b/;
 
-/** The slot whose volumes the task gets; undefined if the service is not deployed. */
+/** Chooses the slot whose volumes the one-off task gets. The result is undefined if the service is not deployed. */
 export function sourceSlot(view: StoreView, name: string): VolumeUser | undefined {
   const service = view.serviceByName(name);
   if (service === undefined) return undefined;
@@ -47,7 +47,7 @@ export function oneOffSpec(
   if (problem !== undefined) throw new InvalidArgumentError(`Service: ${problem}`);
   const template = source === undefined ? TaskTemplate : asInSlot(view, TaskTemplate, source);
   const { ContainerSpec = {}, Networks = [], Resources = {} } = template;
-  // The cluster's DNS answers for a host name, too.
+  // The host name is dropped, because the cluster's DNS would answer for it.
   const { Hostname: _hostname, Labels = {}, ...container } = ContainerSpec;
   const labels = Object.entries(Labels).filter(([key]) => !TRAFFIC_LABEL.test(key));
   // The node with the volumes may have no room for a second task of the service's size.
@@ -71,7 +71,7 @@ export function oneOffSpec(
   };
 }
 
-/** With the volumes, files and routers' addresses that the slot's next task would get. */
+/** Gives a template the volumes, the files and the routers' addresses that the slot's next task would get. */
 function asInSlot(view: StoreView, template: TaskSpec, source: VolumeUser): TaskSpec {
   const { frame, revision } = source.service;
   const named = (mount: Mount): Mount => {

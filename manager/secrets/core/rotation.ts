@@ -88,7 +88,7 @@ function freeVersionName(kind: FileKind, view: StoreView, name: string): string 
   return `${name}.v${number}`;
 }
 
-/** Users can set the label too, so the name must also match. */
+/** Lists the earlier versions of a file. Users can set their label too, so the name must also match. */
 export function earlierVersions(
   kind: FileKind,
   view: StoreView,
@@ -102,14 +102,14 @@ export function earlierVersions(
     );
 }
 
-/** NaN for any other name. */
+/** Returns the N of `NAME.vN`, or NaN for any other name. */
 function versionNumber({ spec: { Name: fullName = "" } }: StoredFile, name: string): number {
   const prefix = `${name}.v`;
   return fullName.startsWith(prefix) ? Number(fullName.slice(prefix.length)) : NaN;
 }
 
 export interface Users {
-  /** Databases come first, because the updates of the others wait only for one that has begun. */
+  /** The services to update. Databases come first, because other updates wait only for a database whose update has begun. */
   readonly services: readonly Service[];
   /** These jobs are not updated, because that would run them again. */
   readonly outdatedJobs: readonly Service[];
@@ -126,22 +126,20 @@ export function usersOf(
   except: readonly string[],
 ): Users {
   const current = kind.byName(view, name);
-  const users = view.services().flatMap((service) => {
-    const used = referencesTo(kind, currentTemplate(view, service), name);
-    return used.length === 0 ||
-      isOneOff(service.frame) ||
-      isBackupHelper(service.frame) ||
-      except.includes(serviceName(service.frame))
-      ? []
-      : [{ service, isOutdated: used.some(({ id }) => id !== current?.id) }];
-  });
-  const updated = users.map(({ service }) => service).filter((service) => !runsOnUpdate(service));
+  const referencesIn = (service: Service): readonly FileReference[] =>
+    referencesTo(kind, currentTemplate(view, service), name);
+  const users = view
+    .services()
+    .filter((service) => referencesIn(service).length > 0)
+    .filter(({ frame }) => !isOneOff(frame) && !isBackupHelper(frame))
+    .filter(({ frame }) => !except.includes(serviceName(frame)));
+  const updated = users.filter((service) => !runsOnUpdate(service));
   const databases = updated.filter((service) => isDatabase(view, service));
+  const isOutdated = (service: Service): boolean =>
+    referencesIn(service).some(({ id }) => id !== current?.id);
   return {
     services: [...databases, ...updated.filter((service) => !databases.includes(service))],
-    outdatedJobs: users
-      .filter(({ service, isOutdated }) => runsOnUpdate(service) && isOutdated)
-      .map(({ service }) => service),
+    outdatedJobs: users.filter(runsOnUpdate).filter(isOutdated),
   };
 }
 
@@ -164,13 +162,13 @@ export function planServiceRotation(
   if (referencesTo(kind, before, name).every(({ id }) => id === current.id)) return undefined;
   const template: TaskSpec = {
     ...before,
-    ContainerSpec: kind.mapReferences(before.ContainerSpec ?? {}, (one) =>
-      one.name === name ? { id: current.id, name } : undefined,
+    ContainerSpec: kind.mapReferences(before.ContainerSpec ?? {}, (reference) =>
+      reference.name === name ? { id: current.id, name } : undefined,
     ),
   };
   const planned = { ...authorship, expectedVersion: service.version };
   const change = planServiceUpdate(view, service, { frame: service.frame, template }, planned);
-  // A rotation waits for no user, so it begins no hold. Nor does it promote the canaries of one.
+  // A rotation does not wait for a user, so it starts no canaries. If the service holds at canaries, the hold stays.
   if (canaryRevision(service) === undefined) return change;
   return withCanaries(view, service, change, planned.atMs);
 }
@@ -184,7 +182,7 @@ function referencesTo(
   { ContainerSpec: container = {} }: TaskSpec,
   name: string,
 ): readonly FileReference[] {
-  return kind.references(container).filter((one) => one.name === name);
+  return kind.references(container).filter((reference) => reference.name === name);
 }
 
 /**

@@ -30,7 +30,9 @@ export function selectFiles(
 ): readonly StoredFile[] {
   const valuesOf = (key: string): string[] =>
     (filters.get(key) ?? []).map((value) => value.toLowerCase());
-  const [names, prefixes, ids] = [valuesOf("names"), valuesOf("name"), valuesOf("id")];
+  const names = valuesOf("names");
+  const prefixes = valuesOf("name");
+  const ids = valuesOf("id");
   const isListed = ({ id, spec }: StoredFile): boolean => {
     const name = spec.Name?.toLowerCase() ?? "";
     return (

@@ -35,8 +35,9 @@ const TIMED_CANARY_FORMAT = 10;
 const HOLDING = "update holds at its canaries until it is promoted or aborted";
 
 /**
- * @param change an update as it would be without canaries
- * @throws FailedPreconditionError a manager has a release without canaries
+ * Turns an update into one that holds at its canaries, if the service has canaries and the update needs new tasks.
+ * @param change the update as it would be without canaries
+ * @throws FailedPreconditionError if a manager has a release without canaries
  */
 export function withCanaries(
   view: StoreView,
@@ -45,21 +46,24 @@ export function withCanaries(
   atMs: number,
 ): Update {
   const { frame, newRevision } = change;
-  const from = canaryRevision(service);
+  const firstCanaryRevision = canaryRevision(service);
+  const holds = firstCanaryRevision !== undefined;
   const current = view.revision(service.id, service.revision);
-  if (from === undefined && (canaryCount(frame) === 0 || !needsCanaries(current, newRevision)))
-    return change;
+  if (!holds && (canaryCount(frame) === 0 || !needsCanaries(current, newRevision))) return change;
+
   const stable = stableSpec(view, service);
   const kept = view.revision(service.id, stable.revision);
   if (newRevision !== undefined && stable.revision !== service.revision) {
+    // An update that returns to the stable containers needs no canaries.
     const restored = withCommitOf(kept, newRevision);
-    // This makes the canaries the first slots to be removed, as after an abort.
-    const isAbort = from !== undefined && compareRevisions(kept, restored) === "none";
-    const undoes = isAbort && { rollbackOf: stable.revision };
+    // `rollbackOf` makes the canaries the first slots to be removed, as after an abort.
+    const isAbort = holds && compareRevisions(kept, restored) === "none";
+    const rollback = isAbort && { rollbackOf: stable.revision };
     if (!needsCanaries(kept, restored))
-      return { ...change, newRevision: { ...restored, ...undoes } };
+      return { ...change, newRevision: { ...restored, ...rollback } };
   }
-  // Tasks without a network cannot serve a route, so one that came with the canaries ends with them.
+
+  // Stable tasks without a network cannot serve a route. A route that came with the canaries then ends with them.
   const isReachable = kept?.mesh !== undefined || overlayTargets(kept?.template ?? {}).length > 0;
   const changesRoutes =
     newRevision === undefined &&
@@ -67,30 +71,35 @@ export function withCanaries(
   const base = changesRoutes && isReachable ? withRoutesOf(frame, stable.frame) : stable.frame;
   // The stable tasks follow the number of replicas and the routes at once, and an abort undoes neither.
   const previous = { frame: { ...base, Mode: frame.Mode ?? {} }, revision: stable.revision };
+  // An update that turns the canaries off promotes them.
   if (canarySettings(frame).count === 0)
     return { ...change, previous, update: promotion(service, atMs).update };
   checkReadableByManagers(view, hasTimedCanaries(frame) ? TIMED_CANARY_FORMAT : CANARY_FORMAT);
   checkKeepsAlias(frame, kept, newRevision ?? current);
   const startedAtMs = (newRevision ? undefined : service.update?.startedAtMs) ?? atMs;
-  const canaryFrom = from ?? change.revision;
+  const canaryFrom = firstCanaryRevision ?? change.revision;
   const update = { state: "updating", message: HOLDING, startedAtMs, canaryFrom } as const;
   return { ...change, previous, update };
 }
 
-/** All clients get the alias of the newest revision. @throws FailedPreconditionError */
+/**
+ * Refuses canaries that rename the primary, because all clients get the alias of the newest revision at once.
+ * @throws FailedPreconditionError
+ */
 function checkKeepsAlias(frame: ServiceFrame, stable?: Revision, canary?: Revision): void {
-  const [before, after] = [stable, canary].map((one) => primaryAlias(frame, one?.template)?.name);
+  const before = primaryAlias(frame, stable?.template)?.name;
+  const after = primaryAlias(frame, canary?.template)?.name;
   if (before !== undefined && before !== after)
     throw new FailedPreconditionError(
       `the primary of ${serviceName(frame)} would lose the name ${before} at once, so canaries cannot try this change: make it with --canary 0`,
     );
 }
 
-/** The ingress network and the port of a route are nothing to try: all tasks need them at once. */
+/** Whether two revisions differ in something that canaries can try. All tasks need the ingress network and the port of a route at once. */
 function needsCanaries(before: Revision | undefined, after: Revision | undefined): boolean {
   if (before === undefined || after === undefined) return false;
-  const hash = (one: Revision): string =>
-    hashWithoutPlacement({ ...one, mesh: "published", routePorts: {} });
+  const hash = (revision: Revision): string =>
+    hashWithoutPlacement({ ...revision, mesh: "published", routePorts: {} });
   return hash(before) !== hash(after);
 }
 

@@ -1,4 +1,7 @@
-/** `skep deploy` labels each template with its commit, also one that returns to a template that still runs. */
+/**
+ * Keeps a new Git commit alone from replacing tasks. `skep deploy` labels each template with its commit, also a
+ * template whose tasks still run with an earlier commit.
+ */
 import { COMMIT_LABEL } from "../../../shared/model/commit-label.js";
 import { compareRevisions, type Revision, revisionHash } from "../../../shared/model/revision.js";
 
@@ -16,7 +19,7 @@ export function withCommitOf(kept: Revision | undefined, next: Revision): Revisi
   };
 }
 
-/** No deployment makes such a change, so a user has asked for this label. */
+/** Whether only the label of the commit changes. No deployment makes such a change, so a user has asked for this label. */
 export function changesOnlyCommit(current: Revision, next: Revision): boolean {
   const kept = withCommitOf(current, next);
   return kept !== next && compareRevisions(current, kept) !== "container";

@@ -25,19 +25,22 @@ import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { changesOnlyCommit, withCommitOf } from "./kept-commit.js";
 
-/** @param next a revision without ports, for the service with this `frame` */
+/** @param next a revision without the ports of routes, for the service with this `frame` */
 export function fitToTasks(view: StoreView, next: Revision, frame: ServiceFrame): Revision {
   if (isJob(frame) || isScheduled(frame)) return next;
   return withForwarding(view, fitPorts(view, next, frame), frame);
 }
 
-/** A return to a revision of an earlier release keeps the check that its tasks have passed. */
+/**
+ * Lets the readiness check send the headers that routers send. If an earlier release has stored a revision with the
+ * same container, its tasks have passed the check without these headers, and the check stays as it was.
+ */
 function withForwarding(view: StoreView, revision: Revision, frame: ServiceFrame): Revision {
   const readyForwarding = readyForwardingOf(revision.template, frame);
   if (!readyForwarding || !isReadableByManagers(view, ROUTE_ANSWERS_FORMAT)) return revision;
   const isEarlier = view
     .revisions(revision.serviceId)
-    .some((one) => !one.readyForwarding && hasSameContainer(one, revision));
+    .some((stored) => !stored.readyForwarding && hasSameContainer(stored, revision));
   return isEarlier ? revision : { ...revision, readyForwarding };
 }
 
@@ -48,30 +51,37 @@ function fitPorts(view: StoreView, next: Revision, frame: ServiceFrame): Revisio
   const current = service && view.revision(service.id, service.revision);
   if (service === undefined || current === undefined) return withPorts(next, wanted);
 
-  const earlier = current.routePorts ? current.earlierRoutePorts : routePortsOf(service.frame);
+  // Revisions of earlier releases have no ports. Their tasks serve the ports that the routes had then.
+  const earlierPorts = current.routePorts ? current.earlierRoutePorts : routePortsOf(service.frame);
   const tasks = view.tasksOfService(service.id).filter(({ desired }) => shouldRun(desired));
   const numbers = new Set([current.number, ...tasks.map(({ revision }) => revision)]);
   const inUse = view.revisions(service.id).filter(({ number }) => numbers.has(number));
   const isRelabelled = changesOnlyCommit(current, withPorts(next, current.routePorts));
-  const like = (one: Revision): Revision =>
-    withPorts(isRelabelled ? next : withCommitOf(one, next), one.routePorts);
-  const kept = inUse.findLast((one) => {
-    if (!hasSameContainer(one, like(one))) return false;
-    const served = distinctPorts(one.routePorts ?? earlier);
+  const fittedTo = (stored: Revision): Revision =>
+    withPorts(isRelabelled ? next : withCommitOf(stored, next), stored.routePorts);
+  const canKeepTasksOf = (stored: Revision): boolean => {
+    if (!hasSameContainer(stored, fittedTo(stored))) return false;
+    const served = distinctPorts(stored.routePorts ?? earlierPorts);
     if (!distinctPorts(wanted).every((port) => served.includes(port))) return false;
-    const same = inUse.filter((other) => hasSameContainer(one, other)).map(({ number }) => number);
-    const own = tasks.filter(({ revision }) => same.includes(revision));
-    return keepsCheck(one, routePortsOf(frame), own);
-  });
-  const fitted = kept === undefined ? withPorts(next, wanted) : like(kept);
-  return fitted.routePorts && earlier ? { ...fitted, earlierRoutePorts: earlier } : fitted;
+    const alike = inUse.filter((other) => hasSameContainer(stored, other));
+    const own = tasks.filter(({ revision }) => alike.some(({ number }) => number === revision));
+    return keepsCheck(stored, routePortsOf(frame), own);
+  };
+
+  const kept = inUse.findLast(canKeepTasksOf);
+  const fitted = kept === undefined ? withPorts(next, wanted) : fittedTo(kept);
+  if (fitted.routePorts === undefined || earlierPorts === undefined) return fitted;
+  return { ...fitted, earlierRoutePorts: earlierPorts };
 }
 
-function hasSameContainer(one: Revision, other: Revision): boolean {
-  return compareRevisions(one, other) !== "container";
+function hasSameContainer(revision: Revision, other: Revision): boolean {
+  return compareRevisions(revision, other) !== "container";
 }
 
-/** A check that differs from that of the routes stays only while the tasks pass it, and its name is routed. */
+/**
+ * Whether a revision's readiness check may stay although the routes have changed. A check that differs from the
+ * one that the routes would give stays only while its tasks pass it, and its host name still has a route.
+ */
 function keepsCheck(
   { routePorts, template }: Revision,
   wanted: RoutePorts,
@@ -98,7 +108,7 @@ function waitsForRemovedRoute(
   );
 }
 
-/** A task that is only slow to start does not count. */
+/** Whether a task fails its readiness check. A task that is only slow to start does not count. */
 function failsCheck({ status: { notReady, state } }: Task): boolean {
   return notReady !== undefined && (notReady.isOverdue || state === "running");
 }

@@ -42,13 +42,17 @@ export function checkMinAvailable(
   checkReadableByManagers(view, MIN_AVAILABLE_FORMAT);
   // An autoscaled service gets at least its minimum of replicas, whatever number the spec has.
   if (isAutoscaled(frame) && replicaCount(frame) > 0) return;
-  const missing = (one: ServiceFrame = {}): number => requestedMinimum(one) - minAvailable(one);
-  if (ignoresMinimum || missing(frame) <= missing(before)) return;
+  const missingReplicas = (counted: ServiceFrame = {}): number =>
+    requestedMinimum(counted) - minAvailable(counted);
+  if (ignoresMinimum || missingReplicas(frame) <= missingReplicas(before)) return;
   const name = serviceName(frame);
-  const override = `, or use \`skep service scale --ignore-min-available ${name}=${minAvailable(frame)}\``;
+  const keepsMinimum = before !== undefined && requestedMinimum(before) === minimum;
+  const override = keepsMinimum
+    ? `, or use \`skep service scale --ignore-min-available ${name}=${minAvailable(frame)}\``
+    : "";
   throw new InvalidFieldError(
     `Labels.${MIN_AVAILABLE_LABEL}`,
-    `service ${name} would have fewer replicas (${minAvailable(frame)}) than its minimum of ready tasks (${minimum}): lower the minimum${before && requestedMinimum(before) === minimum ? override : ""}`,
+    `service ${name} would have fewer replicas (${minAvailable(frame)}) than its minimum of ready tasks (${minimum}): lower the minimum${override}`,
   );
 }
 
@@ -62,8 +66,8 @@ export function minimumWarnings({ frame }: Service): string[] {
 }
 
 /**
- * The override is part of the update's status, so it ends with the update. A request that changes
- * nothing else releases the update or rollback that is running, and keeps the previous spec.
+ * Lets an update ignore the minimum of ready tasks. The override is part of the update's status, so it ends with the
+ * update. A request that changes nothing else applies it to the running update or rollback, and keeps the previous spec.
  */
 export function ignoringMinimum(service: Service, change: Change, atMs: number): Change {
   if (change.kind !== "update-service" || isJob(change.frame) || isScheduled(change.frame))

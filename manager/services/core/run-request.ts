@@ -1,4 +1,4 @@
-/** A user's request to start a run of a scheduled job now. */
+/** Plans the run of a scheduled job that a user starts by hand. */
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -10,7 +10,10 @@ import { currentState, overlapObstacle } from "../../orchestration/orchestrator/
 import { planNewRun } from "../../orchestration/orchestrator/core/plan-schedule.js";
 import type { StoreView } from "../../store/core/view.js";
 
-/** @throws InvalidArgumentError without a schedule; FailedPreconditionError if it must not overlap */
+/**
+ * @throws InvalidArgumentError if the service has no schedule
+ * @throws FailedPreconditionError if the run would overlap another, which the schedule forbids
+ */
 export function planRunRequest(view: StoreView, service: Service, atMs: number): readonly Action[] {
   const name = serviceName(service.frame);
   const schedule = scheduleOf(service.frame);
@@ -19,7 +22,8 @@ export function planRunRequest(view: StoreView, service: Service, atMs: number):
       `service ${name} has no schedule: \`service update --force\` runs its tasks again`,
     );
   const state = currentState(service, schedule);
-  const obstacle = overlapObstacle(state.runs, schedule);
-  if (obstacle !== undefined) throw new FailedPreconditionError(`cannot run ${name}: ${obstacle}`);
+  const refusalReason = overlapObstacle(state.runs, schedule);
+  if (refusalReason !== undefined)
+    throw new FailedPreconditionError(`cannot run ${name}: ${refusalReason}`);
   return planNewRun(view, service, schedule, { startedAtMs: atMs });
 }

@@ -8,8 +8,8 @@ import type { StoreView } from "../../store/core/view.js";
 import { withHostPorts } from "./service-changes.js";
 
 /**
- * An update that is paused or still rolls has not proved its revision, so the one that most running
- * tasks have is stable. A rollback that is under way has rejected that one.
+ * Normally the stable revision is the one that most running tasks have, because an update that is paused or
+ * still rolls has not proved its revision. During a rollback, the rollback's target is stable.
  */
 export function stableSpec(view: StoreView, service: Service): PreviousService {
   const { frame, id, previous, update } = service;
@@ -19,7 +19,7 @@ export function stableSpec(view: StoreView, service: Service): PreviousService {
   for (const { desired, revision, status } of view.tasksOfService(id))
     if (status.state === "running" && shouldRun(desired))
       running.set(revision, (running.get(revision) ?? 0) + 1);
-  // Revisions with the same container count together. Of a tie, the older one has proved more.
+  // Revisions with the same container count together. In a tie the older group wins, because it has run for longer.
   const groups = new Map<string, readonly Revision[]>();
   for (const revision of view.revisions(id)) {
     const hash = hashWithoutPlacement(revision);
@@ -28,13 +28,13 @@ export function stableSpec(view: StoreView, service: Service): PreviousService {
   const count = (group: readonly Revision[]): number =>
     group.reduce((sum, { number }) => sum + (running.get(number) ?? 0), 0);
   const most = [...groups.values()].reduce(
-    (best, one) => (count(one) > count(best) ? one : best),
+    (best, group) => (count(group) > count(best) ? group : best),
     [],
   );
   const newest = most.at(-1);
   if (newest === undefined) return service;
-  const known = [service, previous].find((one) =>
-    most.some(({ number }) => number === one?.revision),
+  const known = [service, previous].find((spec) =>
+    most.some(({ number }) => number === spec?.revision),
   );
   const fitted = withSafeOrder(withHostPorts(frame, newest.hostPorts ?? []), newest.template);
   return known ?? { frame: fitted, revision: newest.number };

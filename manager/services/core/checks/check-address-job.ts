@@ -1,4 +1,4 @@
-/** The rules for a job with the schedule `@routers`. */
+/** Checks address jobs, which are the jobs with the schedule `@routers`. */
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
@@ -30,10 +30,9 @@ export function addressJobWarnings(
   const unknown = unknownAddressProblem(
     view.nodes().filter((node) => matchesNode(constraints, node)),
   );
-  return [
-    ...(unknown === undefined ? [] : [`${unknown}.`]),
-    ...(localVolumes(template).length === 0
-      ? []
-      : ["a volume can tie the job to one node, whose loss it then cannot handle."]),
-  ];
+  const warnings: string[] = [];
+  if (unknown !== undefined) warnings.push(`${unknown}.`);
+  if (localVolumes(template).length > 0)
+    warnings.push("a volume can tie the job to one node, whose loss it then cannot handle.");
+  return warnings;
 }

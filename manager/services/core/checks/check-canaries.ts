@@ -1,4 +1,4 @@
-/** Checks that a service with settings of canaries can have any. */
+/** Checks that the settings of canaries fit each other and the service. */
 import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
 import {

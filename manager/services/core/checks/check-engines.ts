@@ -32,7 +32,7 @@ import type { StoreView } from "../../../store/core/view.js";
 const NODES_SHOWN = 3;
 
 /**
- * @param current template of the service before an update; what it already uses stays accepted
+ * @param current the template before an update; the options that it already uses stay accepted
  * @throws InvalidArgumentError
  */
 export function checkEngines(view: StoreView, template: TaskSpec, current: TaskSpec = {}): void {
@@ -63,15 +63,15 @@ function hasOptions({ ContainerSpec }: TaskSpec): boolean {
 
 function checkManagers(view: StoreView): void {
   const managers = view.nodes().filter((node) => effectiveRole(node) === "manager");
-  const obstacle = managersObstacle(managers.map(({ description = {} }) => description));
-  if (obstacle !== undefined) throw new InvalidArgumentError(obstacle);
+  const refusalReason = managersObstacle(managers.map(({ description = {} }) => description));
+  if (refusalReason !== undefined) throw new InvalidArgumentError(refusalReason);
 }
 
 function featuresOf({ ContainerSpec: container = {} }: TaskSpec): readonly ContainerFeature[] {
   return containerFeatures(container.Mounts ?? [], container.Healthcheck);
 }
 
-/** Nodes that are down count: they may return. */
+/** Whether the node could run the task. A node that is down counts, because it may return. */
 function mayRun(node: Node, template: TaskSpec): boolean {
   return (
     nodeAvailability(node) === "active" &&

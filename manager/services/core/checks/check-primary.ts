@@ -27,7 +27,10 @@ export function checkPrimary({ TaskTemplate }: ServiceSpec): void {
     );
 }
 
-/** @param spec with the ids of its networks @throws InvalidArgumentError */
+/**
+ * @param spec the spec, with the ids of its networks in place of their names
+ * @throws InvalidArgumentError
+ */
 export function checkPrimaryAliases(view: StoreView, id: ServiceId, spec: NamedSpec): void {
   const conflict = aliasConflict(view, id, spec);
   if (conflict !== undefined)

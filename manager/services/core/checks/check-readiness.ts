@@ -20,12 +20,12 @@ import type { StoreView } from "../../../store/core/view.js";
 export function checkReadiness(spec: ServiceSpec): void {
   const { path, port } = READY.read(spec.TaskTemplate?.ContainerSpec?.Labels);
   if (path === undefined || port !== undefined || isJob(spec) || isScheduled(spec)) return;
-  const { length } = distinctPorts(routePortsOf(spec));
+  const portCount = distinctPorts(routePortsOf(spec)).length;
   const isH2c = routesOf(spec).some(
     ({ target }) => target.kind === "tasks" && target.protocol === "h2c",
   );
-  if (length === 1 && !isH2c) return;
-  const why = length > 1 ? "its routes have several" : "it has no route with HTTP/1.1";
+  if (portCount === 1 && !isH2c) return;
+  const why = portCount > 1 ? "its routes have several" : "it has no route with HTTP/1.1";
   throw new InvalidArgumentError(
     `the readiness path ${path} of the service needs a port, because ${why}: add --ready-port, or port to x-ready`,
   );

@@ -31,7 +31,7 @@ function scheduleProblem(frame: ServiceFrame): string | undefined {
   const { Labels = {} } = frame;
   const schedule = scheduleOf(frame);
   if (schedule === undefined) {
-    const label = Object.values(SCHEDULE_LABELS).find((one) => one in Labels);
+    const label = Object.values(SCHEDULE_LABELS).find((name) => name in Labels);
     return label && `the label ${label} needs a schedule`;
   }
   const isOwn = SCHEDULE_LABELS.cron in Labels;
@@ -44,8 +44,8 @@ function scheduleProblem(frame: ServiceFrame): string | undefined {
 }
 
 /**
- * @throws FailedPreconditionError a manager of an earlier release would run the job at once
- * @throws InvalidArgumentError so would this one
+ * @throws FailedPreconditionError if a manager of an earlier release would run the job at once
+ * @throws InvalidArgumentError if the job would lose its schedule, or change to or from an address job
  */
 export function checkScheduleChange(view: StoreView, before: Service, after: ServiceFrame): void {
   // Otherwise a run could have the program of an address job, and no addresses.

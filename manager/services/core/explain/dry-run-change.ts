@@ -55,7 +55,7 @@ export function dryRunChange(
     Name: serviceName(service.frame),
     Revision: service.revision,
     Steps: plannedSteps,
-    Waiting: waitingTasks(simulation, serviceId).map((one) => showWaiting(view, one)),
+    Waiting: waitingTasks(simulation, serviceId).map((group) => showWaiting(view, group)),
     Outlook: outlook,
     Totals: totalsOf(steps, activeTasks.length),
     Unchanged: canonicalText(plannedSteps) === canonicalText(unchangedSteps),
@@ -66,7 +66,7 @@ export function dryRunChange(
 
 interface AppliedChange {
   readonly serviceId: ServiceId;
-  /** Undefined for a new service. */
+  /** The service before the change. It is undefined for a new service. */
   readonly before: Service | undefined;
 }
 
@@ -89,12 +89,9 @@ function stepsWithoutChange(input: ExplainContext, serviceId: ServiceId): unknow
 
 function totalsOf(steps: readonly PlannedStep[], activeCount: number): ServicePlan["Totals"] {
   const acts = steps.flatMap((step) => step.actions);
-  const replacedOrStopped = new Set(
-    acts.filter(({ kind }) => kind === "replace" || kind === "stop").map(({ taskId }) => taskId),
-  );
-  const stopped = acts.filter(
-    ({ kind, fromNodeId }) => (kind === "replace" || kind === "stop") && fromNodeId !== undefined,
-  );
+  const endings = acts.filter(({ kind }) => kind === "replace" || kind === "stop");
+  const replacedOrStopped = new Set(endings.map(({ taskId }) => taskId));
+  const stopped = endings.filter(({ fromNodeId }) => fromNodeId !== undefined);
   return {
     Created: acts.filter(({ newTaskId }) => newTaskId !== undefined).length,
     Stopped: stopped.length,

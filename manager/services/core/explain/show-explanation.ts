@@ -46,7 +46,7 @@ export function showServiceExplanation(
       ...explainVolumes(view, service, atMs),
       ...ignoredLabels(service, template),
     ],
-    Waiting: explained.waiting.map((one) => showWaiting(view, one)),
+    Waiting: explained.waiting.map((group) => showWaiting(view, group)),
     Next: showSteps(view, service.id, dryRun.steps),
     Outlook: dryRun.outlook,
     ...(explained.failure && { Failure: showFailure(view, explained.failure) }),

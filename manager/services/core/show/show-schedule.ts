@@ -7,7 +7,7 @@ import { currentState } from "../../../orchestration/orchestrator/core/due-runs.
 import { formatTime } from "../../../../shared/model/format-time.js";
 
 /**
- * @param tasks of the service, if the runs should name theirs
+ * @param tasks returns the service's tasks, if each run should list its tasks
  * @returns undefined for a service without a schedule
  */
 export function showSchedule(

@@ -25,7 +25,8 @@ const NO_TEMPLATE = { ContainerSpec: { Image: "" } };
 export function showTask(view: StoreView, task: Task): ShownTask {
   const revision = view.revision(task.serviceId, task.revision);
   const slot = shownSlot(view, task);
-  const [Role, RoleDetail] = [roleOf(view, task), task.status.role?.detail];
+  const role = roleOf(view, task);
+  const detail = task.status.role?.detail;
   return {
     ID: task.id,
     Version: { Index: task.version },
@@ -45,12 +46,14 @@ export function showTask(view: StoreView, task: Task): ShownTask {
       ...showStatus(withWait(view, task, revision?.template)),
       PortStatus: portsOf(task.status, revision?.hostPorts),
       ...(isOnDownNode(view, task) && { NodeDown: true }),
-      ...(Role && { Role, ...(RoleDetail && { RoleDetail }) }),
+      ...(role && { Role: role, ...(detail && { RoleDetail: detail }) }),
     },
     DesiredState: task.desired,
     ...(task.addresses === undefined
       ? {}
-      : { NetworksAttachments: task.addresses.map((one) => showAttachment(view, one)) }),
+      : {
+          NetworksAttachments: task.addresses.map((attachment) => showAttachment(view, attachment)),
+        }),
   };
 }
 

@@ -1,4 +1,4 @@
-/** What a change does to the data in anonymous volumes, as its dry run shows it. */
+/** Warns of data in anonymous volumes that a change would leave behind, as its dry run shows. */
 import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
@@ -48,7 +48,7 @@ const REASONS: Readonly<Record<Loss, string>> = {
 
 /**
  * @param after the state at the end of the dry run
- * @param service as `after` has it
+ * @param service the service as it is in `after`
  */
 export function anonymousVolumeWarnings(
   before: StoreView,

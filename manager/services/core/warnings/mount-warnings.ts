@@ -1,9 +1,9 @@
-/** Data that a change takes from a service. A database would start empty, and look healthy. */
+/** Warns of data that a change takes from a service. A database would start empty, and look healthy. */
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** By name, because a service whose mode changes gets another id. */
+/** The mounts by the name of their service, because a service whose mode changes gets another id. */
 type ServiceMounts = ReadonlyMap<string, readonly Mount[]>;
 
 export function mountsByService(view: StoreView): ServiceMounts {
@@ -15,19 +15,25 @@ export function mountsByService(view: StoreView): ServiceMounts {
   );
 }
 
-/** @param view after the change */
+/** @param view the state after the change */
 export function mountWarnings(view: StoreView, before: ServiceMounts): string[] {
-  return [...mountsByService(view)].flatMap(([name, mounts]) => {
+  const warnings: string[] = [];
+  for (const [name, mounts] of mountsByService(view)) {
     const sources = new Map(mounts.map((mount) => [targetOf(mount), sourceOf(mount)]));
     const mounted = new Set(sources.values());
-    return (before.get(name) ?? []).filter(holdsData).flatMap((mount) => {
-      const [target, former] = [targetOf(mount), sourceOf(mount)];
+    for (const mount of (before.get(name) ?? []).filter(holdsData)) {
+      const target = targetOf(mount);
+      const former = sourceOf(mount);
       const next = sources.get(target);
+      // The data may have moved to another path of the container.
       const isKept = next === undefined ? mounted.has(former) : next === former;
-      if (isKept) return [];
-      return `${name} gets ${next ?? "no mount"} at ${target} in place of ${former}, so it may start without its data. That data is neither copied nor removed.`;
-    });
-  });
+      if (isKept) continue;
+      warnings.push(
+        `${name} gets ${next ?? "no mount"} at ${target} in place of ${former}, so it may start without its data. That data is neither copied nor removed.`,
+      );
+    }
+  }
+  return warnings;
 }
 
 function holdsData({ ReadOnly, Source = "", Type = "bind" }: Mount): boolean {

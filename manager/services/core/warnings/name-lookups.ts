@@ -1,4 +1,4 @@
-/** The names that several services have on the networks of one client, and how hosts resolve them. */
+/** Finds the names that several services have on the networks of one client, and how the hosts' DNS resolves them. */
 import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import type { NetworkId } from "../../../../shared/model/ids.js";
@@ -22,7 +22,7 @@ export interface StackService {
 export interface NameRecord {
   readonly service: StackService;
   readonly network: Network;
-  /** It is the name of the service or of its primary, which takes precedence over aliases and host names. */
+  /** The name is that of the service or of its primary. Such a name takes precedence over aliases and host names. */
   readonly isServiceName: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface NameLookup {
   readonly shadowed: readonly NameRecord[];
 }
 
-/** By name, in lower case. */
+/** The records of one network, by their name in lower case. */
 type NameRecords = ReadonlyMap<string, readonly NameRecord[]>;
 
 /** Most changes keep all names and networks, and so need not read the other services of these networks. */
@@ -60,7 +60,10 @@ function lookupSettings(frame: ServiceFrame, template: TaskSpec): string {
   });
 }
 
-/** @param serviceNames each lookup has one of these services as its client or in its records */
+/**
+ * Lists the lookups of names that more than one service has.
+ * @param serviceNames only lookups that have one of these services as their client or in their records are listed
+ */
 export function contestedLookups(view: StoreView, serviceNames: readonly string[]): NameLookup[] {
   const subjects = new Set(serviceNames);
   const services = serviceNames
@@ -96,7 +99,7 @@ export function contestedLookups(view: StoreView, serviceNames: readonly string[
   });
 }
 
-/** The names of more than one service. To look up all others too would take long for a large stack. */
+/** Lists the names that more than one service has. Looking up all other names too would take long for a large stack. */
 function repeatedNames(networks: readonly NameRecords[]): string[] {
   const owners = new SetMultimap<string, string>();
   const repeated = new Set<string>();
@@ -126,13 +129,18 @@ function nameRecords(view: StoreView, network: Network): NameRecords {
     for (const name of namesOf(view, found, network.id)) {
       const isServiceName = name === service.name.toLowerCase() || name === additional;
       const record = { service, network, isServiceName };
-      if (records.get(name)?.push(record) === undefined) records.set(name, [record]);
+      const known = records.get(name);
+      if (known === undefined) records.set(name, [record]);
+      else known.push(record);
     }
   }
   return records;
 }
 
-/** A host name such as `db-{{.Task.Slot}}` counts as it is written. One with the service's name or an id is unique. */
+/**
+ * Lists the names of a service on a network. A host name such as `db-{{.Task.Slot}}` counts as it is written.
+ * A host name with the service's name or a task's id is unique, and is left out.
+ */
 function namesOf(view: StoreView, service: Service, networkId: NetworkId): ReadonlySet<string> {
   const template = templateOf(view, service);
   const names = new Set(namesOn(networkId, { frame: service.frame, template }));
@@ -147,7 +155,7 @@ function networksOf(view: StoreView, services: readonly Service[]): Network[] {
   return [...ids].map((id) => view.network(id)).filter((network) => network !== undefined);
 }
 
-/** A one-off task has no aliases, and the lookups of its service. */
+/** One-off tasks are left out, because they have no aliases, and resolve names as their service does. */
 function lastingServices(view: StoreView, networkId: NetworkId): Service[] {
   return servicesOnNetwork(view, networkId).filter(({ frame }) => !isOneOff(frame));
 }

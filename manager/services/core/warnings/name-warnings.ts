@@ -1,4 +1,4 @@
-/** Names that may lead to another service than their user expects, such as `db` on a network that stacks share. */
+/** Warns of names that may lead to another service than their user expects, such as `db` on a network that stacks share. */
 import { isOwnNetwork } from "../../../../shared/model/lookup-order.js";
 import { networkName } from "../../../../shared/model/network.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
@@ -6,15 +6,15 @@ import { WARNINGS_MAX } from "../../../../shared/model/settings/check-labels.js"
 import type { StoreView } from "../../../store/core/view.js";
 import { contestedLookups, type NameLookup, type NameRecord } from "./name-lookups.js";
 
-/** Each of a hundred stacks can have a `web` on the network of one proxy. */
+/** A warning lists only a few names, because each of a hundred stacks can have a `web` on the network of one proxy. */
 const NAMES_SHOWN = 5;
 
 /**
  * If the stack of a client has a service with the name, each change warns. Otherwise the client may
  * never use the name, so only the change that makes it ambiguous warns.
  *
- * @param view after the change of these services
- * @param before their `contestedLookups` before it
+ * @param view the state after the change of these services
+ * @param before the result of `contestedLookups` before the change
  */
 export function nameWarnings(
   view: StoreView,
@@ -55,7 +55,7 @@ function isOfOwnStack({ service }: NameRecord, { client }: NameLookup): boolean 
   return client.stack !== undefined && service.stack === client.stack;
 }
 
-/** Few services look up their own name. */
+/** Whether another service of the client's stack has the name. The client itself does not count, because few services look up their own name. */
 function isNameOfOwnStack(lookup: NameLookup): boolean {
   return [...lookup.answer, ...lookup.shadowed].some(
     (record) => isOfOwnStack(record, lookup) && record.service.name !== lookup.client.name,
@@ -118,7 +118,7 @@ function servicesOf(records: readonly NameRecord[]): string[] {
   return [...new Set(records.map(({ service }) => service.name))].sort();
 }
 
-/** `a, b and c` */
+/** Joins names as in `a, b and c`. */
 function inWords(names: readonly string[]): string {
   const words = names.toSorted().slice(0, NAMES_SHOWN);
   if (names.length > NAMES_SHOWN) words.push(`${names.length - NAMES_SHOWN} more`);

@@ -1,11 +1,11 @@
-/** Backup policies that a change ends. A file that lacks them must not do so unnoticed. */
+/** Warns of backup policies that a change ends, so that a file without them does not end backups unnoticed. */
 import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { volumesNamed } from "../../../volumes/core/lookup/read-volumes.js";
 
 /**
- * @param view after the change
+ * @param view the state after the change
  * @param before the services that were changed or removed, as they were
  */
 export function policyWarnings(view: StoreView, before: readonly Service[]): string[] {

@@ -1,4 +1,4 @@
-/** Lists the services of a network without a search, which would make each change cost as much as there are services. */
+/** Keeps an index of the services on each network. Without it, each change of a service would read all services. */
 import type { NetworkId, ServiceId } from "../../../../shared/model/ids.js";
 import { overlayTargets } from "../../../../shared/model/network.js";
 import type { Service } from "../../../../shared/model/service.js";
@@ -7,7 +7,7 @@ import type { StoreEvent } from "../../../store/core/change.js";
 import type { StateIndex } from "../../../store/core/state-index.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** @returns in any order, the services whose current revision is on the network */
+/** @returns the services whose current revision is on the network, in any order */
 export function servicesOnNetwork(view: StoreView, networkId: NetworkId): Service[] {
   const ids = view.index(ServicesByNetwork).services.of(networkId);
   return [...ids].map((id) => view.service(id)).filter((service) => service !== undefined);
