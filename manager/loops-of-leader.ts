@@ -33,7 +33,10 @@ import { RootRotator } from "./trust/ca/root-rotator.js";
 import type { NodeVolumes } from "./volume-operations/transport/node-volumes.js";
 import { volumeOperationKeeper } from "./volume-operations/volume-operations.js";
 
-/** This file is as deep in the sources as its chunk is in the bundle. */
+/**
+ * The relative path holds in the sources and in the bundle, because this file and its chunk are
+ * equally deep.
+ */
 const acmeProgram = fileURLToPath(
   new URL("../manager/routes/certificates/acme-main.js", import.meta.url),
 );

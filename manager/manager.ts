@@ -62,11 +62,11 @@ export interface ManagerOptions extends Omit<ConsensusOptions, "onLeader" | "onL
   readonly answerRequest: (request: HttpRequest) => Promise<HttpAnswer>;
   /** The images that this host has kept from its last time as a manager of the cluster. */
   readonly keptImagesDir: string;
-  /** From `--image-store-limit`. */
+  /** The value of `--image-store-limit`. */
   readonly imageLimitBytes?: number | undefined;
 }
 
-/** Before a caller is refused: an election takes no longer. */
+/** How long a manager tries to catch up before it refuses a caller. An election takes no longer. */
 const CATCH_UP_TIMEOUT_MS = 2_000;
 
 export class Manager implements ApiManager {
@@ -195,7 +195,7 @@ export class Manager implements ApiManager {
   /**
    * Starts to take part in Raft, and to act as leader when elected. Resolves once the address is in
    * the replicated state if this manager leads, and once it has a vote if it just joined.
-   * @param address at which the other managers reach this one.
+   * @param address the address at which the other managers reach this one.
    */
   async start(address: HostPort): Promise<void> {
     const { clock, identity, logger } = this.#options;
@@ -380,7 +380,8 @@ export class Manager implements ApiManager {
   }
 
   #createLoops(consensus: Consensus): LeaderLoops {
-    const [options, { store }] = [this.#options, consensus];
+    const options = this.#options;
+    const { store } = consensus;
     const { clock, logger, onFatal } = options;
     const notifier = new Notifier(this.events, { ...options, store });
     return new LeaderLoops({

@@ -1,4 +1,6 @@
-/** Registers the calls of other hosts with a manager: who may make them, and which go to the leader. */
+/**
+ * Registers the calls of other hosts with a manager: who may make them, and which go to the leader.
+ */
 import type { NodeId } from "../shared/model/ids.js";
 import { REPORT_LOCKED } from "../shared/rpc/ca-rpc.js";
 import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
@@ -18,7 +20,7 @@ import type { NodeAccess } from "./node-access/node-access.js";
 export interface ServingParts {
   readonly consensus: Consensus;
   readonly forwarder: CallForwarder;
-  /** Their calls are all answered by the leader. */
+  /** The services whose calls the leader answers. */
   readonly ofLeader: readonly { serveOn(server: Pick<RpcServer, "unary">): void }[];
   readonly images: ImageStore;
   readonly dispatcher: Dispatcher;
@@ -33,7 +35,7 @@ export function serveCalls(server: RpcServer, parts: ServingParts): void {
   const { dispatcher, forwarder, membership } = parts;
   const { managers, store, transport } = parts.consensus;
   const access = new CallerAccess({ store, catchUp: parts.catchUp });
-  // Checked by the leader, whose state is the newest.
+  // The leader checks the callers of forwarded calls, because its state is the newest.
   const forwarded = access.wrap(forwarder.wrap(server));
   forwarder.serveOn(access.wrap(server));
   transport.serveOn(server);

@@ -64,7 +64,7 @@ export interface ConsensusOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Absent where nothing is recorded. */
+  /** The metrics to record, if any. */
   readonly measurements?: Measurements;
   /** The log can no longer be written, or there is a bug: the process must exit. */
   readonly onFatal: (error: unknown) => void;
@@ -151,8 +151,8 @@ export class Consensus {
   }
 
   /**
-   * For a manager that just joined: until it has a vote, the loss of another one may cost the quorum.
-   * Resolves after some seconds in any case.
+   * Waits until this manager, which has just joined, has a vote. Until then, the loss of another
+   * manager may cost the quorum. It resolves after a few seconds in any case.
    */
   async waitUntilVoter(signal: AbortSignal): Promise<void> {
     const isVoter = (): boolean => votersOf(this.log.status.membership).includes(this.memberId);

@@ -6,7 +6,10 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Disk, DiskFile } from "../raft/disk.js";
 
 export interface MeasuredDiskOptions {
-  /** Only syncs of its files are recorded: those of snapshots take as long as the state is large. */
+  /**
+   * Only the syncs of files in this folder are recorded. A snapshot's sync takes longer the larger
+   * the state is.
+   */
   readonly folder: string;
   readonly syncs: Histogram;
   readonly clock: Clock;

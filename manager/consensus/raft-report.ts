@@ -11,6 +11,10 @@ export function raftReport({ log, memberId, managers, store }: Consensus): RaftR
     status;
   const voters = new Set(votersOf(membership));
   const nodes = store.committed.nodes();
+  const roleOf = (id: MemberId): RaftMemberReport["role"] => {
+    if (id === leader) return "leader";
+    return voters.has(id) ? "follower" : "learner";
+  };
   const report = (id: MemberId): RaftMemberReport => {
     const node = nodes.find(({ manager }) => manager?.memberId === id);
     const match = progress.get(id)?.matchIndex;
@@ -18,7 +22,7 @@ export function raftReport({ log, memberId, managers, store }: Consensus): RaftR
       memberId: id,
       ...placeOf(node),
       address: managers.addressOf(id) ?? "",
-      role: id === leader ? "leader" : voters.has(id) ? "follower" : "learner",
+      role: roleOf(id),
       reachability: managers.isReachable(id) ? "reachable" : "unreachable",
       ...(match !== undefined && { match }),
     };

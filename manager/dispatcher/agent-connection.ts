@@ -36,7 +36,7 @@ export interface AgentConnectionOptions {
   readonly networks?: "patch" | undefined;
   readonly stream: SessionStream;
   readonly clock: Clock;
-  /** Shared by all sessions. */
+  /** All sessions share these paces. */
   readonly paces: SendPaces;
   /** Calls back when `currentState` may be asked. */
   readonly whenCurrent: (then: () => void) => void;
@@ -46,7 +46,7 @@ export interface AgentConnectionOptions {
     readonly fence: Fence;
     readonly networks: NodeNetworks | undefined;
   };
-  /** See `AssignmentSet.draining`. */
+  /** The node's tasks whose order to stop waits for routers (`AssignmentSet.draining`). */
   readonly draining: () => readonly TaskId[];
   /** Whether the node currently counts as down. */
   readonly nodeState: () => "down" | "up";
@@ -74,8 +74,9 @@ export class AgentConnection {
   #initialState: "down" | "up";
   #sending: "not-yet" | "idle" | "scheduled" = "not-yet";
   /**
-   * The reserved turns. The first one sends all changes, and the others stay for later ones: a session that
-   * reserved again would lengthen the queue without bound.
+   * The turns that this session has reserved. The first turn sends all changes, and the other turns
+   * stay reserved for later changes: a session that reserved again would lengthen the queue without
+   * bound.
    */
   readonly #turns = new Set<keyof SendPaces>();
   #sentClusterSize = 0;
@@ -166,7 +167,8 @@ export class AgentConnection {
   }
 
   /**
-   * Skipped while the agent has unread messages: these already show that the manager is alive.
+   * Answers a heartbeat, unless the agent has unread messages, which already show that the manager
+   * is alive.
    * @param heartbeatPeriodMs the period to use from now on; default: unchanged
    */
   answerHeartbeat(
@@ -181,7 +183,7 @@ export class AgentConnection {
     return "answered";
   }
 
-  /** @param delayMs applies if there is no wait */
+  /** @param delayMs the delay before sending, if the session need not wait for its turn */
   #takeTurn(subject: keyof SendPaces, delayMs: number): void {
     if (this.#sending !== "idle" || this.#turns.has(subject)) return;
     const { clock, paces } = this.#options;

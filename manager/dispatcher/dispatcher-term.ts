@@ -309,13 +309,15 @@ export class DispatcherTerm {
     if (connection !== undefined) this.#sendRole(connection);
   }
 
-  /** Their agents then report the answers again that the managers could not store so far. */
+  /**
+   * Sends the routed tasks again, so that their agents repeat the answers that the managers could
+   * not store until now.
+   */
   #resendRoutedTasks(): void {
     const view = this.#options.store.committed;
     const routed = view.services().filter(({ frame }) => isRouted(frame));
-    for (const { desired, id, nodeId, status } of routed.flatMap((one) =>
-      view.tasksOfService(one.id),
-    ))
+    const tasks = routed.flatMap((service) => view.tasksOfService(service.id));
+    for (const { desired, id, nodeId, status } of tasks)
       if (nodeId !== undefined && desired === "running" && status.state === "running")
         this.#connections.get(nodeId)?.taskChanged(id);
   }

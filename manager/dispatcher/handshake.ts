@@ -14,10 +14,12 @@ export type Hello = Extract<AgentMessage, { kind: "hello" }>;
 /** The streams that the agent's release can open on request. */
 export function acceptedStreams({ logs, tunnels, volumes }: Hello): readonly StreamPurpose[] {
   const accepted = { logs, tunnel: tunnels, volume: volumes };
-  return (["logs", "tunnel", "volume"] as const).filter((one) => accepted[one] === "connect");
+  return (["logs", "tunnel", "volume"] as const).filter(
+    (purpose) => accepted[purpose] === "connect",
+  );
 }
 
-/** @param controller of the stream; aborted after a timeout */
+/** @param controller the stream's controller, which is aborted after a timeout */
 export async function receiveHello(
   messages: AsyncIterator<AgentMessage>,
   controller: AbortController,

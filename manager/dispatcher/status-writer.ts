@@ -24,7 +24,7 @@ export const WRITE_PERIOD_MS = 50;
 const BATCH_DELAY_MS = 2;
 /** The store accepts 1,000 changes per command. */
 const REPORTS_PER_PROPOSAL = 500;
-/** More would block the event loop, and hold up the writes of users. */
+/** More proposals at once would block the event loop, and hold up the writes of users. */
 const PROPOSALS_AT_ONCE = 4;
 
 const RETRYABLE: readonly ErrorCode[] = ["try-again", "proposal-dropped", "no-leader"];

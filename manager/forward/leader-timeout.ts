@@ -1,13 +1,13 @@
 /** How long requests wait for a leader. */
 import { DEFAULT_TICKS } from "../raft/raft-options.js";
 
-/** Enough for an election with the default timeout, and short enough for API clients. */
+/** This is enough for an election with the default timeout, and short enough for API clients. */
 export const LEADER_TIMEOUT_MS = 5_000;
 const LEADER_TIMEOUT_MAX_MS = 25_000;
 
 /**
- * How much longer a request waits for a leader that is known, but busy or far away. Clients of the API may
- * give up after half a minute.
+ * How much longer a request waits for a leader that is known, but busy or far away. Clients of the
+ * API may give up after half a minute.
  */
 export const SLOW_LEADER_MS = 15_000;
 

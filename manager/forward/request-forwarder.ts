@@ -1,6 +1,6 @@
 /**
- * Forwards requests of the API to the leader. Each call has a cost on both sides, so the changes
- * of services that arrive in one turn of the event loop share one. Their request ids make it safe to
+ * Forwards requests of the API to the leader. Each call has a cost on both sides, so the changes of
+ * services that arrive in one turn of the event loop share one. Their request ids make it safe to
  * send all of them again.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -18,7 +18,7 @@ const BATCHED_PATH = "/services/";
 
 interface Batch {
   readonly requests: HttpRequest[];
-  /** The longest of its requests. */
+  /** The longest timeout of the batch's requests. */
   timeoutMs: number;
   readonly answers: Promise<readonly Promise<HttpAnswer>[] | readonly HttpAnswer[]>;
 }

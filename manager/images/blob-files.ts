@@ -13,7 +13,7 @@ export function blobPath(folder: string, digest: string): string {
   return join(folder, digest.slice("sha256:".length));
 }
 
-/** A folder that does not exist has none. */
+/** The names of the files in the folder, or none if the folder does not exist. */
 export async function namesIn(folder: string): Promise<readonly string[]> {
   return await readdir(folder).catch((error: unknown) => {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
@@ -25,7 +25,10 @@ export async function digestsIn(folder: string): Promise<readonly string[]> {
   return (await namesIn(folder)).map((name) => `sha256:${name}`).filter(isDigest);
 }
 
-/** Afterwards both folders have the blobs durably. That takes no room unless they are on two file systems. */
+/**
+ * Gives the folder `to` the blobs durably. Hard links take no room; across two file systems, the
+ * blobs are copied.
+ */
 export async function linkBlobs(
   digests: readonly string[],
   { from, to }: { readonly from: string; readonly to: string },
@@ -33,8 +36,10 @@ export async function linkBlobs(
   if (digests.length === 0) return;
   const created = await mkdir(to, { recursive: true, mode: 0o700 });
   const present = new Set(await digestsIn(to));
-  for (const digest of digests.filter((one) => !present.has(one))) {
-    const [source, target] = [blobPath(from, digest), blobPath(to, digest)];
+  for (const digest of digests) {
+    if (present.has(digest)) continue;
+    const source = blobPath(from, digest);
+    const target = blobPath(to, digest);
     await link(source, target).catch(() => copyDurably(source, target));
   }
   await syncFolder(to);

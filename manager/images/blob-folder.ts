@@ -34,11 +34,14 @@ export interface BlobFolderOptions {
 
 interface Entry {
   readonly size: number;
-  /** When a push last relied on it, or else when this manager started. */
+  /** When a push last relied on the blob, or else when this manager started. */
   claimedAtMs: number;
 }
 
-/** `copy`: another manager has accepted it, so the limit of this one does not apply. */
+/**
+ * Where a blob comes from. This manager's limit does not apply to a `copy`, because another manager
+ * has accepted that blob.
+ */
 export type BlobOrigin = "push" | "copy";
 
 export class BlobFolder {
@@ -56,11 +59,12 @@ export class BlobFolder {
     const { clock, path } = this.#options;
     const names = await namesIn(path);
     for (const name of names) {
-      const [digest, file] = [`sha256:${name}`, join(path, name)];
+      const digest = `sha256:${name}`;
+      const file = join(path, name);
       if (!isDigest(digest)) await rm(file, { force: true, recursive: true });
       else this.#entries.set(digest, { size: (await stat(file)).size, claimedAtMs: clock.nowMs() });
     }
-    // The last name may not have been synced.
+    // The name of the last file before a crash may not have been synced.
     if (names.length > 0) await syncFolder(path);
   }
 
@@ -79,16 +83,21 @@ export class BlobFolder {
     return entry !== undefined;
   }
 
-  /** Ends the claims of a push whose image is listed. From now on the list decides. */
+  /**
+   * Ends the claims of a push whose image is listed. From now on, the list of images decides
+   * whether the blobs stay.
+   */
   settle(blobs: readonly Blob[]): void {
-    for (const entry of blobs.flatMap(({ digest }) => this.#entries.get(digest) ?? []))
-      entry.claimedAtMs = Number.NEGATIVE_INFINITY;
+    for (const { digest } of blobs) {
+      const entry = this.#entries.get(digest);
+      if (entry !== undefined) entry.claimedAtMs = Number.NEGATIVE_INFINITY;
+    }
   }
 
   unclaimedFor(ageMs: number): string[] {
     const beforeMs = this.#options.clock.nowMs() - ageMs;
     return [...this.#entries]
-      .filter(([, one]) => one.claimedAtMs <= beforeMs)
+      .filter(([, entry]) => entry.claimedAtMs <= beforeMs)
       .map(([name]) => name);
   }
 
@@ -106,11 +115,11 @@ export class BlobFolder {
     const { clock, path: folder } = this.#options;
     await (this.#created ??= makePrivateFolder(folder)).catch((error: unknown) => {
       this.#created = undefined;
-      throw explained(error);
+      throw storageError(error);
     });
     const path = join(folder, `upload-${randomUUID()}`);
     const file = await open(path, "wx", 0o600).catch((error: unknown) => {
-      throw explained(error);
+      throw storageError(error);
     });
     const writer: BlobWriter = new BlobWriter(path, file, {
       checkRoom: (bytes) => this.#checkRoom(origin, bytes),
@@ -132,18 +141,18 @@ export class BlobFolder {
   async #checkRoom(origin: BlobOrigin, bytes: number): Promise<void> {
     const { limitBytes, path } = this.#options;
     const used = [...this.#entries.values(), ...this.#writers].reduce(
-      (sum, one) => sum + one.size,
+      (sum, { size }) => sum + size,
       0,
     );
     if (origin === "push" && used + bytes > limitBytes)
       throw new FailedPreconditionError(
-        `the images of the cluster would exceed their limit of ${shown(limitBytes)}: remove some with skep image rm IMAGE, or raise --image-store-limit of skepd`,
+        `the images of the cluster would exceed their limit of ${formatSize(limitBytes)}: remove some with skep image rm IMAGE, or raise --image-store-limit of skepd`,
       );
     const { bavail, blocks, bsize } = await statfs(path);
     const reserve = Math.min(RESERVE.bytes, blocks * bsize * RESERVE.share);
     if (bavail * bsize - bytes < reserve)
       throw new FailedPreconditionError(
-        `the manager's disk is too full for the image: ${shown(reserve)} must stay free for ${path}`,
+        `the manager's disk is too full for the image: ${formatSize(reserve)} must stay free for ${path}`,
       );
   }
 }
@@ -159,7 +168,7 @@ export class BlobWriter implements AsyncDisposable {
   size = 0;
   /** Set once the blob is durable. */
   digest: string | undefined;
-  /** Of the file, until it is committed. */
+  /** The path of the file until the blob is committed. */
   readonly path: string;
   readonly #file: FileHandle;
   readonly #hooks: WriterHooks;
@@ -175,13 +184,15 @@ export class BlobWriter implements AsyncDisposable {
   }
 
   async append(content: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<void> {
-    let [batch, bytes] = [[] as Buffer[], 0];
+    let batch: Buffer[] = [];
+    let bytes = 0;
     for await (const chunk of content) {
       batch.push(chunk);
       bytes += chunk.length;
       if (bytes < BATCH_BYTES) continue;
       await this.#write(Buffer.concat(batch));
-      [batch, bytes] = [[], 0];
+      batch = [];
+      bytes = 0;
     }
     if (bytes > 0) await this.#write(Buffer.concat(batch));
   }
@@ -196,7 +207,7 @@ export class BlobWriter implements AsyncDisposable {
       await this.#file.datasync();
       await this.#hooks.keep(blob);
     } catch (error) {
-      throw explained(error);
+      throw storageError(error);
     }
     this.digest = digest;
     return blob;
@@ -227,17 +238,17 @@ export class BlobWriter implements AsyncDisposable {
       this.#syncedSize = this.size;
       await this.#file.datasync();
     } catch (error) {
-      throw explained(error);
+      throw storageError(error);
     }
   }
 }
 
-function explained(cause: unknown): FailedPreconditionError {
+function storageError(cause: unknown): FailedPreconditionError {
   const { message } = cause as Error;
   return new FailedPreconditionError(`the manager cannot store the image: ${message}`, { cause });
 }
 
-function shown(bytes: number): string {
+function formatSize(bytes: number): string {
   const { size, unit } = inLargestUnit(bytes);
   return `${Number(size.toFixed(1))} ${unit}`;
 }

@@ -37,7 +37,7 @@ export async function forwardUpload(
     await send("PATCH", location, contentOf(upload));
     await send("PUT", `${location}?digest=${upload.digest ?? ""}`);
   } catch (error) {
-    // The manager keeps an upload that fails between two requests, and has ended any other one.
+    // The other manager keeps an upload that fails between two requests, so it is cancelled here.
     await send("DELETE", location).catch(() => undefined);
     throw error;
   }

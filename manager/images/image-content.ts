@@ -17,7 +17,10 @@ import type { ByteRange } from "./core/byte-range.js";
 import { type Manifest, parseManifest, platformOf } from "./core/manifest.js";
 import type { Replicator } from "./replicator.js";
 
-/** The limit that the Distribution Specification recommends for manifests. It holds for configurations too. */
+/**
+ * The limit that the Distribution Specification recommends for manifests. It holds for
+ * configurations too.
+ */
 export const DOCUMENT_BYTES_MAX = 4 * MIB;
 /** An image has at most 127 layers for each platform. */
 const BLOBS_MAX = 1_000;
@@ -50,7 +53,8 @@ export class ImageContent {
       const file = createReadStream(folder.pathOf(digest), { ...part, highWaterMark: MIB / 2 });
       for await (const chunk of file as AsyncIterable<Buffer>) {
         if (last !== undefined) yield last;
-        hash.update((last = chunk));
+        last = chunk;
+        hash.update(chunk);
       }
     } catch (cause) {
       if (!["ENOENT", "EIO"].includes((cause as NodeJS.ErrnoException).code ?? "")) throw cause;
@@ -75,7 +79,10 @@ export class ImageContent {
     return await buffer(this.read(digest));
   }
 
-  /** These manifests and those of their indexes, each once. @throws ClusterError */
+  /**
+   * Yields the given manifests, and the manifests that the indexes among them list, each once.
+   * @throws ClusterError
+   */
   async *manifestsOf(roots: readonly string[]): AsyncIterable<Manifest & Blob> {
     const { folder, replicator } = this.#options;
     const digests = new Set(roots);
@@ -108,8 +115,9 @@ export class ImageContent {
       const text = String(await this.readDocument(manifest.digest));
       const { children, config, layers } = parseManifest(text);
       for (const child of children) manifests.set(child.digest, child);
-      for (const blob of config === undefined ? [] : [config, ...layers]) await add(blob);
-      if (config !== undefined) configs.add(config.digest);
+      if (config === undefined) continue;
+      for (const blob of [config, ...layers]) await add(blob);
+      configs.add(config.digest);
     }
     // Many small manifests may name one large configuration.
     for (const digest of configs) {

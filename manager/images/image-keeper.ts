@@ -1,6 +1,6 @@
 /**
- * Makes the files of this manager match the list of images: copies what it lacks, reports what it has,
- * and removes what no image needs.
+ * Makes the files of this manager match the list of images: copies what it lacks, reports what it
+ * has, and removes what no image needs.
  */
 import { Wakeup } from "../../shared/async/wakeup.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
@@ -57,7 +57,8 @@ export class ImageKeeper {
         this.wake();
       }
     });
-    let [retryMs, lastReason] = [RETRY_FIRST_MS, ""];
+    let retryMs = RETRY_FIRST_MS;
+    let lastReason = "";
     const isAborted = (): boolean => signal.aborted;
     while (!isAborted()) {
       const wakes = this.#wakes;
@@ -81,7 +82,7 @@ export class ImageKeeper {
     await this.#clean().catch(note);
     const { folder, nodeId, records, store } = this.#options;
     const images = store.committed.images();
-    // This is first, because a demotion relies on the list of holders.
+    // Missing copies are reported first, because a demotion relies on the list of holders.
     for (const { blobs, holders, id } of images)
       if (holders.includes(nodeId) && !blobs.every((blob) => folder.has(blob)))
         await records.report(id, "lacking").catch(note);

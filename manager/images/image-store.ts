@@ -1,4 +1,6 @@
-/** The cluster's images on one manager (`docs/design/images.md`). This file only connects the parts. */
+/**
+ * The cluster's images on one manager (`docs/design/images.md`). This file only connects the parts.
+ */
 import { GIB } from "../../shared/core/bytes.js";
 import { IMAGES_STREAM } from "../../shared/images/manager-request.js";
 import type { NodeId } from "../../shared/model/ids.js";
@@ -50,7 +52,8 @@ export class ImageStore {
     };
     const folder = new BlobFolder({ path: imageFolder(dataDir), limitBytes, clock });
     const replicator = new Replicator({ ...options, folder, nameOf });
-    const [records, uploads] = [new ImageRecords(options), new Uploads(folder, clock)];
+    const records = new ImageRecords(options);
+    const uploads = new Uploads(folder, clock);
     const parts = { ...options, folder, replicator, records, uploads };
     this.#options = options;
     this.#folder = folder;

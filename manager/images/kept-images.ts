@@ -1,6 +1,7 @@
 /**
- * Gives the cluster the images that this host has kept from its last time as a manager. Their folder stays
- * until the state lists all of them, because a manager deletes the blobs that no listed image needs.
+ * Gives the cluster the images that this host has kept from its last time as a manager. Their
+ * folder stays until the state lists all of them, because a manager deletes the blobs that no
+ * listed image needs.
  */
 import { rm } from "node:fs/promises";
 
@@ -44,7 +45,11 @@ export class KeptImages {
     await linkBlobs(this.#digests, { from, to: folder });
   }
 
-  /** A restored state lacks the images that were pushed after its backup. @throws ClusterError */
+  /**
+   * Adds the kept images that the state does not list. A restored state lacks the images that were
+   * pushed after its backup.
+   * @throws ClusterError
+   */
   async listUnknown(): Promise<void> {
     if (this.#digests.length === 0) return;
     const { catchUp, content, keptImagesDir, logger, nodeId, records } = this.#options;

@@ -6,10 +6,13 @@ import type { FindNamedRequest, FindNamedResponse } from "../../shared/rpc/image
 import type { StoreView } from "../store/core/view.js";
 import { ownImages } from "./core/own-images.js";
 
-/** Includes the images of the specs to which services may roll back, and of tasks that wait to start. */
+/**
+ * Includes the images of the specs to which services may roll back, and of tasks that wait to
+ * start.
+ */
 export function findNamedImages(view: StoreView, { images }: FindNamedRequest): FindNamedResponse {
-  const ofServices = view.services().flatMap((service) => imagesOf(view, service));
-  const named = new Set([...ofServices, ...ownImages(view).values()].map(listedImageName));
+  const serviceImages = view.services().flatMap((service) => imagesOf(view, service));
+  const named = new Set([...serviceImages, ...ownImages(view).values()].map(listedImageName));
   return { named: images.filter((image) => named.has(listedImageName(image))) };
 }
 
@@ -17,7 +20,7 @@ function imagesOf(view: StoreView, { id, previous, revision }: Service): readonl
   const numbers = new Set([revision, previous?.revision ?? revision]);
   for (const task of view.tasksOfService(id))
     if (shouldRun(task.desired)) numbers.add(task.revision);
-  return [...numbers].flatMap(
-    (number) => view.revision(id, number)?.template.ContainerSpec?.Image ?? [],
-  );
+  return [...numbers]
+    .map((number) => view.revision(id, number)?.template.ContainerSpec?.Image)
+    .filter((image) => image !== undefined);
 }

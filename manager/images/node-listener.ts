@@ -1,4 +1,6 @@
-/** Serves the registry to other nodes, on bulk connections, and decides what each of them may do. */
+/**
+ * Serves the registry to other nodes, on bulk connections, and decides what each of them may do.
+ */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
@@ -78,7 +80,7 @@ export class NodeListener {
     const isTagged = action === "write-manifest" && !isDigest(reference);
     const covers = ({ name }: PushGrant): boolean =>
       isTagged ? name === `${repository}:${reference}` : name.startsWith(`${repository}:`);
-    const grant = [...this.#grants].find((one) => one.nodeId === nodeId && covers(one));
+    const grant = [...this.#grants].find((granted) => granted.nodeId === nodeId && covers(granted));
     // A push only asks which blobs exist.
     return grant === undefined || method === "GET" ? undefined : { nodeId, client: grant.client };
   }

@@ -1,4 +1,6 @@
-/** Answers the requests of the OCI Distribution Specification for pulls and for content discovery. */
+/**
+ * Answers the requests of the OCI Distribution Specification for pulls and for content discovery.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 
@@ -40,7 +42,8 @@ export class RegistryReader {
 
   async readBlob({ reference: digest, request, response }: RegistryExchange): Promise<void> {
     const { content, folder } = this.#options;
-    const [size, isHead] = [folder.sizeOf(digest), request.method === "HEAD"];
+    const size = folder.sizeOf(digest);
+    const isHead = request.method === "HEAD";
     if (isHead) folder.claim(digest);
     if (size === undefined)
       throw new RegistryError("BLOB_UNKNOWN", `image content ${digest} not found`);

@@ -1,6 +1,6 @@
 /**
- * The registry of a manager: the OCI Distribution API, for clients of the public API and for nodes. All
- * repositories share their blobs.
+ * The registry of a manager: the OCI Distribution API, for clients of the public API and for nodes.
+ * All repositories share their blobs.
  */
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 
@@ -36,7 +36,7 @@ import {
 import type { Replicator } from "./replicator.js";
 import type { Uploads } from "./uploads.js";
 
-/** Well below the limit of silence in `manager-request.ts`. */
+/** This is well below the limit of silence in `manager-request.ts`. */
 const STILL_WORKING_MS = 5 * SECOND_MS;
 
 /** Who sends a request, and is allowed to. */
@@ -127,7 +127,7 @@ export class Registry {
         return;
       }
       case "continue-upload": {
-        uploading(exchange, reference, await uploads.append(reference, bodyOf(request)));
+        replyUploading(exchange, reference, await uploads.append(reference, bodyOf(request)));
         return;
       }
       case "end-upload": {
@@ -181,15 +181,16 @@ export class Registry {
   async #beginUpload(exchange: Exchange): Promise<void> {
     const { folder, replicator, store, uploads } = this.#options;
     checkReadableByManagers(store.committed, IMAGES_FORMAT);
-    const [mounted, digest] = [exchange.query.get("mount") ?? "", exchange.query.get("digest")];
+    const mounted = exchange.query.get("mount") ?? "";
+    const digest = exchange.query.get("digest");
     if (folder.claim(mounted)) {
-      created(exchange, mounted);
+      replyCreated(exchange, mounted);
       return;
     }
     if (digest !== null) checkedDigest(digest);
     const { id, writer } = await uploads.begin();
     if (exchange.client !== undefined) void replicator.forward(writer);
-    if (digest === null) uploading(exchange, id, 0);
+    if (digest === null) replyUploading(exchange, id, 0);
     else await this.#endUpload(exchange, id, digest);
   }
 
@@ -197,10 +198,13 @@ export class Registry {
     const { replicator, uploads } = this.#options;
     const blob = await uploads.end(id, bodyOf(exchange.request), digest);
     if (exchange.client !== undefined) replicator.offer(blob);
-    created(exchange, digest);
+    replyCreated(exchange, digest);
   }
 
-  /** Nodes take silence for a failure. Clients get no status 102, because Go's accept only five. */
+  /**
+   * Sends a node the status 102 while the work lasts, because nodes take silence for a failure.
+   * Clients get none, because Go's HTTP client accepts only five such responses.
+   */
   async #whileWorking({ nodeId, response }: Exchange, work: Promise<void>): Promise<void> {
     let timer: Timer | undefined;
     const announceLater = (): void => {
@@ -231,13 +235,13 @@ async function documentOf(request: IncomingMessage): Promise<Buffer> {
   throw new TooLargeError("the manifest", { bytes, limitBytes: DOCUMENT_BYTES_MAX });
 }
 
-function uploading({ repository, response }: Exchange, id: string, size: number): void {
+function replyUploading({ repository, response }: Exchange, id: string, size: number): void {
   const location = `/v2/${repository}/blobs/uploads/${id}`;
   const range = `0-${Math.max(0, size - 1)}`;
   reply(response, 202, { location, range, "docker-upload-uuid": id });
 }
 
-function created({ repository, response }: Exchange, digest: string): void {
+function replyCreated({ repository, response }: Exchange, digest: string): void {
   const location = `/v2/${repository}/blobs/${digest}`;
   reply(response, 201, { location, "docker-content-digest": digest });
 }

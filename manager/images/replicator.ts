@@ -1,6 +1,6 @@
 /**
- * Copies blobs between managers. The manager that lacks one fetches it, and verifies it. Only a large
- * upload is sent ahead.
+ * Copies blobs between managers. The manager that lacks one fetches it, and verifies it. Only a
+ * large upload is sent ahead.
  */
 import { setMaxListeners } from "node:events";
 import type { IncomingMessage } from "node:http";
@@ -20,7 +20,7 @@ import type { BlobFolder, BlobWriter } from "./blob-folder.js";
 import { COPIED_HEADER, PEER_REPOSITORY } from "./core/registry-route.js";
 import { forwardUpload } from "./forward-upload.js";
 
-/** Each has buffers of a few MiB. */
+/** Each copy has buffers of a few MiB. */
 const COPIES_AT_ONCE = 4;
 /** A smaller blob is copied within a moment after its upload. */
 const FORWARDED_BYTES = 2 * MIB;
@@ -72,7 +72,10 @@ export class Replicator {
     await running;
   }
 
-  /** This only saves time: a manager that it does not reach fetches the blob afterwards. */
+  /**
+   * Sends a large upload on to the other managers while it still arrives. That only saves time: a
+   * manager that misses the upload fetches the blob afterwards.
+   */
   async forward(upload: BlobWriter): Promise<void> {
     if (!(await upload.reaches(FORWARDED_BYTES))) return;
     const { identity, logger } = this.#options;
@@ -103,7 +106,8 @@ export class Replicator {
     const { nameOf, nodeId } = this.#options;
     const others = this.#others;
     const needed = majorityOf(others.length + 1);
-    const [holders, failures] = [[nodeId], [] as string[]];
+    const holders = [nodeId];
+    const failures: string[] = [];
     return new Promise((resolve, reject) => {
       const decide = (): void => {
         if (holders.length >= needed) resolve([...holders]);
@@ -114,8 +118,10 @@ export class Replicator {
       };
       const copyAll = async (manager: ManagerAddress): Promise<void> => {
         const left = blobs.map(({ digest }) => digest);
-        while (left.length > 0)
-          left.splice(0, await this.#askToCopy(manager, left.slice(0, BLOBS_PER_REQUEST)));
+        while (left.length > 0) {
+          const copied = await this.#askToCopy(manager, left.slice(0, BLOBS_PER_REQUEST));
+          left.splice(0, copied);
+        }
       };
       for (const manager of others)
         void copyAll(manager)
@@ -139,9 +145,11 @@ export class Replicator {
 
   async #fetchFromAny(digest: string, first: readonly NodeId[]): Promise<void> {
     const { folder, nameOf } = this.#options;
-    const isLater = ({ nodeId }: ManagerAddress): number => Number(!first.includes(nodeId));
+    const others = this.#others;
+    const preferred = others.filter(({ nodeId }) => first.includes(nodeId));
+    const remaining = others.filter(({ nodeId }) => !first.includes(nodeId));
     const reasons: string[] = [];
-    for (const manager of this.#others.toSorted((a, b) => isLater(a) - isLater(b))) {
+    for (const manager of [...preferred, ...remaining]) {
       let answer: IncomingMessage | undefined;
       try {
         answer = await this.#ask(manager, "GET", `blobs/${digest}`);
@@ -159,7 +167,9 @@ export class Replicator {
     );
   }
 
-  /** @returns how many of them it has copied: a manager of an earlier release reads only the first */
+  /**
+   * @returns how many of them it has copied: a manager of an earlier release reads only the first
+   */
   async #askToCopy(manager: ManagerAddress, digests: readonly string[]): Promise<number> {
     for (const { ended, nodeId, upload } of this.#forwardings)
       if (nodeId === manager.nodeId && digests.includes(upload.digest ?? "")) await ended;

@@ -7,7 +7,7 @@ import type { Blob } from "../../shared/model/stored-image.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { BlobFolder, BlobWriter } from "./blob-folder.js";
 
-/** Each has an open file. An engine has five at a time. */
+/** Each upload has an open file. An engine runs five uploads at a time. */
 const UPLOADS_MAX = 256;
 const IDLE_LIMIT_MS = 5 * MINUTE_MS;
 
@@ -26,7 +26,8 @@ export class Uploads {
   async begin(): Promise<{ readonly id: string; readonly writer: BlobWriter }> {
     if (this.#waiting.size >= UPLOADS_MAX)
       throw new TryAgainError(`this manager has ${UPLOADS_MAX} unfinished uploads, the limit`);
-    const [id, writer] = [randomUUID(), await this.#folder.begin("push")];
+    const id = randomUUID();
+    const writer = await this.#folder.begin("push");
     this.#keep(id, writer);
     return { id, writer };
   }

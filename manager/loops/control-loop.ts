@@ -20,7 +20,10 @@ export interface ControlLoopOptions<Key extends string> {
   readonly reconcile: (key: Key, signal: AbortSignal) => Promise<void>;
 }
 
-/** A lasting fault must not flood the log, but its end must be noticed soon. */
+/**
+ * The delays between retries. A lasting fault must not flood the log, but its end must be noticed
+ * soon.
+ */
 const RETRY = { firstMs: 50, limitMs: 5_000 };
 
 /**

@@ -1,11 +1,12 @@
 /**
- * Runs work of the leader that grows with the state, such as that with which a term begins. A leader that
- * did it at once would send no heartbeats meanwhile, and be replaced by another that does the same.
+ * Runs work of the leader that grows with the state, such as the loading at the start of a term. A
+ * leader that did it all at once would send no heartbeats meanwhile, and be replaced by another
+ * leader that does the same.
  */
 import type { Steps } from "../../shared/core/steps.js";
 import type { Clock } from "../../shared/ports/clock.js";
 
-/** Several of these in a row are still far below the shortest election timeout. */
+/** Several turns in a row are still far shorter than the shortest election timeout. */
 const TURN_MS = 40;
 
 /** Work that fits into one turn is done before this returns. @throws the signal's reason */

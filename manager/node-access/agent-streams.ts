@@ -1,7 +1,7 @@
 /**
  * Streams of agents to this manager, each requested for one purpose of one user. Managers cannot
- * always connect to agents, so the leader passes the request on in the agent's session, and the agent
- * connects.
+ * always connect to agents, so the leader passes the request on in the agent's session, and the
+ * agent connects.
  */
 import { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import { abortable } from "../../shared/async/signals.js";
@@ -70,7 +70,10 @@ export class AgentStreams<Up, Down> {
   readonly #protocol: AgentStreamProtocol<Up, Down>;
   readonly #options: AgentStreamsOptions;
   readonly #expected = new Map<string, ExpectedStream<Up, Down>>();
-  /** Only nodes that have connected too late have one: a slow node must not delay errors about others. */
+  /**
+   * Only a node that has connected too late gets a longer timeout, so that a slow node does not
+   * delay the errors about other nodes.
+   */
   readonly #timeouts = new Map<NodeId, GrowingTimeout>();
 
   constructor(protocol: AgentStreamProtocol<Up, Down>, options: AgentStreamsOptions) {

@@ -1,6 +1,6 @@
 /**
- * What gives a task access to its host. Whoever may start such a task owns the host, and on a manager
- * the keys of the cluster, so only administrators may.
+ * What gives a task access to its host. Whoever may start such a task owns the host, and on a
+ * manager the keys of the cluster, so only administrators may.
  */
 import { KindGuard, type TSchema } from "@sinclair/typebox";
 
@@ -34,7 +34,7 @@ const USUAL_CAPABILITIES: ReadonlySet<string> = new Set([
 /** Kinds of mounts whose content is the task's own, or an image's. */
 const CONTAINED_MOUNTS: readonly string[] = ["volume", "tmpfs", "image"];
 
-/** Docker's own. A plugin runs with the privileges that it has asked for. */
+/** Docker's own log drivers. A plugin runs with the privileges that it has asked for. */
 const LOG_DRIVERS =
   /^(?:|awslogs|fluentd|gcplogs|gelf|journald|json-file|local|none|splunk|syslog)$/;
 
@@ -43,7 +43,7 @@ export function hostAccessOf(template: TaskSpec): string | undefined {
   const { ContainerSpec: container = {}, Networks: networks = [], Runtime: runtime } = template;
   if (runtime !== undefined && !["", "container"].includes(runtime)) return `are ${runtime}s`;
   if (networks.some(({ Target: target }) => target === "host")) return "use the host's network";
-  // Some reach the engine, which may know them.
+  // Some unknown fields are passed on to the engine, which may know them.
   const unknown = unknownField(TaskSpec, template);
   if (unknown !== undefined) return `have the setting ${unknown}, which Skep does not know`;
   return (
@@ -56,7 +56,9 @@ export function hostAccessOf(template: TaskSpec): string | undefined {
   );
 }
 
-/** The engine opens the sockets and the files that options name, and writes a task's output to them. */
+/**
+ * The engine opens the sockets and the files that options name, and writes a task's output to them.
+ */
 function accessByLogDriver({ LogDriver: driver = {} }: TaskSpec): string | undefined {
   const { Name: name = "", Options: options = {} } = driver;
   if (!LOG_DRIVERS.test(name)) return `log through the plugin ${name}`;
@@ -101,7 +103,10 @@ function accessByOptions({ Labels = {} }: ContainerSpec): string | undefined {
   return undefined;
 }
 
-/** With `skep.restored`, for example, an empty volume would count as the newest copy of its name. */
+/**
+ * Labels that agents set are reserved. With `skep.restored`, for example, an empty volume would
+ * count as the newest copy of its name.
+ */
 function accessByMarks({ Labels = {}, Mounts = [] }: ContainerSpec): string | undefined {
   const isOnVolume = (label: string): boolean =>
     Mounts.some(({ VolumeOptions }) => VolumeOptions?.Labels?.[label] !== undefined);

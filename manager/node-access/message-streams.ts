@@ -1,4 +1,6 @@
-/** Streams of agents to this manager whose messages are for one user each, such as lines of a log. */
+/**
+ * Streams of agents to this manager whose messages are for one user each, such as lines of a log.
+ */
 import { abortable } from "../../shared/async/signals.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
@@ -15,7 +17,10 @@ export interface MessageStream<Up, Down> {
   send(message: Down): void;
   /** Resolves once the agent has taken most of what was sent. */
   drained(): Promise<void>;
-  /** Undefined once the agent has ended the stream. @throws the signal's reason */
+  /**
+   * Returns undefined once the agent has ended the stream.
+   * @throws the signal's reason
+   */
   next(signal: AbortSignal): Promise<Up | undefined>;
   close(): void;
 }

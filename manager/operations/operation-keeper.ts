@@ -17,9 +17,15 @@ import type { StoreAccess, Transaction } from "../store/store-access.js";
 import type { EffectStep, PlanningInput, Result, Step, StepError } from "./core/step.js";
 import type { OperationKind } from "./operation-kind.js";
 
-/** Only a transaction takes a place. Effects and waits do not. */
+/**
+ * How many subjects may be in a transaction at once. Subjects with an effect or a wait do not
+ * count.
+ */
 const SUBJECTS_AT_ONCE = 16;
-/** The wall clock may jump while a timer runs. */
+/**
+ * A waiting subject is planned at least this often, because the wall clock may jump while a timer
+ * runs.
+ */
 const WAKE_MAX_MS = MINUTE_MS;
 
 export interface OperationKeeperOptions {
@@ -82,7 +88,8 @@ export class OperationKeeper<
       await this.#loop.run({ signal });
     } finally {
       watch.close();
-      await Promise.all([...this.#work.values()].flatMap(({ effect }) => effect?.ended ?? []));
+      const effects = [...this.#work.values()].map(({ effect }) => effect?.ended);
+      await Promise.all(effects.filter((ended) => ended !== undefined));
     }
   }
 

@@ -1,4 +1,7 @@
-/** What the keeper needs to know about one kind of operation. A subject is usually an operation's id. */
+/**
+ * What the keeper needs to know about one kind of operation. A subject is usually an operation's
+ * id.
+ */
 import type { OperationUser } from "../../shared/docker-api/operation.js";
 import type { StoreEvent } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
@@ -17,14 +20,15 @@ export interface OperationKind<
   readonly name: string;
   /** The subjects that a new leader plans. */
   allSubjects(view: StoreView): readonly Subject[];
-  /** `all` stands for `allSubjects`. */
+  /** The subjects to plan again after the event. `all` stands for `allSubjects`. */
   affectedSubjects(view: StoreView, event: StoreEvent): readonly (Subject | "all")[];
-  /** For how long events that affect all subjects are collected. The default is not to collect them. */
+  /** How long events that affect all subjects are collected. The default is not to collect them. */
   collectingDelayMs?(view: StoreView): number | undefined;
   /** Whether the subject is planned again after every commit while it waits. */
   followsEveryCommit(subject: Subject): boolean;
   /**
-   * It is called often, and again within the transaction of a change.
+   * Plans the subject's next step. The keeper calls this often, and again within the transaction of
+   * a change.
    * @param resultsOf reads the results of another subject
    * @returns undefined if there is nothing to do; the subject's results are then discarded
    */
@@ -38,9 +42,14 @@ export interface OperationKind<
    *   other change is tried again.
    */
   write(tx: Transaction, step: ChangeStep<Writes>, subject: Subject): void;
-  /** What it returns or throws becomes the step's result. A kind without effects leaves it out. */
+  /**
+   * Carries out an effect. What it returns or throws becomes the step's result. A kind without
+   * effects leaves this method out.
+   */
   carryOut?(effect: Effect, signal: AbortSignal, subject: Subject): Promise<Answer>;
-  /** By default an aborted effect has no result, so it starts again when the planner asks for it. */
+  /**
+   * By default an aborted effect has no result, so it starts again when the planner asks for it.
+   */
   failsWhenAborted?(effect: Effect): boolean;
   /** Shows users the text of an effect or a wait. */
   showText?(text: string, subject: Subject): void;

@@ -21,7 +21,7 @@ export interface LeadershipTrackerOptions {
   readonly logger: Logger;
 }
 
-/** By then a new leader has usually committed or replaced the old one's entries. */
+/** Within this time, a new leader has usually committed or replaced the old leader's entries. */
 const UNKNOWN_AFTER_MS = 2_000;
 
 export class LeadershipTracker {

@@ -18,7 +18,10 @@ interface WaitingProposal extends PendingProposal {
   readonly proposal: Proposal;
 }
 
-/** Some tenths of a second of proposals at usual disk speeds; also bounds memory. */
+/**
+ * The queue holds a few tenths of a second of proposals at usual disk speeds. This also bounds
+ * memory.
+ */
 const MAX_WAITING_PROPOSALS = 8_192;
 export const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 /** The store's own limits are far lower; this one ensures that a batch fits into a segment. */

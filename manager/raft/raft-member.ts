@@ -78,7 +78,8 @@ export class RaftMember implements ReplicatedLog, PeerListener {
     this.#options = options;
     this.#recovered = recovered;
     this.#node = this.#createNode();
-    const [node, proposals] = [this.#node, this.#proposals];
+    const node = this.#node;
+    const proposals = this.#proposals;
     this.#leadership = new LeadershipTracker({ ...options, status: () => node.status, proposals });
     this.#reads = this.#createReads();
     this.#compactor = this.#createCompactor();

@@ -9,7 +9,7 @@ import type { Transaction } from "../store/store-access.js";
 import { findRecord } from "./core/read-records.js";
 import { RECORDS_FORMAT, secretOfRecord } from "./core/records-in-secrets.js";
 
-/** That of the ids of all other objects. */
+/** A `uid` is as long as the ids of all other objects. */
 const UID_LENGTH = 25;
 
 export type RecordWriter = Pick<Transaction, "apply" | "atMs" | "view">;
@@ -21,7 +21,7 @@ export interface NewRecord<Kind extends RecordKind> {
   readonly privateText?: string | Uint8Array;
 }
 
-/** Undefined removes an optional fact. */
+/** The facts to change. The value undefined removes an optional fact. */
 export type ChangedFacts<Kind extends RecordKind> = {
   readonly [Name in keyof Facts<Kind>]?: Facts<Kind>[Name] | undefined;
 };

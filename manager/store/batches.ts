@@ -6,7 +6,10 @@
 import { CHANGES_PER_COMMAND_MAX, COMMAND_BYTES_MAX } from "./limits.js";
 import type { StoreWriter, Transaction } from "./store-access.js";
 
-/** Half of the limit: the changes of the last item may be as large as all before them. */
+/**
+ * A batch ends at half of the limit, because the changes of its last item may be as large as all
+ * before them.
+ */
 const BATCH_CHANGES = CHANGES_PER_COMMAND_MAX / 2;
 const BATCH_BYTES = COMMAND_BYTES_MAX / 2;
 

@@ -30,7 +30,9 @@ export class CommandWriter {
   readonly #audit: AuditEntry[] = [];
   readonly #writer: ProtoWriter;
 
-  /** @param writer used by this command alone until `finish` is called or the command is abandoned. */
+  /**
+   * @param writer used by this command alone until `finish` is called or the command is abandoned.
+   */
   constructor(header: CommandHeader, writer: ProtoWriter) {
     this.#header = header;
     this.#writer = writer;
@@ -99,11 +101,11 @@ export class CommandWriter {
   }
 
   #asRead(change: Change, start: number): Change {
-    // A change of a task holds no specs, so it reads as it is unless a string is malformed. A spec may
-    // contain values that JSON cannot represent, and its caller may still modify it.
+    // A change of a task holds no specs, so it reads as it is unless a string is malformed. A spec
+    // may contain values that JSON cannot represent, and its caller may still modify it.
     if (isTaskChange(change) && this.#writer.exact) return change;
     const message = commandType.decode(this.#writer.since(start));
-    for (const one of message.changes) checkSpecSizes(one);
+    for (const decoded of message.changes) checkSpecSizes(decoded);
     const [asRead] = changesOf(message);
     assert(asRead !== undefined, "the change that was just encoded can be decoded");
     return asRead;

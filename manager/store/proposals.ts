@@ -27,8 +27,8 @@ import type { Transaction, UpdateOptions } from "./store-access.js";
 import { HeadTransaction } from "./transaction.js";
 
 /**
- * Long enough for a UUID with a prefix. Bounded, because every manager keeps the newest 10,000 in
- * memory.
+ * An id is long enough for a UUID with a prefix. Its length is limited, because every manager keeps
+ * the newest 10,000 in memory.
  */
 const REQUEST_ID = /^[\x21-\x7e]{1,128}$/;
 

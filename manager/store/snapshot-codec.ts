@@ -14,7 +14,7 @@ import type { RequestOutcome } from "./core/request-history.js";
 import { DamagedSnapshotError, encodeFrames, FrameReader } from "./frames.js";
 import { STATE_RULES } from "./state-codec.js";
 
-/** One of them is defined. */
+/** Exactly one field is defined. */
 type SnapshotItem = { readonly [Type in ObjectType]?: ObjectOf<Type> } & {
   readonly header?: SnapshotHeader;
   readonly request?: StoredRequest;
@@ -116,7 +116,9 @@ function load({ tables, requests, hash }: ReplicatedState, item: SnapshotItem): 
   hash.update([{ type, after: object } as StoreEvent]);
 }
 
-/** The remembered answer to a request, as snapshots hold it: its error has two fields of its own. */
+/**
+ * The remembered answer to a request, as snapshots hold it: its error has two fields of its own.
+ */
 interface StoredRequest extends Omit<RequestOutcome, "error"> {
   readonly errorCode?: string;
   readonly errorMessage?: string;

@@ -27,7 +27,7 @@ export const STATE_RULES: ObjectRules = {
     fields: {
       state: {
         property: "state",
-        // A state of a later release says nothing to this one.
+        // This release does not know the node states that a later release adds.
         read: (state) => (KNOWN_NODE_STATES.has(state) ? state : "unknown"),
         write: (state) => state,
       },

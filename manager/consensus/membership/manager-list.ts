@@ -46,7 +46,7 @@ export interface ManagerListOptions {
   readonly clock: Clock;
 }
 
-/** Several times the period in which a locked manager repeats its report. */
+/** This is several times the period in which a locked manager repeats its report. */
 const LOCKED_REPORT_VALID_MS = 20_000;
 
 type ManagerNode = Node & Required<Pick<Node, "manager">>;
@@ -99,7 +99,7 @@ export class ManagerList {
     const isNewer = this.#nodeOf(member) === undefined && !this.isRemoved(member);
     if (isNewer && !(await this.#options.catchUp())) return true;
     const node = this.#nodeOf(member);
-    // A removed one gets an error of its own.
+    // A removed member is accepted here, because it gets an error of its own.
     return node === undefined ? this.isRemoved(member) : node.id === nodeId;
   }
 
@@ -123,7 +123,9 @@ export class ManagerList {
     return this.voters.filter((member) => this.isReachable(member));
   }
 
-  /** Anyone can report this, so it is only displayed, and only for managers that are unreachable. */
+  /**
+   * Anyone can report this, so it is only displayed, and only for managers that are unreachable.
+   */
   reportLocked(nodeId: NodeId): void {
     const isManager = this.#managers.some(({ id }) => id === nodeId);
     if (isManager) this.#lockedAtMs.set(nodeId, this.#options.clock.nowMs());

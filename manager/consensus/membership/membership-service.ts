@@ -103,7 +103,8 @@ export class MembershipService {
 function managersIn({ view }: Transaction): KnownMember[] {
   return view
     .nodes()
-    .flatMap(({ manager }) => (manager === undefined ? [] : [manager]))
+    .map(({ manager }) => manager)
+    .filter((manager) => manager !== undefined)
     .map(({ memberId, address }) => ({ memberId: memberId as MemberId, address }));
 }
 

@@ -37,7 +37,8 @@ export async function startEpoch(store: StoreAccess, self: NewEpoch): Promise<vo
   await store.update((tx) => {
     tx.apply({ kind: "update-cluster", epoch: epochOfMember(self.member), ...self.root });
     for (const change of demoteOthers(tx.view, self)) tx.apply(change);
-    // A new node has not announced its release, so as a manager it would allow only the first format.
+    // A new node has not announced its release, so as a manager it would allow only the first
+    // format.
     self.amend?.(tx);
     for (const change of becomeManager(tx.view, self)) tx.apply(change);
   });
@@ -46,7 +47,7 @@ export async function startEpoch(store: StoreAccess, self: NewEpoch): Promise<vo
 function demoteOthers(view: StoreView, { nodeId }: NewEpoch): Change[] {
   const former = view.nodes().filter(({ id }) => id !== nodeId);
   return former.flatMap((other): Change[] => [
-    ...role(other, "worker"),
+    ...roleChanges(other, "worker"),
     ...markUnconfirmed(other),
     ...(other.manager === undefined ? [] : [{ kind: "set-manager", nodeId: other.id } as const]),
   ]);
@@ -56,17 +57,20 @@ function becomeManager(view: StoreView, { member, node, nodeId }: NewEpoch): Cha
   const manager = { memberId: member, address: "" };
   const known = view.node(nodeId);
   if (known !== undefined)
-    return [...role(known, "manager"), { kind: "set-manager", nodeId, manager }];
+    return [...roleChanges(known, "manager"), { kind: "set-manager", nodeId, manager }];
   return node === undefined ? [] : [{ kind: "create-node", node: { ...node, manager } }];
 }
 
-/** The node may be lost, or have other volumes by now. It stays ready, so that a loss is noticed as fast as ever. */
+/**
+ * The node may be lost, or have other volumes by now. It stays ready, so that a loss is noticed as
+ * fast as ever.
+ */
 function markUnconfirmed({ description, id: nodeId, status }: Node): Change[] {
   if (status.state !== "ready" || Object.keys(description?.Volumes ?? {}).length === 0) return [];
   return [{ kind: "observe-node", nodeId, status: { ...status, message: UNCONFIRMED } }];
 }
 
-function role(node: Node, desired: "worker" | "manager"): Change[] {
+function roleChanges(node: Node, desired: "worker" | "manager"): Change[] {
   if (nodeRole(node) === desired) return [];
   return [{ kind: "update-node", nodeId: node.id, spec: { ...node.spec, Role: desired } }];
 }

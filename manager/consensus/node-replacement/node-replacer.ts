@@ -22,7 +22,9 @@ export interface NodeReplacerOptions {
   readonly logger: Logger;
 }
 
-/** Waiting replacements are checked again, because the reachability of managers is no store event. */
+/**
+ * Waiting replacements are checked again, because the reachability of managers is no store event.
+ */
 const RECHECK_MS = 1_000;
 
 export class NodeReplacer implements LeaderLoop {
@@ -31,7 +33,9 @@ export class NodeReplacer implements LeaderLoop {
   readonly #loop: ControlLoop<"nodes">;
   /** Last logged reason per node. */
   readonly #reasons = new Map<string, string>();
-  /** A pass reads all nodes, so without a successor it is not repeated for each change of a node. */
+  /**
+   * A pass reads all nodes, so without a successor it is not repeated for each change of a node.
+   */
   #hasSuccessors = false;
 
   constructor(options: NodeReplacerOptions) {
@@ -150,8 +154,8 @@ function execute(step: ReplacementStep, { id: nodeId, spec }: Node, tx: Transact
       return;
     }
     case "done": {
-      const { [REPLACES_LABEL]: _done, ...Labels } = spec.Labels ?? {};
-      tx.apply({ kind: "update-node", nodeId, spec: { ...spec, Labels } });
+      const { [REPLACES_LABEL]: _done, ...labels } = spec.Labels ?? {};
+      tx.apply({ kind: "update-node", nodeId, spec: { ...spec, Labels: labels } });
     }
   }
 }

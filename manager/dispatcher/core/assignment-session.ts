@@ -13,13 +13,16 @@ import type { StoreView } from "../../store/core/view.js";
 import { assignedTasks, isAssignedTo, SentTemplates } from "./assignments.js";
 import { SentDependencies } from "./task-dependencies.js";
 
-/** Beyond this a complete set is hardly larger than the changes. */
+/** With more changes than this, a complete set is hardly larger. */
 export const MAX_PENDING_CHANGES = 10_000;
 
-/** What identifies the elements of the lists in a network state. The first one that an element has counts. */
+/**
+ * The fields that identify the elements of the lists in a network state. The first field that an
+ * element has counts.
+ */
 const KEYS = ["networkId", "taskId", "serviceId", "publishedPort", "address", "nodeId", "cidr"];
 
-/** One for all sessions, because their states share the long lists. */
+/** All sessions use one differ, because their states share the long lists. */
 const differ = new Differ((element) => {
   if (typeof element !== "object" || element === null) return element;
   return (element as Readonly<Record<string, unknown>>)[KEYS.find((key) => key in element) ?? ""];
@@ -90,7 +93,7 @@ export class AssignmentSession {
         ? { tasks: assignedTasks(view, this.#nodeId), removed: [] }
         : this.#increment(view);
     const kind = this.#pending;
-    const ofNetworks = this.#networksSince(
+    const networkFields = this.#networksSince(
       kind === "complete" ? undefined : this.#networks,
       networks,
     );
@@ -110,7 +113,7 @@ export class AssignmentSession {
       tasks,
       removed,
       templates,
-      ...ofNetworks,
+      ...networkFields,
       ...(this.#holds.length > 0 && { holds: this.#holds }),
       ...this.#dependencies.missing(view, tasks),
     };

@@ -82,7 +82,10 @@ interface SharedTemplate {
   readonly template: TaskTemplate;
 }
 
-/** All sessions share these. Otherwise each would keep its own two texts for every service on its node. */
+/**
+ * All sessions share the templates. Otherwise each session would keep its own key and labels for
+ * every service on its node.
+ */
 const shared = new WeakMap<Revision, SharedTemplate>();
 
 function sharedTemplate(revision: Revision, frame: Service["frame"] | undefined): SharedTemplate {
@@ -95,7 +98,9 @@ function sharedTemplate(revision: Revision, frame: Service["frame"] | undefined)
   return made;
 }
 
-/** @param frame undefined for a removed service, whose tasks can only be stopped and need no name */
+/**
+ * @param frame undefined for a removed service, whose tasks can only be stopped and need no name
+ */
 function templateOf(revision: Revision, frame: Service["frame"] | undefined): TaskTemplate {
   const { number, serviceId } = revision;
   return {

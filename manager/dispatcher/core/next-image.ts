@@ -1,6 +1,6 @@
 /**
- * Which nodes need the image of a rolling update next: those with the tasks of its next step, because
- * a replacement usually runs on the node of the task that it replaces.
+ * Which nodes need the image of a rolling update next: those with the tasks of its next step,
+ * because a replacement usually runs on the node of the task that it replaces.
  */
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { containerOptions } from "../../../shared/model/container-options.js";
@@ -35,12 +35,15 @@ export function nextImage(view: StoreView, serviceId: ServiceId): NextImage | un
     .filter((task) =>
       mayPrefetch(view.revision(serviceId, task.revision)?.template ?? {}, template),
     )
-    .flatMap(({ nodeId }) => (nodeId && view.node(nodeId)) ?? [])
+    .map(({ nodeId }) => nodeId && view.node(nodeId))
+    .filter((node) => node !== undefined)
     .filter((node) => nodeAvailability(node) === "active" && !node.description?.Disk?.Full)
     .map(({ id }) => id);
   const request = imageRequestOf({ serviceId, revision, template });
   const registry = registryOfImage(request.image);
-  const credentials = [serviceId, registry].flatMap((id) => view.registryCredential(id) ?? []);
+  const credentials = [serviceId, registry]
+    .map((id) => view.registryCredential(id))
+    .filter((credential) => credential !== undefined);
   return {
     request: { ...request, auths: authsFor(registry, credentials) },
     nodeIds: new Set(nodeIds),
@@ -49,13 +52,15 @@ export function nextImage(view: StoreView, serviceId: ServiceId): NextImage | un
 
 /** A node gets no login that its own task does not need, and no image that it may not run. */
 function mayPrefetch(old: TaskSpec, next: TaskSpec): boolean {
-  // The message to the agent cannot carry these.
+  // The message to the agent cannot carry a platform or a pull policy.
   const { platform, pull = "always" } = containerOptions(next.ContainerSpec);
   if (platform !== undefined || pull !== "always") return false;
   // The pull would move the tag, also for restarts of the old task if the update fails.
   if (old.ContainerSpec?.Image === next.ContainerSpec?.Image) return false;
-  const [before, after] = [old, next].map(({ ContainerSpec, Placement }) =>
-    canonicalText([registryOfImage(ContainerSpec?.Image ?? ""), Placement?.Constraints ?? []]),
-  );
-  return before === after;
+  return accessOf(old) === accessOf(next);
+}
+
+/** What decides on the login that a task needs, and on the nodes that may run it. */
+function accessOf({ ContainerSpec, Placement }: TaskSpec): string {
+  return canonicalText([registryOfImage(ContainerSpec?.Image ?? ""), Placement?.Constraints ?? []]);
 }

@@ -1,6 +1,6 @@
 /**
- * The registry credentials that tasks need to pull their images. They are sent with each task anew:
- * a node keeps none, so a renewed or removed credential counts from the next pull on.
+ * The registry credentials that tasks need to pull their images. They are sent again with each
+ * task: a node keeps none, so a renewed or removed credential counts from the next pull on.
  */
 import { limitedTo, type RegistryCredential } from "../../../shared/model/registry-credential.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";
@@ -8,7 +8,7 @@ import type { Task } from "../../../shared/model/task.js";
 import { observedRank } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
 
-/** @param tasks that should run */
+/** @param tasks the tasks that should run */
 export function pullCredentials(
   view: StoreView,
   tasks: readonly Task[],

@@ -45,7 +45,10 @@ export function classifyReport(report: ReportedStatus, task: Task | undefined): 
   return mayFollow(state, current) ? "store" : "stale";
 }
 
-/** Ranks the reported role. The time of a status is that of its state, so a new role or answer does not change it. */
+/**
+ * The reported status as it is stored, with a rank for its role. The time of a status is the time
+ * of its state, so a new role or answer does not change it.
+ */
 export function statusToStore(view: StoreView, task: Task, reported: TaskStatus): TaskStatus {
   if (reported.role === undefined && reported.answers === undefined) return reported;
   const { answers: sent = [], role, ...rest } = reported;

@@ -14,7 +14,7 @@ type Dependencies = Pick<AssignmentSet, "secrets" | "configs" | "registryCredent
 type Dependency = Secret | Config;
 
 export class SentDependencies {
-  /** Versions by id. */
+  /** The version of each secret and config that was sent, by its id. */
   readonly #sent = new Map<string, number>();
 
   /** What `tasks` need and the session has not sent yet, which then counts as sent. */
@@ -39,7 +39,9 @@ export class SentDependencies {
     if (this.#sent.size === 0) return;
     const kept = assigned().filter(({ desired }) => shouldRun(desired));
     const { secrets, configs } = dependenciesOf(view, kept);
-    const needed = new Set<string>([...secrets, ...configs].map((one) => one?.id ?? ""));
+    const needed = new Set<string>(
+      [...secrets, ...configs].map((dependency) => dependency?.id ?? ""),
+    );
     for (const id of this.#sent.keys()) if (!needed.has(id)) this.#sent.delete(id);
   }
 
@@ -63,7 +65,7 @@ interface Found {
 
 function dependenciesOf(view: StoreView, tasks: readonly Task[]): Found {
   const revisions = new Set(tasks.map((task) => view.revision(task.serviceId, task.revision)));
-  const containers = [...revisions].map((one) => one?.template.ContainerSpec ?? {});
+  const containers = [...revisions].map((revision) => revision?.template.ContainerSpec ?? {});
   return {
     secrets: containers
       .flatMap(({ Secrets: references = [] }) => references)

@@ -7,7 +7,7 @@ import { issuingRoot } from "../../trust/ca/core/root-rotation.js";
 /** Processor time of a manager for one certificate, with a margin for everything else. */
 const MS_PER_NODE = 20;
 
-/** Undefined before the cluster exists. */
+/** Returns undefined before the cluster exists. */
 export function trustedRoots(view: StoreView): TrustedRoots | undefined {
   const cluster = view.cluster();
   return (

@@ -12,11 +12,19 @@ import { CHECK_PERIOD_MS, type Liveness } from "./core/liveness.js";
 import type { NodeProber } from "./node-prober.js";
 import type { NodeWriter } from "./node-writer.js";
 
-/** Heartbeats are most of an idle leader's work, and an agent in its process is not lost without it. */
+/**
+ * The agent in the leader's own process sends few heartbeats. They are most of an idle leader's
+ * work, and that agent cannot be lost without the leader.
+ */
 const OWN_AGENT_PERIOD_MS = 5_000;
-/** So long after a check, a heartbeat triggers the next one: the process is awake anyway. */
+/**
+ * From this time after a check on, a heartbeat triggers the next check, because the process is
+ * awake anyway.
+ */
 const EARLY_CHECK_MS = 450;
-/** After a stall of this process, the heartbeats that wait in the kernel are read before a check. */
+/**
+ * After a stall of this process, the heartbeats that wait in the kernel are read before a check.
+ */
 const CATCH_UP_MS = 20;
 
 export interface NodeMonitorOptions {

@@ -60,8 +60,8 @@ export class NodeProber {
   }
 
   /**
-   * Recognizes managers whose daemon restarts. A new leader never had a session with them, so only their
-   * port tells a restarting daemon from a lost host. Each has one question open at a time.
+   * Recognizes managers whose daemon restarts. A new leader never had a session with them, so only
+   * their port tells a restarting daemon from a lost host. Each has one question open at a time.
    */
   askMissingManagers(): void {
     const { clock, liveness, answers, store } = this.#options;
@@ -94,7 +94,7 @@ export class NodeProber {
       sessions.get(witness)?.send({ kind: "probe", ...probe });
   }
 
-  /** @returns undefined if the answers so far allow none */
+  /** @returns undefined if the answers so far allow no verdict */
   answered(witness: NodeId, result: ProbeResult): Verdict | undefined {
     const { clock, liveness } = this.#options;
     const verdict = this.#witnesses.answered(witness, result);
@@ -113,12 +113,17 @@ export class NodeProber {
 
   /** A worker that has not connected in this term is expected at the default port. */
   #describe(nodeIds: readonly NodeId[]): readonly ProbedNode[] {
-    return nodeIds.flatMap((nodeId): ProbedNode[] => {
+    const nodes: ProbedNode[] = [];
+    for (const nodeId of nodeIds) {
       const { manager, status } = this.#options.store.committed.node(nodeId) ?? {};
-      if (manager?.address) return [{ nodeId, address: manager.address, role: "manager" }];
-      if (!status?.address) return [];
-      const port = this.#ports.get(nodeId) ?? CLUSTER_PORT;
-      return [{ nodeId, address: formatHostPort({ host: status.address, port }), role: "worker" }];
-    });
+      if (manager?.address) {
+        nodes.push({ nodeId, address: manager.address, role: "manager" });
+      } else if (status?.address) {
+        const port = this.#ports.get(nodeId) ?? CLUSTER_PORT;
+        const address = formatHostPort({ host: status.address, port });
+        nodes.push({ nodeId, address, role: "worker" });
+      }
+    }
+    return nodes;
   }
 }

@@ -6,7 +6,8 @@ import type { Node } from "../../../shared/model/node.js";
 import type { Change } from "../../store/core/change.js";
 
 /**
- * Drains a node; if a deadline is given, the tasks that their services can spare are stopped by then.
+ * Drains a node; if a deadline is given, the tasks that their services can spare are stopped by
+ * then.
  * @throws InvalidArgumentError
  */
 export function planDrain(
@@ -24,6 +25,6 @@ export function planDrain(
     ...(IgnoreMinAvailable && { DrainIgnoresMinAvailable: true }),
   };
   if (withinNs === undefined) return { kind: "update-node", nodeId, spec: drained };
-  const DrainDeadline = new Date(atMs + withinNs / NS_PER_MS).toISOString();
-  return { kind: "update-node", nodeId, spec: { ...drained, DrainDeadline } };
+  const deadline = new Date(atMs + withinNs / NS_PER_MS).toISOString();
+  return { kind: "update-node", nodeId, spec: { ...drained, DrainDeadline: deadline } };
 }

@@ -54,20 +54,20 @@ export function drainedVolumes(
     const home = nodes.find(({ id }) => id === currentCopy(volume)?.nodeId);
     if (home === undefined || seen.has(volume.key)) continue;
     const group = [volume, ...groupOf(view, volume.key).filter(({ key }) => key !== volume.key)];
-    const Keys = group.map(({ key }) => key);
-    for (const key of Keys) seen.add(key);
+    const keys = group.map(({ key }) => key);
+    for (const key of keys) seen.add(key);
     const services = slotsOf(view, group).map(({ service }) => service);
     const isUsed = services.length > 0;
     if (isUsed && services.every((service) => isReplicated(service, group))) {
-      const Reason = services
+      const missing = services
         .map((service) => missingEvidence(view, service, nodes, lastUsedMs(view, volume)))
         .find((reason) => reason !== undefined);
-      if (Reason === undefined) {
-        const ServiceIDs = services.map(({ id }) => id);
-        result.members.push(...Keys.map((Key) => ({ Key, ServiceIDs })));
+      if (missing === undefined) {
+        const serviceIds = services.map(({ id }) => id);
+        result.members.push(...keys.map((key) => ({ Key: key, ServiceIDs: serviceIds })));
         continue;
       }
-      result.unconfirmed.push(...Keys.map((Key) => ({ Key, Reason })));
+      result.unconfirmed.push(...keys.map((key) => ({ Key: key, Reason: missing })));
     }
     const isTaken =
       TakeVolumes === "all" || (TakeVolumes === "single" && services.some(hasOneCopy));
@@ -80,13 +80,17 @@ export function drainedVolumes(
       );
       continue;
     }
-    result.moves.push({ Keys, FromID: home.id, ToID: target.id, To: nodeHostname(target) });
-    for (const { id } of group.flatMap((one) => tasksOfVolume(view, one))) result.carried.add(id);
+    result.moves.push({ Keys: keys, FromID: home.id, ToID: target.id, To: nodeHostname(target) });
+    for (const { id } of group.flatMap((member) => tasksOfVolume(view, member)))
+      result.carried.add(id);
   }
   return result;
 }
 
-/** A minimum alone does not say that the other replicas have this one's data: each may hold a part. */
+/**
+ * A minimum of ready tasks does not count as replication, because each replica may hold only a part
+ * of the data.
+ */
 function isReplicated({ frame }: Service, group: readonly Volume[]): boolean {
   return (
     volumesAreReplicated(frame.Labels) || group.every(({ memberOf }) => memberOf !== undefined)

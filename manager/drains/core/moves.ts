@@ -25,7 +25,7 @@ export interface DrainWrites extends RecordWrites {
 export type DrainStep = Step<DrainWrites>;
 
 /**
- * A move to the same node that is running already is followed.
+ * Begins the move of a volume's group, or follows a move to the same node that is already running.
  * @param choice `any`: another node takes the volume if the target has no room for it
  * @returns the step, or why the move cannot begin now
  */

@@ -1,6 +1,7 @@
 /**
- * The planner of a drain that takes volumes along. The volumes move first, because their tasks run during
- * most of a move. The last step drains the nodes, and the orchestrator then moves the remaining tasks.
+ * The planner of a drain that takes volumes along. The volumes move first, because their tasks run
+ * during most of a move. The last step drains the nodes, and the orchestrator then moves the
+ * remaining tasks.
  */
 import { MINUTE_NS, NS_PER_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { DrainRequest } from "../../../shared/docker-api/maintenance.js";
@@ -23,7 +24,10 @@ import {
 } from "./moves.js";
 
 const DEFAULT_STEP_TIMEOUT_NS = 30 * MINUTE_NS;
-/** Any commit may end an obstacle, but a plan reads all volumes. */
+/**
+ * A waiting drain is planned again at this interval. Any commit may unblock it, but a plan is too
+ * expensive for that, because it reads all volumes.
+ */
 const REPLAN_MS = 2 * SECOND_MS;
 
 type DrainFacts = OperationFacts & { readonly drain: DrainRequest };
@@ -37,10 +41,10 @@ export function nextDrainStep(input: DrainInput, facts: DrainFacts): DrainStep {
   const nodes = drain.Nodes.map(nodeOf);
   // Each move takes room, so the next one is planned only now.
   const { moves, obstacles } = drainedVolumes(input.view, nodes, drain);
-  if (obstacles[0] !== undefined) return awaitObstacle(input, facts, obstacles[0]);
+  if (obstacles[0] !== undefined) return waitWhileBlocked(input, facts, obstacles[0]);
   if (moves[0] !== undefined) {
     const begun = beginMove(input, moves[0].Keys[0] ?? "", nodeOf(moves[0].ToID), "any");
-    return typeof begun === "string" ? awaitObstacle(input, facts, begun) : begun;
+    return typeof begun === "string" ? waitWhileBlocked(input, facts, begun) : begun;
   }
   const message = `${operation.Subject}: the volumes have moved, and the drain has begun`;
   return {
@@ -70,7 +74,7 @@ function awaitMove(input: DrainInput, facts: DrainFacts, awaited: AwaitedMove): 
   return showAndWait(facts, [moveRow(Subject, awaited, move)], wait);
 }
 
-function awaitObstacle(input: DrainInput, facts: DrainFacts, reason: string): DrainStep {
+function waitWhileBlocked(input: DrainInput, facts: DrainFacts, reason: string): DrainStep {
   const row = { Name: facts.operation.Subject, Text: `waiting: ${reason.split("\n")[0] ?? ""}` };
   return showAndWait(facts, [row], limitedWait(input, facts, "obstacle", reason));
 }

@@ -1,6 +1,6 @@
 /**
- * The planner of a handover, in which a host that is about to be terminated passes its volumes to one
- * successor. A group of volumes that cannot move does not keep the other groups on the host.
+ * The planner of a handover, in which a host that is about to be terminated passes its volumes to
+ * one successor. A group of volumes that cannot move does not keep the other groups on the host.
  */
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { HandoverState } from "../../../shared/records/node-operations.js";
@@ -36,7 +36,7 @@ export function nextHandoverStep(
   }
   const successor = view.node(handover.successorId) ?? fail("the successor has been removed");
   const key = handover.remaining.find(
-    (one) => homeOf(view, volumeOf(view, one))?.id !== successor.id,
+    (remaining) => homeOf(view, volumeOf(view, remaining))?.id !== successor.id,
   );
   if (key !== undefined) {
     const begun = beginMove(input, key, successor, "only");
@@ -56,7 +56,7 @@ function endGroup(
   const ended = [key, ...groupOf(view, key).map((volume) => volume.key)];
   const handover = {
     ...before,
-    remaining: before.remaining.filter((one) => !ended.includes(one)),
+    remaining: before.remaining.filter((remaining) => !ended.includes(remaining)),
     failures: failure === undefined ? before.failures : [...before.failures, failure],
   };
   return { kind: "change", facts: { awaitedMove: undefined, handover }, rows: [] };

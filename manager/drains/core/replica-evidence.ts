@@ -1,6 +1,7 @@
 /**
- * Whether the other replicas of a service can be trusted to have the data of those on some nodes. A label only
- * says that the service replicates. The removal of hosts, the handover on EC2 and the drill all ask here.
+ * Decides whether a service's other replicas can be trusted to have the data of the replicas on
+ * leaving nodes. A label alone only says that the service replicates. The removal of hosts, the
+ * handover on EC2 and the drill all use this check.
  */
 import { isAvailable, minAvailable } from "../../../shared/model/availability.js";
 import type { Node } from "../../../shared/model/node.js";
@@ -49,7 +50,9 @@ export function missingEvidence(
   return undefined;
 }
 
-/** When the volume's node went down or its last task ended. It is infinite while a task may use it. */
+/**
+ * When the volume's node went down or its last task ended. It is infinite while a task may use it.
+ */
 export function lastUsedMs(view: StoreView, volume: Volume): number {
   const nodeId = currentCopy(volume)?.nodeId;
   const ends = (nodeId === undefined ? [] : view.tasksOfNode(nodeId))
@@ -59,7 +62,9 @@ export function lastUsedMs(view: StoreView, volume: Volume): number {
   return Math.min(endedMs, downSince(view, volume) ?? Infinity);
 }
 
-/** The replicas of a global service on the leaving nodes count, although their tasks may have ended. */
+/**
+ * The replicas of a global service on the leaving nodes count, although their tasks may have ended.
+ */
 function replicasOf({ frame }: Service, tasks: readonly Task[], leaving: readonly Node[]): number {
   const counted = tasks.filter(
     ({ desired, nodeId }) => shouldRun(desired) || leaving.some(({ id }) => id === nodeId),
@@ -77,7 +82,10 @@ function hasOwnCheck(view: StoreView, { revision, serviceId }: Task): boolean {
   return probes.some(({ kind }) => kind !== "tcp");
 }
 
-/** Replicas that started empty later can agree with each other, and be ready, without any of the data. */
+/**
+ * Replicas that started empty later can agree with each other, and be ready, without any of the
+ * data.
+ */
 function wasReadyBy(view: StoreView, service: Service, task: Task, atMs: number): boolean {
   const slot = slotKey(task);
   const copies = volumesOfSlot(view, service, slot, task.revision).map(currentCopy);

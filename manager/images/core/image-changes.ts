@@ -26,7 +26,8 @@ export interface CopiesReport {
 /** The same push again changes nothing. @throws FailedPreconditionError */
 export function planPush(view: StoreView, push: Push): Change[] {
   const { blobs, digest: id, name, platforms } = push;
-  const [known, former] = [view.image(id), imageNamed(view, name)];
+  const known = view.image(id);
+  const formerlyNamed = imageNamed(view, name);
   const holders = [...new Set([...(known ? holdersOf(view, known) : []), ...push.holders])];
   const names = [...new Set([...(known?.names ?? []), name])];
   const byAdmin = push.by.role === "admin" ? [name] : [];
@@ -37,11 +38,13 @@ export function planPush(view: StoreView, push: Push): Change[] {
     );
   if (names.length > NAMES_MAX)
     throw new FailedPreconditionError(`the image already has ${NAMES_MAX} names, the limit`);
-  const isNamed = known === former && adminNames.length === known?.adminNames.length;
+  const isNamed = known === formerlyNamed && adminNames.length === known?.adminNames.length;
   if (isNamed && holders.every((holder) => known.holders.includes(holder))) return [];
   const times = { version: 0, createdAtMs: 0, updatedAtMs: 0 };
   return [
-    ...(former === undefined || former === known ? [] : [withoutName(former, name)]),
+    ...(formerlyNamed === undefined || formerlyNamed === known
+      ? []
+      : [withoutName(formerlyNamed, name)]),
     { kind: "put-image", image: { id, ...times, names, adminNames, blobs, platforms, holders } },
   ];
 }
@@ -55,7 +58,7 @@ export function planCopies(view: StoreView, { digest, isHeld, nodeId }: CopiesRe
 }
 
 /**
- * A name is only taken from an image that has further ones.
+ * Removes only the name if the image has further names, and otherwise the image.
  * @throws NotFoundError, AmbiguousError; FailedPreconditionError a stored revision needs the image
  */
 export function planRemoval(view: StoreView, reference: string): Change {
@@ -69,7 +72,7 @@ export function planRemoval(view: StoreView, reference: string): Change {
 }
 
 function withoutName(image: StoredImage, name: string): Change {
-  const others = (names: readonly string[]): string[] => names.filter((one) => one !== name);
+  const others = (names: readonly string[]): string[] => names.filter((other) => other !== name);
   const changed = { ...image, names: others(image.names), adminNames: others(image.adminNames) };
   return { kind: "put-image", image: changed };
 }

@@ -22,14 +22,17 @@ import { hasOtherHolder } from "./kept-blobs.js";
 import { ownImages } from "./own-images.js";
 import { subjectOf } from "./referrers.js";
 
-/** What nothing refers to stays for this long, because a push or a deployment may be about to. */
+/**
+ * An image or a blob to which nothing refers stays for this long, because a push or a deployment
+ * may be about to use it.
+ */
 export const GRACE_MS = HOUR_MS;
 
 export function imageNamed(view: StoreView, name: string): StoredImage | undefined {
   return view.images().find(({ names }) => names.includes(name));
 }
 
-/** In the order of their characters' codes. */
+/** The tags of a repository, sorted by their characters' codes. */
 export function tagsOf(view: StoreView, repository: string): readonly string[] {
   return view
     .images()
@@ -71,20 +74,23 @@ export function withStoredImage(view: StoreView, template: TaskSpec): TaskSpec {
     throw new InvalidArgumentError(
       `the cluster has no image ${container?.Image ?? ""}: push it with skep image push IMAGE`,
     );
-  const Image = digest === undefined ? `${STORE_HOST}/${name}@${image.id}` : container?.Image;
-  const Platforms = image.platforms.map((platform) => {
-    const [OS = "", Architecture = ""] = platform.split("/");
-    // Nodes report "armv7l" and the like.
-    return { Architecture: Architecture === "arm" ? "" : Architecture, OS };
+  const pinned = digest === undefined ? `${STORE_HOST}/${name}@${image.id}` : container?.Image;
+  const platforms = image.platforms.map((platform) => {
+    const [os = "", architecture = ""] = platform.split("/");
+    // Nodes report "armv7l" and the like, which "arm" would not match.
+    return { Architecture: architecture === "arm" ? "" : architecture, OS: os };
   });
   return {
     ...template,
-    ContainerSpec: { ...container, Image: Image ?? "" },
-    ...(Platforms.length > 0 && { Placement: { ...placement, Platforms } }),
+    ContainerSpec: { ...container, Image: pinned ?? "" },
+    ...(platforms.length > 0 && { Placement: { ...placement, Platforms: platforms } }),
   };
 }
 
-/** The names of the services whose stored revisions or releases have an image, by its digest. Skep's own always count. */
+/**
+ * The names of the services whose stored revisions or releases have an image, by its digest. Skep's
+ * own services count even while they do not exist.
+ */
 export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly string[]> {
   const users = new Map<string, string[]>();
   for (const id of view.servicesWithTasks()) {
@@ -109,14 +115,18 @@ export function imagesOfNode(view: StoreView, nodeId: NodeId): readonly StoredIm
   const services = new Set(view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId));
   return [...services]
     .flatMap((id) => [...digestsOf(view, id)])
-    .flatMap((id) => view.image(id) ?? []);
+    .map((digest) => view.image(digest))
+    .filter((image) => image !== undefined);
 }
 
 export function mayRead(view: StoreView, nodeId: NodeId, digest: string): boolean {
   return hasBlob(imagesOfNode(view, nodeId), digest);
 }
 
-/** Images without a name that no stored revision or release has. A referrer's name counts while its subject is stored. */
+/**
+ * Images without a name that no stored revision or release has. A referrer's name counts while its
+ * subject is stored.
+ */
 export function expiredImages(view: StoreView, nowMs: number): readonly StoredImage[] {
   const images = view.images();
   const counts = (name: string): boolean => {
@@ -136,7 +146,8 @@ export function holdersOf(view: StoreView, { holders }: StoredImage): readonly N
 }
 
 /**
- * A demoted manager serves no images. One that is down can be demoted, or it could never be replaced.
+ * Refuses the demotion of a manager that has the only copy of an image, because a worker serves no
+ * images. A manager that is down can be demoted, or it could never be replaced.
  * @throws FailedPreconditionError
  */
 export function checkCopiesRemain(view: StoreView, node: Node): void {
@@ -156,5 +167,6 @@ function hasBlob(images: readonly StoredImage[], digest: string): boolean {
 
 function digestsOf(view: StoreView, id: ServiceId): ReadonlySet<string> {
   const images = view.revisions(id).map(({ template }) => template.ContainerSpec?.Image ?? "");
-  return new Set(images.flatMap((image) => parseStoreReference(image)?.digest ?? []));
+  const digests = images.map((image) => parseStoreReference(image)?.digest);
+  return new Set(digests.filter((digest) => digest !== undefined));
 }

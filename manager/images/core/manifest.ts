@@ -1,4 +1,7 @@
-/** Reads the manifests and indexes of the OCI Image Format Specification, and Docker's forms of them. */
+/**
+ * Reads the manifests and indexes of the OCI Image Format Specification, and Docker's forms of
+ * them.
+ */
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { Blob } from "../../../shared/model/stored-image.js";
 
@@ -9,7 +12,7 @@ export interface Manifest {
   readonly mediaType: string;
   /** The manifests of an index. */
   readonly children: readonly Blob[];
-  /** Absent in an index. */
+  /** An index has no configuration. */
   readonly config: Blob | undefined;
   readonly layers: readonly Blob[];
   /** The digest of the manifest that this one is about. */
@@ -30,12 +33,13 @@ export function parseManifest(text: string): Manifest {
   if (schemaVersion !== 2 || !(isIndex || Array.isArray(layers)))
     throw new InvalidArgumentError("this is no manifest or index of version 2");
   const isNamed = typeof mediaType === "string" && /^application\/[\w.+-]+$/.test(mediaType);
+  const defaultType = isIndex ? OCI_INDEX : OCI_MANIFEST;
   const subject = textOf(optional["subject"], "digest") ?? "";
   const annotations = Object.entries(Object(optional["annotations"]) as object).filter(
     ([, value]) => typeof value === "string",
   );
   return {
-    mediaType: isNamed ? mediaType : isIndex ? OCI_INDEX : OCI_MANIFEST,
+    mediaType: isNamed ? mediaType : defaultType,
     children: isIndex ? manifests.map(blobOf) : [],
     config: isIndex ? undefined : blobOf(config),
     layers: isIndex ? [] : (layers as unknown[]).map(blobOf),

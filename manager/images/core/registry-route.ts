@@ -9,10 +9,10 @@ const TAG = /^\w[\w.-]{0,127}$/;
 const ROUTE =
   /^\/v2\/(.+)\/(blobs\/uploads|blobs|manifests|referrers|tags(?=\/list$)|copies)\/([^/]*)$/;
 
-/** In the paths of the requests between managers. */
+/** The name of the repository in the paths of requests between managers. */
 export const PEER_REPOSITORY = "skep";
 
-/** `copies` is our own: a manager asks another one to fetch a blob. */
+/** `copies` is Skep's own addition: a manager asks another manager to fetch a blob. */
 const ACTIONS = {
   "GET blobs": "read-blob",
   "GET manifests": "read-manifest",
@@ -68,5 +68,8 @@ export function checkedDigest(text: string | null): string {
   throw new RegistryError("DIGEST_INVALID", `"${text ?? ""}" is no SHA-256 digest`);
 }
 
-/** In the answer to a request for copies: how many of its blobs the manager now has. */
+/**
+ * In the answer to a request for copies, this header says how many of the blobs the manager now
+ * has.
+ */
 export const COPIED_HEADER = "x-skep-copied";

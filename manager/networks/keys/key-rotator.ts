@@ -2,6 +2,7 @@
  * The leader's loop that replaces the keys of encrypted networks every twelve hours. One rotation
  * is one command: hosts then send with the key that they have known since the rotation before.
  */
+import { HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import { isEncrypted } from "../../../shared/model/network.js";
 import { sendingKey } from "../../../shared/model/network-key.js";
 import type { Node } from "../../../shared/model/node.js";
@@ -15,13 +16,13 @@ import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess } from "../../store/store-access.js";
 import { nextKey } from "./new-keys.js";
 
-/** As Docker Swarm does. */
-export const ROTATION_MS = 12 * 60 * 60 * 1_000;
+/** Docker Swarm rotates its keys at the same interval. */
+export const ROTATION_MS = 12 * HOUR_MS;
 /**
- * Where a host has sent so many packets that the numbers of its current key run out. Until then all
- * hosts have received the next key.
+ * The keys are rotated at this age if a host has sent so many packets that the sequence numbers of
+ * its current key run out. By then, all hosts have received the next key.
  */
-const EARLY_ROTATION_MS = 60 * 1_000;
+const EARLY_ROTATION_MS = MINUTE_MS;
 
 export interface KeyRotatorOptions {
   readonly store: StoreAccess;

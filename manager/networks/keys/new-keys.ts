@@ -8,8 +8,8 @@ import type { StoreView } from "../../store/core/view.js";
 const SECRET_BYTES = 32;
 
 /**
- * Keys for the first encrypted network. Those of earlier ones are not used again: keys are replaced
- * only while a network is encrypted, and hosts that have left may know them.
+ * Keys for the first encrypted network. The keys of earlier networks are not used again: keys are
+ * replaced only while a network is encrypted, and hosts that have left may know them.
  * @param random must be cryptographically secure
  */
 export function firstKeys(view: StoreView, atMs: number, random: Random): Change {

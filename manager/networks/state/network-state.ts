@@ -25,9 +25,15 @@ import { removesEndpoints } from "./core/service-endpoints.js";
 
 /** Combines the commands of one decision. */
 const BATCH_DELAY_MS = 3;
-/** The store changes during each round. What is left after these is done at once, so that it ends. */
+/**
+ * The store changes during each round of catching up. What is left after this many rounds is done
+ * at once, so that the catching up ends.
+ */
 const CATCH_UP_ROUNDS = 3;
-/** The first one after a pause pays for the changes meanwhile. */
+/**
+ * Sessions are served in groups, because the first session after each pause also pays for the
+ * changes during the pause.
+ */
 const SESSIONS_PER_STEP = 16;
 
 /** `removals`: an endpoint must get no more connections, which is more urgent than any addition. */
@@ -59,7 +65,7 @@ export class NetworkStatePublisher {
   #change: NetworkChange = "additions";
   #timeout: Timer | undefined;
   readonly #term = new AbortController();
-  /** Set while the index catches up. */
+  /** The callbacks of `whenCurrent`. The list exists only while the index catches up. */
   #waiting: (() => void)[] | undefined;
 
   /** Must be created before the dispatcher watches the store, which asks `isDraining`. */
@@ -116,10 +122,13 @@ export class NetworkStatePublisher {
     const view = this.#options.store.committed;
     return view
       .tasksOfNode(nodeId)
-      .flatMap((task) => (this.isDraining(task.id) && hasRoutes(view, task) ? task.id : []));
+      .filter((task) => this.isDraining(task.id) && hasRoutes(view, task))
+      .map(({ id }) => id);
   }
 
-  /** The node has applied the network state of `sequence`; its router still has requests to `busy`. */
+  /**
+   * The node has applied the network state of `sequence`; its router still has requests to `busy`.
+   */
   applied(nodeId: NodeId, sequence: number, busy?: readonly TaskId[]): void {
     this.#releaseStops(this.#drains.applied(nodeId, sequence, busy));
   }
@@ -172,7 +181,8 @@ export class NetworkStatePublisher {
 
   #awaitNodes(nodeIds: readonly NodeId[]): void {
     const { clock, store } = this.#options;
-    const [nowMs, timeoutMsOf] = [clock.nowMs(), drainTimeouts(store.committed)];
+    const nowMs = clock.nowMs();
+    const timeoutMsOf = drainTimeouts(store.committed);
     const { sequence } = store.committed;
     this.#releaseStops(this.#drains.published(sequence, nodeIds, (id) => nowMs + timeoutMsOf(id)));
     this.#scheduleTimeout();

@@ -24,7 +24,7 @@ export type LogStreams = MessageStreams<LogMessage, AgentLogRequest>;
 
 /** The pause between attempts to reach a node's agent. */
 export const RETRY_DELAY_MS = 1_000;
-/** A restarted agent is back within this time, and one whose leader has changed. */
+/** An agent is back within this time after its restart, or after a change of the leader. */
 export const OUTAGE_LIMIT_MS = 5_000;
 
 /** Agents up to 0.4.0 keep no logs of earlier tasks, and know neither searches nor filters. */

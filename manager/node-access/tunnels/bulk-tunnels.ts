@@ -7,7 +7,10 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import { bindToStream } from "../../../shared/rpc/bulk-connection.js";
 import type { RpcServer } from "../../../shared/rpc/rpc-server.js";
 
-/** The longest that the tunnel itself may have needed. Its stream shows the loss of the agent sooner. */
+/**
+ * This is as long as the opening of a tunnel may take. The tunnel's stream shows the loss of the
+ * agent sooner.
+ */
 const CONNECT_TIMEOUT_MS = 20_000;
 
 interface ExpectedConnection {
@@ -56,7 +59,7 @@ export class BulkTunnels {
     stream: Duplex,
     request: () => void,
   ): Promise<Duplex> {
-    // Its end is noticed only while it is read.
+    // The end of the stream is noticed only while it is read.
     stream.resume();
     const timer = this.#clock.after(CONNECT_TIMEOUT_MS, () => stream.destroy());
     try {

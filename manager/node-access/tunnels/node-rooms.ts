@@ -12,7 +12,10 @@ const READ_LIMIT_MS = 10 * SECOND_MS;
 /** The pause before a node that has not answered is watched again. */
 const WATCH_PAUSE_MS = SECOND_MS;
 
-/** The answer is undefined if the node cannot tell, as one of release 0.4.0. Only an aborted signal is thrown. */
+/**
+ * The methods return undefined if the node cannot answer, as a node of release 0.4.0 cannot. They
+ * throw only when the signal is aborted.
+ */
 export interface NodeRooms {
   read(place: DiskPlace, signal: AbortSignal): Promise<NodeRoom | undefined>;
   /** The space that the volume takes on its disk. */

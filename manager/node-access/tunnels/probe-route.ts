@@ -1,12 +1,13 @@
 /** Asks the agent of a node to request a route through the node's router. */
-import type { Tunnels } from "./tunnels.js";
 import { get, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
+
 import { NODE_ROUTE_PROBE_PATH, type RouteProbe } from "../../../shared/docker-api/routes.js";
 import { isBug } from "../../../shared/errors/bugs.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import type { Tunnels } from "./tunnels.js";
 
-/** Longer than the agent's requests to its router and to a task. */
+/** This is longer than the agent's requests to its router and to a task may take. */
 const AGENT_TIMEOUT_MS = 20_000;
 
 export async function probeRoute(

@@ -21,9 +21,12 @@ const ERRORS_LENGTH_MAX = 4_096;
 
 export interface ExecRequest {
   readonly command: readonly string[];
-  /** `NAME=VALUE`. Unlike a command, only `docker top` of an administrator shows them. */
+  /**
+   * Variables as `NAME=VALUE`. Unlike the command, they are visible only in an administrator's
+   * `docker top`.
+   */
   readonly env?: readonly string[];
-  /** An error that it throws is thrown by the output. */
+  /** If the input throws an error, reading the output throws it. */
   readonly input?: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /** The command gets an empty input that ends only with the connection. */
   readonly keepsInputOpen?: boolean;
@@ -48,17 +51,17 @@ export interface ExecOptions {
 export async function* execInTask(
   options: ExecOptions,
   { containerId, nodeId }: TaskContainer,
-  { command: Cmd, env: Env = [], input, keepsInputOpen = false }: ExecRequest,
+  { command, env = [], input, keepsInputOpen = false }: ExecRequest,
   result: ExecResult,
 ): AsyncGenerator<Uint8Array, void> {
-  const AttachStdin = keepsInputOpen || input !== undefined;
-  const streams = { AttachStdin, AttachStdout: true, AttachStderr: true };
+  const hasInput = keepsInputOpen || input !== undefined;
+  const streams = { AttachStdin: hasInput, AttachStdout: true, AttachStderr: true };
   try {
     const create = `/containers/${containerId}/exec`;
     const { Id } = await callEngine<{ Id: string }>(options, nodeId, create, {
       ...streams,
-      Cmd,
-      Env,
+      Cmd: command,
+      Env: env,
     });
     using tunnel = await openTunnel(options, nodeId);
     const socket = await upgrade(tunnel.socket, `/exec/${Id}/start`);
@@ -68,7 +71,8 @@ export async function* execInTask(
       else result.errors = (result.errors + frame.text.toString()).slice(-ERRORS_LENGTH_MAX);
     }
     result.exitCode = await exitCodeOf(options, nodeId, Id);
-    // A command that has failed reads no further. One that succeeds counts only with all of its input.
+    // A command that has failed reads no further. One that succeeds counts only with all of its
+    // input.
     if (result.exitCode === 0) await abortable(sent, options.signal);
   } catch (cause) {
     options.signal.throwIfAborted();

@@ -1,7 +1,7 @@
 /**
- * Connections from this manager to the container APIs of nodes (`worker/container-api/`): one stream
- * each, opened by the agent. Their number is limited, so that forgotten shells on one node never
- * prevent those on others.
+ * Connections from this manager to the container APIs of nodes (`worker/container-api/`): one
+ * stream each, opened by the agent. Their number is limited, so that forgotten shells on one node
+ * never prevent those on others.
  */
 import { setMaxListeners } from "node:events";
 import type { Duplex } from "node:stream";
@@ -18,9 +18,9 @@ import {
 } from "../agent-streams.js";
 import { BulkTunnels } from "./bulk-tunnels.js";
 
-/** A hundred shells, with the further requests of each, on one node. */
+/** This is enough for a hundred shells on one node, with the further requests of each. */
 const NODE_LIMIT = 256;
-/** Each may hold some hundred KiB while both ends are slow. */
+/** Each tunnel may hold a few hundred KiB while both ends are slow. */
 const TOTAL_LIMIT = 1_024;
 
 const PROTOCOL: AgentStreamProtocol<TunnelChunk, TunnelChunk> = {
@@ -98,18 +98,18 @@ export class Tunnels {
   }
 
   #reserve(nodeId: NodeId): void {
-    const ofNode = this.#counts.get(nodeId) ?? 0;
+    const nodeCount = this.#counts.get(nodeId) ?? 0;
     const total = [...this.#counts.values()].reduce((sum, count) => sum + count, 0);
     const { perNode, total: totalLimit } = this.#limits;
-    if (ofNode >= perNode)
+    if (nodeCount >= perNode)
       throw new TryAgainError(
-        `this manager has ${ofNode} connections to containers there, the limit; end some of them`,
+        `this manager has ${nodeCount} connections to containers there, the limit; end some of them`,
       );
     if (total >= totalLimit)
       throw new TryAgainError(
         `this manager has ${total} connections to containers of other hosts, the limit; end some of them, or use another manager`,
       );
-    this.#counts.set(nodeId, ofNode + 1);
+    this.#counts.set(nodeId, nodeCount + 1);
   }
 
   #release(nodeId: NodeId): void {

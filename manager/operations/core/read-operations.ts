@@ -10,7 +10,7 @@ export function findOperation(view: StoreView, id: string): OperationFacts | und
   return findRecord(view, "operation", id)?.facts;
 }
 
-/** The oldest operation is first. */
+/** The running operations of these kinds, oldest first. */
 export function runningOperations(view: StoreView, ...kinds: readonly string[]): OperationFacts[] {
   return listRecords(view, "operation")
     .sort((a, b) => a.createdAtMs - b.createdAtMs)

@@ -8,12 +8,15 @@ import { checkEpoch, findOperation } from "./read-operations.js";
 import { checkNotRefused, type PlanningInput, type Step, type WaitStep } from "./step.js";
 
 export interface RecordWrites extends Progress {
-  /** Undefined removes a fact. */
+  /** The facts to change. The value undefined removes a fact. */
   readonly facts?: { readonly [Name in keyof OperationFacts]?: OperationFacts[Name] | undefined };
   readonly ending?: Ending;
 }
 
-/** Plans a running operation. A `ClusterError`, a refused change and a restore of the cluster fail it. */
+/**
+ * Plans a running operation. A `ClusterError`, a refused change and a restore of the cluster fail
+ * it.
+ */
 export function planRunning<Planned>(
   input: PlanningInput,
   id: string,

@@ -8,20 +8,20 @@ export type Step<Writes, Effect = never> = ChangeStep<Writes> | EffectStep<Effec
 /** The writes of one transaction. A named change has a result once it is committed or refused. */
 export type ChangeStep<Writes> = { readonly kind: "change"; readonly name?: string } & Writes;
 
-interface Lasting {
+interface LastingStep {
   /** The step goes on for as long as the planner answers with this name. */
   readonly name: string;
-  /** For users. */
+  /** What users see while the step lasts. */
   readonly text?: string | undefined;
   readonly wakeInMs?: number;
 }
 
-export interface EffectStep<Effect> extends Lasting {
+export interface EffectStep<Effect> extends LastingStep {
   readonly kind: "effect";
   readonly effect: Effect;
 }
 
-export interface WaitStep extends Lasting {
+export interface WaitStep extends LastingStep {
   readonly kind: "wait";
 }
 
@@ -61,7 +61,9 @@ export function hasSucceeded({ results }: PlanningInput, name: string): boolean 
   return results.has(name) && results.get(name)?.error === undefined;
 }
 
-/** Undefined once the wait with this name has lasted for the time. */
+/**
+ * A wait with a time limit. Returns undefined once the wait with this name has lasted that long.
+ */
 export function waitUpTo(
   { nowMs, present }: PlanningInput,
   name: string,
@@ -74,7 +76,7 @@ export function waitUpTo(
 
 /** Plans under a limit that counts from the step named `from`. @throws FailedPreconditionError */
 export function within<Planned extends Step<object, unknown> | undefined>(
-  now: PlanningInput,
+  input: PlanningInput,
   {
     from,
     limitMs,
@@ -82,10 +84,9 @@ export function within<Planned extends Step<object, unknown> | undefined>(
   }: { readonly from: string; readonly limitMs: number; readonly what: string },
   plan: () => Planned,
 ): Planned {
-  const sinceMs =
-    now.results.get(from)?.startedMs ??
-    (now.present?.name === from ? now.present.sinceMs : now.nowMs);
-  const leftMs = sinceMs + limitMs - now.nowMs;
+  const presentSinceMs = input.present?.name === from ? input.present.sinceMs : input.nowMs;
+  const sinceMs = input.results.get(from)?.startedMs ?? presentSinceMs;
+  const leftMs = sinceMs + limitMs - input.nowMs;
   if (leftMs <= 0) fail(`${what} took longer than ${formatDuration(limitMs)}`);
   const step = plan();
   if (step === undefined || step.kind === "change") return step;

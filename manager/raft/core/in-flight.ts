@@ -6,7 +6,7 @@ import { assert } from "../../../shared/errors/assert.js";
 
 export interface InFlightLimits {
   readonly messages: number;
-  /** A single message may exceed it. */
+  /** A single message may exceed this limit. */
   readonly bytes: number;
 }
 

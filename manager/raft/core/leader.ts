@@ -37,7 +37,7 @@ export type Refusal =
   | "joint"
   | "not-joint";
 
-/** `index` is that of the first entry; all have the same `term`. */
+/** `index` is the index of the first entry. All entries have the same `term`. */
 export type ProposalOutcome =
   | { readonly kind: "appended"; readonly term: number; readonly index: number }
   | { readonly kind: "refused"; readonly why: Refusal };

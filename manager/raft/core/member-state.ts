@@ -47,7 +47,7 @@ export interface RaftLimits {
   readonly messageBytes: number;
   /** Unacknowledged appends to one member. */
   readonly inFlight: InFlightLimits;
-  /** Proposed and uncommitted; a single proposal may exceed it. */
+  /** Limits the bytes that are proposed and not committed. A single proposal may exceed it. */
   readonly uncommittedBytes: number;
 }
 
@@ -85,7 +85,7 @@ export class MemberState {
   /** Terms that this member has started since it last knew a leader. */
   campaigns = 0;
   reads: ReadState[] = [];
-  /** Can be sent immediately. */
+  /** These messages can be sent immediately. */
   outbox: Message[] = [];
   /** Votes and acknowledgements, sent only once the state that they confirm is durable. */
   messagesAfterWrite: Message[] = [];
@@ -147,7 +147,7 @@ export class MemberState {
     this.messagesAfterWrite.push({ ...body, from: this.id, to, term });
   }
 
-  /** Does not affect safety. */
+  /** The timing may change at any time, because it does not affect safety. */
   setTickTiming({ electionTicks, heartbeatTicks }: TickTiming): void {
     const { settings } = this;
     if (electionTicks === settings.electionTicks && heartbeatTicks === settings.heartbeatTicks) {
@@ -164,8 +164,8 @@ export class MemberState {
   }
 
   /**
-   * The first replies to a new leader take as long as its votes did, so its first quorum check is that
-   * much later.
+   * The first replies to a new leader take as long as its votes did, so its first quorum check is
+   * that much later.
    */
   winElection(): void {
     this.leader = this.id;

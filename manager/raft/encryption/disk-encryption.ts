@@ -1,14 +1,12 @@
 /**
- * Encryption of the log and the snapshots of this member. It begins with the first content that needs
- * it, or with autolock, and from then on every new file is encrypted. Earlier files stay readable for
- * earlier releases; autolock replaces them (`lockable-files.ts`).
+ * Encryption of the log and the snapshots of this member. It begins with the first content that
+ * needs it, or with autolock, and from then on every new file is encrypted. Earlier files stay
+ * readable for earlier releases; autolock replaces them (`lockable-files.ts`).
  *
  * An encrypted file has this after its header:
  *
- * ```
- *  0  24 bytes  reference to the key (`shared/encryption/encrypted-file.ts`)
- * 24  u32       CRC-32C of the reference
- * ```
+ * ```  0  24 bytes  reference to the key (`shared/encryption/encrypted-file.ts`) 24  u32
+ * CRC-32C of the reference ```
  */
 import {
   createEncryptedFile,
@@ -56,12 +54,14 @@ export class DiskEncryption {
     return this.#required;
   }
 
-  /** From now on, whatever the content is. */
+  /** Encrypts all new files from now on, whatever their content is. */
   require(): void {
     this.#required = true;
   }
 
-  /** Whether a file is encrypted with the newest key. @param cipher undefined if it is not encrypted */
+  /**
+   * Whether a file is encrypted with the newest key. @param cipher undefined if it is not encrypted
+   */
   async isCurrent(cipher: FileCipher | undefined): Promise<boolean> {
     return cipher !== undefined && this.#keyIds.get(cipher) === (await this.keys.current()).id;
   }

@@ -59,7 +59,7 @@ const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 export class LogFile {
   readonly #options: LogFileOptions;
   readonly #chain: SegmentChain;
-  /** Bounded by the callers, which limit proposals and messages in flight. */
+  /** The callers bound this queue, because they limit the proposals and messages in flight. */
   readonly #queue: Append[] = [];
   #queuedLastIndex: number;
   #writing: Promise<void> | undefined;
@@ -67,7 +67,9 @@ export class LogFile {
   #closed = false;
   #failure: StorageFailedError | undefined;
 
-  /** Recovers the log in the folder, or creates a new one. @throws DamagedLogError, MissingKeyError */
+  /**
+   * Recovers the log in the folder, or creates a new one. @throws DamagedLogError, MissingKeyError
+   */
   static async open(options: LogFileOptions): Promise<LogFile> {
     const { sizes = SEGMENT_SIZES } = options;
     return new LogFile(options, await SegmentChain.open({ ...options, sizes }));
@@ -79,7 +81,7 @@ export class LogFile {
     this.#queuedLastIndex = chain.entries.lastIndex;
   }
 
-  /** Durable. */
+  /** The hard state that is durable on disk. */
   get hardState(): HardState {
     return this.#chain.hardState;
   }

@@ -26,7 +26,8 @@ interface Source {
  */
 export async function readEntries(source: Source, range: EntryRange): Promise<Entry[]> {
   const run = positionsOfRun(source.entries, range);
-  const [first, last] = [run[0], run.at(-1)];
+  const first = run[0];
+  const last = run.at(-1);
   assert(first !== undefined && last !== undefined, `entry ${range.from} is not in the log`);
   const segment = source.segment(first.segment);
   assert(segment !== undefined, `segment ${first.segment} is gone, entry ${range.from} is not`);

@@ -75,10 +75,12 @@ async function openSegments(
   names: readonly string[],
 ): Promise<OpenedSegment[]> {
   const { folder } = location;
-  const found = names.flatMap((name) => {
-    const parsed = parseSegmentName(name);
-    return parsed === undefined ? [] : [{ ...parsed, path: `${folder}/${name}` }];
-  });
+  const found = names
+    .map((name) => {
+      const parsed = parseSegmentName(name);
+      return parsed && { ...parsed, path: `${folder}/${name}` };
+    })
+    .filter((segment) => segment !== undefined);
   found.sort((a, b) => a.segment - b.segment);
   const opened: OpenedSegment[] = [];
   try {

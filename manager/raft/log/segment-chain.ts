@@ -36,7 +36,7 @@ export class SegmentChain {
     return this.#state.entries;
   }
 
-  /** Durable. */
+  /** The hard state that is durable on disk. */
   get hardState(): HardState {
     return this.#state.hardState;
   }
@@ -64,7 +64,8 @@ export class SegmentChain {
     await segment.sync();
     this.#hasSyncMarker = false;
     records.forEach((record, i) => {
-      const [offset, endOffset] = [offsets[i], offsets[i + 1]] as [number, number];
+      const offset = offsets[i] as number;
+      const endOffset = offsets[i + 1] as number;
       this.#state.apply(segment.number, locate(record, offset, endOffset));
     });
   }

@@ -21,9 +21,11 @@ export interface SegmentSizes {
 }
 
 export const SEGMENT_SIZES: SegmentSizes = {
-  // Some 50,000 entries: a few files between two snapshots, each read into memory at a restart.
+  // A segment holds about 50,000 entries. That makes a few files between two snapshots, and each is
+  // read into memory at a restart.
   segmentBytes: 16 * 1024 * 1024,
-  // One new file size to sync per MiB of log; and the log of a small cluster stays a small file.
+  // A new file size is synced only once per MiB of log, and the log of a small cluster stays a
+  // small file.
   growBytes: 1024 * 1024,
 };
 
@@ -126,7 +128,9 @@ export class Segment {
 
   /** Writes a batch at the end; durable only once synced. */
   async write(records: readonly LogRecord[]): Promise<EncodedBatch> {
-    const [segment, offset, durableBytes] = [this.number, this.#endBytes, this.#durableBytes];
+    const segment = this.number;
+    const offset = this.#endBytes;
+    const durableBytes = this.#durableBytes;
     const { cipher } = this;
     const batch = encodeBatch(records, { segment, offset, durableBytes, cipher });
     await this.#grow(offset + batch.bytes.length);

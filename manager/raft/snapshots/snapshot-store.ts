@@ -55,7 +55,7 @@ export class SnapshotStore {
     }
     // A killed process may have left a name that is not durable.
     await disk.syncFolder(folder);
-    const found = names.flatMap((name) => parseSnapshotName(name) ?? []);
+    const found = names.map(parseSnapshotName).filter((file) => file !== undefined);
     return new SnapshotStore(
       options,
       found.sort((a, b) => a.index - b.index),
@@ -253,7 +253,7 @@ export class SnapshotStore {
     const { disk, folder } = this.#options;
     while (this.#kept.length > KEPT_SNAPSHOTS + this.#additional) {
       const oldest = this.#kept[0] as SnapshotFile;
-      // Still being read: the next snapshot removes it.
+      // A snapshot that is still being read stays until the next snapshot is saved.
       if (this.#reading.has(oldest.index)) return;
       this.#kept.shift();
       await disk.remove(this.pathOf(oldest));

@@ -14,7 +14,7 @@ import type { PeerListener } from "../peers.js";
 import { TRANSFER_TIMEOUT_MS } from "./outgoing-snapshot.js";
 import type { Piece, SnapshotBegin, SnapshotEnd } from "./snapshot-rpc.js";
 
-/** About as much as is in transit, so that the disk always has data to write. */
+/** The buffer holds about as much as is in transit, so that the disk always has data to write. */
 const BUFFER_BYTES = 4 * 1024 * 1024;
 
 export class IncomingSnapshot {

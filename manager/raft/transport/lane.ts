@@ -15,7 +15,7 @@ export type LaneStream = Pick<
 
 export interface LaneLimits {
   readonly messages: number;
-  /** A single message may exceed it. */
+  /** A single message may exceed this limit. */
   readonly bytes: number;
 }
 

@@ -39,7 +39,8 @@ function readElection({ voteRequest, voteReply }: RaftMessage): MessageBody | un
     const { preVote, transfer } = voteRequest;
     const phase = preVote ? "pre-vote" : "vote";
     const cause = transfer ? "transfer" : "timeout";
-    const [last, committed] = [readEntryId(voteRequest.last), readEntryId(voteRequest.committed)];
+    const last = readEntryId(voteRequest.last);
+    const committed = readEntryId(voteRequest.committed);
     return { kind: "vote-request", phase, last, cause, committed };
   }
   if (!isSet(voteReply)) return undefined;

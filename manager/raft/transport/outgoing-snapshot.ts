@@ -32,9 +32,9 @@ export interface OutgoingSnapshotOptions {
   readonly random: Random;
 }
 
-/** One or two round trips of a fast network; also bounds the buffer of the receiver. */
+/** This covers one or two round trips of a fast network. It also bounds the receiver's buffer. */
 const UNACKNOWLEDGED_BYTES = 4 * 1024 * 1024;
-/** Small compared with the window, large compared with the cost of a message. */
+/** A piece is small compared with the window, and large enough to be worth a message. */
 const PIECE_BYTES = 256 * 1024;
 /** A restarting receiver is available again by then; Raft tries again anyway. */
 export const TRANSFER_TIMEOUT_MS = 30_000;

@@ -51,23 +51,26 @@ const REDIAL_REMOVED_MS = 5_000;
 /** A handshake takes three round trips, and on a busy host some tenths of a second. */
 const DIAL_TIMEOUT = { firstMs: 1_000, limitMs: 8_000 };
 const PING_PERIOD_MS = 500;
-/** Three pings without an answer. Beyond the limit, gRPC's own pings end the connection. */
+/**
+ * The first timeout lasts for three pings. Beyond the limit, gRPC's own pings end the connection.
+ */
 const PING_TIMEOUT = { firstMs: 1_500, limitMs: 6_000 };
 /**
- * A pause that causes no election should not end the connection, because a new one would wait behind those
- * of all agents. So the timeouts last at least so many election timeouts, up to the limit.
+ * A pause that causes no election should not end the connection, because a new one would wait
+ * behind those of all agents. So the timeouts last at least so many election timeouts, up to the
+ * limit.
  */
 const ELECTION_TIMEOUTS = { dial: 2, ping: 3, limitMs: 10_000 };
 
 /**
- * An append without entries mostly announces a commit, and any later append says the same. One write often
- * leads to the next, and then this wait halves the messages.
+ * An append without entries mostly announces a commit, and any later append says the same. One
+ * write often leads to the next, and then this wait halves the messages.
  */
 const EMPTY_APPEND_DELAY_MS = 1;
 
-/** More than the leader has in flight to one member. */
+/** This lane holds more than the leader has in flight to one member. */
 const LOG_LANE = { messages: 2 * IN_FLIGHT.messages, bytes: IN_FLIGHT.bytes + 8 * 1024 * 1024 };
-/** About ten seconds of heartbeats, or a leader's replies to many reads. */
+/** This lane holds about ten seconds of heartbeats, or a leader's replies to many reads. */
 const URGENT_LANE = { messages: 1_024, bytes: 1024 * 1024 };
 
 export type LinkState = "waiting" | "dialling" | "up";
@@ -99,7 +102,8 @@ export class PeerLink {
   }
 
   get queued(): { readonly messages: number; readonly bytes: number } {
-    const [urgent, log] = [this.#urgent.queued, this.#log.queued];
+    const urgent = this.#urgent.queued;
+    const log = this.#log.queued;
     return { messages: urgent.messages + log.messages, bytes: urgent.bytes + log.bytes };
   }
 

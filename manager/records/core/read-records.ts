@@ -13,7 +13,7 @@ export function findRecord<Kind extends RecordKind>(
   return (view.record(id) ?? recordsInSecrets(view).get(id)) as StoredRecord<Kind> | undefined;
 }
 
-/** Ordered by kind and key. */
+/** The records of these kinds, ordered by kind and key. */
 export function listRecords<Kind extends RecordKind>(
   view: StoreView,
   ...kinds: readonly Kind[]
@@ -31,10 +31,8 @@ export interface RecordChange extends Pick<StoredRecord, "key" | "kind" | "uid">
 /** @returns undefined for the events of other objects */
 export function recordChange(event: StoreEvent): RecordChange | undefined {
   if (event.type !== "record" && event.type !== "secret") return undefined;
-  const [before, after] =
-    event.type === "record"
-      ? [event.before, event.after]
-      : [event.before, event.after].map(recordInSecret);
+  const before = event.type === "record" ? event.before : recordInSecret(event.before);
+  const after = event.type === "record" ? event.after : recordInSecret(event.after);
   const record = after ?? before;
   return record && { kind: record.kind, key: record.key, uid: record.uid, before, after };
 }

@@ -1,7 +1,7 @@
 /**
- * Release 0.3.0 keeps webhooks and the records of certificates in reserved secrets, with their facts as
- * JSON in a label. They are read and written in this form until every manager reads records, so that
- * either release can lead during an upgrade. No other kind has this form.
+ * Release 0.3.0 keeps webhooks and the records of certificates in reserved secrets, with their
+ * facts as JSON in a label. They are read and written in this form until every manager reads
+ * records, so that either release can lead during an upgrade. No other kind has this form.
  */
 import { ROUTER_SECRET_PREFIX } from "../../../shared/model/router.js";
 import type { Secret } from "../../../shared/model/secret.js";
@@ -36,9 +36,10 @@ const byList = new WeakMap<readonly Secret[], ReadonlyMap<string, StoredRecord>>
 /** @returns the records by their ids; the `uid` of each is the id of its secret */
 export function recordsInSecrets(view: StoreView): ReadonlyMap<string, StoredRecord> {
   const secrets = view.secrets();
-  const records =
-    byList.get(secrets) ??
-    new Map(secrets.flatMap((secret) => recordInSecret(secret) ?? []).map((one) => [one.id, one]));
+  const known = byList.get(secrets);
+  if (known !== undefined) return known;
+  const found = secrets.map(recordInSecret).filter((record) => record !== undefined);
+  const records = new Map(found.map((record) => [record.id, record]));
   byList.set(secrets, records);
   return records;
 }
@@ -59,14 +60,14 @@ export function secretOfRecord(
   keyHash: string,
 ): Pick<Secret, "data" | "spec"> | undefined {
   if (kind === "webhook") {
-    const Labels = { [WEBHOOK_LABEL]: JSON.stringify(facts) };
-    return { spec: { Name: WEBHOOK_SECRET_PREFIX + key, Labels }, data };
+    const labels = { [WEBHOOK_LABEL]: JSON.stringify(facts) };
+    return { spec: { Name: WEBHOOK_SECRET_PREFIX + key, Labels: labels }, data };
   }
-  const [name] = [...ROUTER_KINDS].find(([, one]) => one === kind) ?? [];
+  const [name] = [...ROUTER_KINDS].find(([, routerKind]) => routerKind === kind) ?? [];
   if (name === undefined) return undefined;
-  const Name = `${ROUTER_SECRET_PREFIX}${name}.${keyHash.slice(0, 32)}`;
-  const Labels = { [ROUTER_LABEL]: JSON.stringify({ kind: name, key, ...facts }) };
-  return { spec: { Name, Labels }, data: data || NO_DATA };
+  const secretName = `${ROUTER_SECRET_PREFIX}${name}.${keyHash.slice(0, 32)}`;
+  const labels = { [ROUTER_LABEL]: JSON.stringify({ kind: name, key, ...facts }) };
+  return { spec: { Name: secretName, Labels: labels }, data: data || NO_DATA };
 }
 
 function read({ data, id: uid, spec, ...times }: Secret): StoredRecord | undefined {

@@ -11,7 +11,7 @@ import type { StoreView } from "./view.js";
 
 export interface NamedSpec {
   readonly frame: ServiceFrame;
-  /** With the ids of its networks. */
+  /** The template names its networks by their ids. */
   readonly template: TaskSpec;
 }
 
@@ -27,7 +27,9 @@ export function aliasConflict(view: StoreView, id: ServiceId, spec: NamedSpec): 
   for (const { frame, id: otherId, revision } of others) {
     const template = view.revision(otherId, revision)?.template ?? {};
     if (otherId === id) continue;
-    for (const networkId of overlayTargets(template).filter((one) => networkIds.includes(one))) {
+    for (const networkId of overlayTargets(template).filter((target) =>
+      networkIds.includes(target),
+    )) {
       const conflict =
         conflictOn(view, networkId, spec, { frame, template }) ??
         conflictOn(view, networkId, { frame, template }, spec);
@@ -46,7 +48,7 @@ function conflictOn(
   const alias = primaryAlias(owner.frame, owner.template);
   if (alias === undefined) return undefined;
   const reserved = alias.kind === "own" ? namesOn(networkId, owner) : [alias.name];
-  const name = namesOn(networkId, other).find((one) => reserved.includes(one));
+  const name = namesOn(networkId, other).find((candidate) => reserved.includes(candidate));
   if (name === undefined) return undefined;
   const network = networkName(view.network(networkId)?.spec ?? {});
   return `on the network ${network}, the name ${name} would lead to the primary of ${serviceName(owner.frame)} and also to ${serviceName(other.frame)}`;

@@ -6,7 +6,10 @@
  */
 import type { AuditEntry } from "../../../shared/model/audit-entry.js";
 
-/** Months of a cluster that people change by hand. An entry has 600 bytes at most, usually 150. */
+/**
+ * This lasts for months in a cluster that people change by hand. An entry has 600 bytes at most,
+ * and usually 150.
+ */
 export const CHANGES_KEPT = 5_000;
 /**
  * Refused attempts, and what users did with containers, are kept apart: no number of them displaces
@@ -25,7 +28,9 @@ const CLUSTER_OBJECTS: ReadonlySet<string> = new Set([
   "swarm",
   "volume",
 ]);
-/** Removing from the front of a list moves all others. */
+/**
+ * Old entries are dropped in batches, because removing from the front of a list moves all others.
+ */
 const DROPPED_AT_ONCE = 100;
 
 export class AuditLog {

@@ -6,8 +6,9 @@ import type { StoreView } from "./view.js";
 
 /** Reads all of `view` in its first step, and then yields after each object. */
 export function* copyState(view: StoreView): Generator<undefined, Tables> {
+  const cluster = view.cluster();
   const objects: Record<ObjectType, readonly object[]> = {
-    cluster: [view.cluster() ?? []].flat(),
+    cluster: cluster === undefined ? [] : [cluster],
     node: view.nodes(),
     network: view.networks(),
     service: view.services(),

@@ -6,7 +6,8 @@ import type { Tables } from "./tables.js";
 
 /** Changes and removals come first. Owners come before their objects, as in regular commands. */
 export function differences(from: Tables, to: Tables): readonly StoreEvent[] {
-  const [former, present] = [from.objects(), to.objects()];
+  const former = from.objects();
+  const present = to.objects();
   const events: StoreEvent[] = [];
   for (const type of OBJECT_TYPES) {
     for (const before of former[type]) {
@@ -22,8 +23,12 @@ export function differences(from: Tables, to: Tables): readonly StoreEvent[] {
   return events;
 }
 
-/** By their hashes, as managers compare their states. That needs no text for each object. */
-function isSame(one: object, other: object): boolean {
-  const [first, second] = [stableHash(one), stableHash(other)];
+/**
+ * Compares objects by their hashes, as managers compare their states. That needs no text for each
+ * object.
+ */
+function isSame(before: object, after: object): boolean {
+  const first = stableHash(before);
+  const second = stableHash(after);
   return first.high === second.high && first.low === second.low;
 }

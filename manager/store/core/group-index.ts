@@ -13,7 +13,7 @@ export class GroupIndex<
   readonly #groups = new Map<Key, Group<Id, T>>();
   readonly #keyOf: (row: T) => Key | undefined;
 
-  /** @param portKey returns undefined for a row that belongs to no group. */
+  /** @param keyOf returns undefined for a row that belongs to no group. */
   constructor(keyOf: (row: T) => Key | undefined) {
     this.#keyOf = keyOf;
   }

@@ -116,7 +116,8 @@ function lowerBound<Id extends string>(
   id: Id,
   from: number,
 ): number {
-  let [low, high] = [from, rows.length];
+  let low = from;
+  let high = rows.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((rows[middle] as Identified<Id>).id < id) low = middle + 1;

@@ -4,7 +4,7 @@ import type { State } from "./state.js";
 
 interface Access<T> {
   find(state: State, object: T): T | undefined;
-  /** At least one of the two is defined. */
+  /** At least one of `before` and `after` is defined. */
   put(state: State, before: T | undefined, after: T | undefined): void;
 }
 

@@ -1,4 +1,7 @@
-/** Lists the services of one kind without a search, which would make each change cost as much as there are services. */
+/**
+ * Lists the services of one kind without a search, which would make each change cost as much as
+ * there are services.
+ */
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoreEvent } from "./change.js";
@@ -7,7 +10,7 @@ import type { StateIndex } from "./state-index.js";
 import type { StoreView } from "./view.js";
 
 /**
- * Call it once, at the top of a module: each result has an index of its own in every state.
+ * Call this once, at the top of a module: each result has an index of its own in every state.
  * @param includes may read only the service and its revisions
  * @returns a function that lists them, ordered by id
  */

@@ -247,7 +247,7 @@ export abstract class State implements StoreView {
     return [...this.#parts.revisions.keys()].sort();
   }
 
-  /** Cheaper than listing them. */
+  /** This is cheaper than listing the service's tasks. */
   hasTasks(id: ServiceId): boolean {
     return this.#parts.tasks.anyOfService(id);
   }
@@ -282,7 +282,7 @@ export abstract class State implements StoreView {
 
   setRevision(serviceId: ServiceId, number: number, after: Revision | undefined): void {
     const before = this.revision(serviceId, number);
-    const others = this.revisions(serviceId).filter((one) => one.number !== number);
+    const others = this.revisions(serviceId).filter((other) => other.number !== number);
     const revisions = after === undefined ? others : [...others, after];
     revisions.sort((a, b) => a.number - b.number);
     this.#parts.revisions.set(serviceId, revisions.length === 0 ? undefined : revisions);

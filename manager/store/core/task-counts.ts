@@ -8,13 +8,13 @@ import type { Task } from "../../../shared/model/task.js";
 
 /** Tasks on nodes that are down are not counted, although they may still be running. */
 export interface TaskCount {
-  /** In any state. */
+  /** The tasks in any state. */
   readonly all: number;
-  /** With the observed state `running`, and ready. */
+  /** The tasks that have the observed state `running`, and are ready. */
   readonly running: number;
-  /** They fail their readiness check. */
+  /** The tasks that fail their readiness check. */
   readonly notReady: number;
-  /** With the desired state `running`. */
+  /** The tasks that have the desired state `running`. */
   readonly desired: number;
 }
 

@@ -79,7 +79,7 @@ export interface StoreView {
 
   task(id: TaskId): Task | undefined;
   tasks(): readonly Task[];
-  /** The same in any order: sorting a million tasks takes seconds. */
+  /** All tasks in any order, because sorting a million tasks takes seconds. */
   unorderedTasks(): readonly Task[];
   taskCount(): number;
   countTasksOfService(id: ServiceId): TaskCount;

@@ -1,11 +1,11 @@
 /**
- * Locks the files of this manager with the swarm's unlock key, and follows when the key is rotated or
- * autolock is turned off: the node's private key, and the keys of log and snapshots. Runs on every
- * manager, and catches up on one that was off meanwhile.
+ * Locks the files of this manager with the swarm's unlock key, and follows when the key is rotated
+ * or autolock is turned off: the node's private key, and the keys of log and snapshots. Runs on
+ * every manager, and catches up on one that was off meanwhile.
  *
- * At every moment there is one unlock key that opens all files, or none is needed: during a change the
- * private key is stored for both unlock keys, and the keys of the log are changed in one step. Until
- * a client has fetched the new key, the former one leads to it (`spare-keys.ts`).
+ * At every moment there is one unlock key that opens all files, or none is needed: during a change
+ * the private key is stored for both unlock keys, and the keys of the log are changed in one step.
+ * Until a client has fetched the new key, the former one leads to it (`spare-keys.ts`).
  */
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -16,7 +16,7 @@ import type { SpareKeys } from "./spare-keys.js";
 
 /** The node's private key on disk. */
 export interface LockableIdentity {
-  /** Each of them opens it; without any it is not locked. */
+  /** Each of these keys opens the private key. If there are none, it is not locked. */
   readonly unlockKeys: readonly string[];
   /** Durable once resolved. */
   lock(unlockKeys: readonly string[]): Promise<void>;
@@ -43,8 +43,8 @@ export class Autolock {
   #last: Promise<void> = Promise.resolve();
   #retry: Timer | undefined;
   #isClosed = false;
-  /** Logged once, however often the attempt is repeated. */
-  #obstacle = "";
+  /** The reason of the last failure. It is logged once, however often the attempt is repeated. */
+  #lastFailure = "";
 
   constructor(options: AutolockOptions) {
     this.#options = options;
@@ -73,19 +73,19 @@ export class Autolock {
     this.#retry?.cancel();
     try {
       await this.#follow();
-      this.#obstacle = "";
+      this.#lastFailure = "";
     } catch (error) {
       if (error instanceof StorageFailedError) {
         onFatal(error);
         return;
       }
       const reason = error instanceof Error ? error.message : String(error);
-      if (reason !== this.#obstacle)
+      if (reason !== this.#lastFailure)
         logger.info(
           { reason },
           "the files of this manager do not follow the unlock key yet; retrying",
         );
-      this.#obstacle = reason;
+      this.#lastFailure = reason;
       this.#retry = clock.after(RETRY_MS, () => void this.reconcile());
     }
   }

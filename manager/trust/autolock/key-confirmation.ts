@@ -42,7 +42,7 @@ export class KeyConfirmation {
       });
   }
 
-  /** No effect if the key has been replaced meanwhile. */
+  /** This has no effect if the key has been replaced meanwhile. */
   async #record(unlockKey: string): Promise<Record<string, never>> {
     await this.#options.store.update((tx) => {
       const cluster = tx.view.cluster();

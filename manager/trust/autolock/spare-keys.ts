@@ -24,7 +24,10 @@ export class SpareKeys {
     this.#random = random;
   }
 
-  /** Durable once resolved. @param former undefined: the files were not locked */
+  /**
+   * The file is durable once this resolves.
+   * @param former undefined if the files were not locked
+   */
   async add(former: string | undefined, next: string): Promise<void> {
     const text = former === undefined ? next : lockKeyFile(next, former, this.#random);
     await replaceFile(this.#pathOf(former), text, "durable");

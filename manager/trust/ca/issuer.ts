@@ -139,7 +139,8 @@ export class Issuer {
     const certify = (nodeId: NodeId): Promise<string> =>
       this.#certify(cluster, request.csrPem, { nodeId, role, clusterId: cluster.id });
     const id = newId<NodeId>(this.#random);
-    // Before the write, so that a request that cannot be certified leaves no node behind.
+    // The certificate is issued before the write, so that a request that cannot be certified leaves
+    // no node behind.
     let certificatePem = await certify(id);
     const nodeId = await this.#store.update(
       (tx) => {
@@ -156,8 +157,8 @@ export class Issuer {
           Availability: request.availability ?? "active",
         };
         const status = { state: "unknown", message: "", address } as const;
-        const [createdAtMs, updatedAtMs] = [tx.atMs, tx.atMs];
-        const node: Node = { id, version: 0, createdAtMs, updatedAtMs, spec, status };
+        const times = { createdAtMs: tx.atMs, updatedAtMs: tx.atMs };
+        const node: Node = { id, version: 0, ...times, spec, status };
         tx.apply({ kind: "create-node", node });
         return id;
       },

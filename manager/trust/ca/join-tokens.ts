@@ -60,6 +60,7 @@ export function rootDigest(certificatePem: string): string {
 
 /** Constant-time comparison, to prevent timing attacks. */
 function equalSecrets(a: string, b: string): boolean {
-  const [left, right] = [Buffer.from(a), Buffer.from(b)];
+  const left = Buffer.from(a);
+  const right = Buffer.from(b);
   return left.length === right.length && timingSafeEqual(left, right);
 }

@@ -43,7 +43,7 @@ export interface RootChange extends Pick<ChangeOf<"update-cluster">, "authority"
 }
 
 /** The update, with the external authorities that it leaves. */
-interface Planning extends RootChangeOptions {
+interface PlanningInput extends RootChangeOptions {
   readonly cluster: Cluster;
 }
 
@@ -55,21 +55,21 @@ export async function planRootChange(
   const present = options.view.cluster();
   if (present === undefined) throw new NotFoundError("swarm", "cluster");
   const { SigningCACert: certificate = "", SigningCAKey: key = "", ...others } = sent;
-  const ExternalCAs = others.ExternalCAs?.map((one) => withRoot(one, present.authority));
-  const caConfig = { ...others, ...(ExternalCAs && { ExternalCAs }) };
-  const CAConfig = { ...present.spec.CAConfig, ...caConfig };
-  const cluster = { ...present, spec: { ...present.spec, CAConfig } };
-  const planning = { ...options, cluster };
+  const externals = others.ExternalCAs?.map((external) => withRoot(external, present.authority));
+  const caConfig = { ...others, ...(externals && { ExternalCAs: externals }) };
+  const merged = { ...present.spec.CAConfig, ...caConfig };
+  const cluster = { ...present, spec: { ...present.spec, CAConfig: merged } };
+  const input = { ...options, cluster };
   if (certificate !== "") {
     const own = checkOwnRoot({ certificate, key }, options.nowWallMs);
-    return { caConfig, ...(await changeTo(own, planning)) };
+    return { caConfig, ...(await changeTo(own, input)) };
   }
   if (key !== "") {
     throw new InvalidArgumentError(
       "if a signing CA key is provided, the signing CA cert must also be provided",
     );
   }
-  const isForced = (CAConfig.ForceRotate ?? 0) !== (present.spec.CAConfig?.ForceRotate ?? 0);
+  const isForced = (merged.ForceRotate ?? 0) !== (present.spec.CAConfig?.ForceRotate ?? 0);
   if (!isForced) {
     const { authority, rootRotation } = cluster;
     for (const root of [authority, rootRotation]) if (root) checkHasSigner(root, cluster);
@@ -77,10 +77,10 @@ export async function planRootChange(
   }
   const name = requiredName(cluster.authority.certificatePem);
   const next = await createAuthority(cluster.id, options.nowWallMs, name);
-  return { caConfig, rootRotation: await rotationTo(next, planning) };
+  return { caConfig, rootRotation: await rotationTo(next, input) };
 }
 
-/** An external authority without a certificate is that of the present root. */
+/** An external authority without a certificate belongs to the present root. */
 function withRoot(external: ExternalCA, { certificatePem }: Authority): ExternalCA {
   if (!external.URL?.startsWith("https://")) {
     throw new InvalidArgumentError("the URL of an external CA must begin with https://");
@@ -96,23 +96,23 @@ function withRoot(external: ExternalCA, { certificatePem }: Authority): External
 
 async function changeTo(
   own: Authority,
-  planning: Planning,
+  input: PlanningInput,
 ): Promise<Pick<RootChange, "authority" | "rootRotation">> {
-  const { authority, rootRotation } = planning.cluster;
+  const { authority, rootRotation } = input.cluster;
   const { certificatePem, keyPem } = own;
-  checkHasSigner(own, planning.cluster);
+  checkHasSigner(own, input.cluster);
   if (isSame(certificatePem, authority.certificatePem))
     return { authority: { ...authority, keyPem } };
   if (publicKeyOf(certificatePem).equals(publicKeyOf(authority.certificatePem)))
     throw new InvalidArgumentError("the new CA certificate must have another key than the present");
   if (rootRotation !== undefined && isSame(certificatePem, rootRotation.certificatePem))
     return { rootRotation: { ...rootRotation, keyPem } };
-  return { rootRotation: await rotationTo(own, planning) };
+  return { rootRotation: await rotationTo(own, input) };
 }
 
 /** @throws FailedPreconditionError, UnavailableError */
-async function rotationTo(next: Authority, planning: Planning): Promise<Authority> {
-  const { cluster, identity, nowWallMs, view } = planning;
+async function rotationTo(next: Authority, input: PlanningInput): Promise<Authority> {
+  const { cluster, identity, nowWallMs, view } = input;
   checkReleases(view.nodes());
   const { authority } = cluster;
   const { certificatePem, crossSignedPem = "" } = authority;

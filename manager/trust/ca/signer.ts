@@ -48,7 +48,7 @@ async function parseSigner(authority: Authority): Promise<Signer> {
   };
 }
 
-/** Undefined for kinds of keys that no root may have. */
+/** Returns undefined for kinds of keys that no root may have. */
 export function signingAlgorithmOf(key: KeyObject): SigningAlgorithm | undefined {
   if (key.asymmetricKeyType === "rsa") return RSA_ALGORITHM;
   return EC_ALGORITHMS[key.asymmetricKeyDetails?.namedCurve ?? ""];

@@ -13,7 +13,7 @@ const BUGS: readonly Bug[] = [
   [
     "a worker receives endpoints of other networks",
     "manager/networks/state/core/service-endpoints.ts",
-    "const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];",
+    "const addresses = all.find((allocated) => allocated.networkId === networkId)?.addresses ?? [];",
     "const addresses = all[0]?.addresses ?? [];",
   ],
   [

@@ -1,7 +1,7 @@
 /**
- * Decides when a node takes the place of others: of those that its label `skep.replaces` names, by id
- * or hostname. They are removed once they are down. A manager is demoted first, when its successor has
- * a vote and the remaining managers keep their quorum.
+ * Decides when a node takes the place of others: of those that its label `skep.replaces` names, by
+ * id or hostname. They are removed once they are down. A manager is demoted first, when its
+ * successor has a vote and the remaining managers keep their quorum.
  */
 import { ClusterError } from "../../../../shared/errors/cluster-error.js";
 import {
@@ -30,8 +30,8 @@ export type ReplacementStep =
   | { readonly kind: "done" };
 
 /**
- * A node that is up this long after another host joined with its name is a host of its own: a dead one
- * is noticed within 30 s by default.
+ * A node that is up this long after another host joined with its name is a host of its own: a dead
+ * one is noticed within 30 s by default.
  */
 const SAME_NAME_LIMIT_MS = 60_000;
 
@@ -39,16 +39,18 @@ const SAME_NAME_LIMIT_MS = 60_000;
 export function planReplacement(node: Node, view: ReplacementView): ReplacementStep | undefined {
   const references = replacedNames(node);
   if (references.length === 0) return undefined;
-  // The hostname is unknown before that.
+  // The node's hostname is unknown until it is ready and has described itself.
   if (node.status.state !== "ready" || node.description === undefined) return { kind: "wait" };
   const others = view.nodes.filter(({ id }) => id !== node.id);
   const named = others.filter(
     (other) => references.includes(other.id) || isNamed(other, references, node),
   );
-  const sameName = references.includes(nodeHostname(node)) ? olderNamesakes(node, others) : [];
+  const sameName = references.includes(nodeHostname(node))
+    ? olderNodesOfSameName(node, others)
+    : [];
   const isShared = sameName.some(isUp);
   if (isShared && view.nowMs - node.createdAtMs < SAME_NAME_LIMIT_MS) return { kind: "wait" };
-  const [former] = [...named, ...(isShared ? [] : sameName)];
+  const [former] = isShared ? named : [...named, ...sameName];
   return former === undefined ? { kind: "done" } : planRemoval(former, node, view);
 }
 
@@ -63,7 +65,7 @@ function isNamed(other: Node, references: readonly string[], successor: Node): b
   return name !== nodeHostname(successor) && references.includes(name);
 }
 
-function olderNamesakes(node: Node, others: readonly Node[]): Node[] {
+function olderNodesOfSameName(node: Node, others: readonly Node[]): Node[] {
   return others.filter(
     (other) => nodeHostname(other) === nodeHostname(node) && other.createdAtMs <= node.createdAtMs,
   );
@@ -93,7 +95,9 @@ function planRemoval(former: Node, node: Node, view: ReplacementView): Replaceme
   return { kind: "demote", former };
 }
 
-/** Also while it is only disconnected. A node that never connected is gone: its host gave up joining. */
+/**
+ * A disconnected node counts as up. A node that never connected does not: its host gave up joining.
+ */
 function isUp({ description, status }: Node): boolean {
   return status.state !== "down" && (status.state !== "unknown" || description !== undefined);
 }

@@ -1,8 +1,8 @@
 /**
  * Determines which nodes are alive. Failures are detected quickly (by witnesses, or after three
- * seconds of silence), with protection against false positives: stalls of this manager do not count,
- * a host that closed its stream or answers probes gets more time, a flapping node must stay connected
- * before it is ready, and a mass failure is first treated as the manager's own.
+ * seconds of silence), with protection against false positives: stalls of this manager do not
+ * count, a host that closed its stream or answers probes gets more time, a flapping node must stay
+ * connected before it is ready, and a mass failure is first treated as the manager's own.
  *
  * Exists for one term of leadership: a new leader restarts all timeouts, and keeps nodes `down`
  * that were down.
@@ -30,7 +30,7 @@ import { probeTurnMs, type Verdict } from "./witnesses.js";
  * them may take ten seconds, and the last ones must not count as silent.
  */
 const SESSION_START_MS = 10;
-/** With so many agents or more, those that connect at once have to queue. */
+/** From this number of agents on, those that connect at once have to queue. */
 const LARGE_CLUSTER_NODES = 100;
 /** A check visits every node. Large clusters check less often, and have longer limits anyway. */
 const CHECKED_NODES_PER_MS = 5;
@@ -42,8 +42,8 @@ export class Liveness {
   readonly #massFailureGuard = new MassFailureGuard();
   readonly #nodes = new Map<NodeId, NodeLiveness>();
   /** Whether an awaited node has connected since the last check. */
-  #hasArrivals = false;
-  /** As of the last check. */
+  #hasAwaitedNodeConnected = false;
+  /** The number of suspected nodes at the last check. */
   #suspectCount = 0;
 
   readonly #readLimits: () => LivenessLimits;
@@ -97,7 +97,7 @@ export class Liveness {
   ): LivenessStatus {
     let node = this.#nodes.get(nodeId);
     if (node === undefined) this.#nodes.set(nodeId, (node = NodeLiveness.unknown(this.#limits)));
-    this.#hasArrivals ||= node.isAwaited;
+    this.#hasAwaitedNodeConnected ||= node.isAwaited;
     return node.sessionStarted(host, this.#clock.at(nowMs));
   }
 
@@ -155,7 +155,7 @@ export class Liveness {
     this.#nodes.get(nodeId)?.reportedSilent();
   }
 
-  /** Takes effect at the next check. */
+  /** Records a verdict of the witnesses. It takes effect at the next check. */
   probed(nodeId: NodeId, verdict: Verdict, nowMs: number): void {
     this.#nodes.get(nodeId)?.evidence?.probed(verdict, this.#clock.at(nowMs));
   }
@@ -178,13 +178,13 @@ export class Liveness {
   check(nowMs: number, quorum: "fresh" | "stale"): readonly NodeId[] {
     const atMs = this.#clock.tick(nowMs);
     this.#currentLimits = this.#readLimits();
-    if (this.#hasArrivals && this.#nodes.size >= LARGE_CLUSTER_NODES) {
+    if (this.#hasAwaitedNodeConnected && this.#nodes.size >= LARGE_CLUSTER_NODES) {
       for (const node of this.#nodes.values()) {
         node.keepAwaiting(atMs);
         node.evidence?.mayBeQueued(atMs + this.#nodes.size * SESSION_START_MS);
       }
     }
-    this.#hasArrivals = false;
+    this.#hasAwaitedNodeConnected = false;
     const down = this.#massFailureGuard.decide(this.#contactSummary(atMs, quorum), atMs);
     const changed: NodeId[] = [];
     this.#suspectCount = 0;
@@ -214,12 +214,12 @@ export class Liveness {
     return this.#clock.hasStalled(nowMs);
   }
 
-  /** Undefined: unchanged from the store. */
+  /** Returns undefined if the status in the store still holds. */
   statusOf(nodeId: NodeId): LivenessStatus | undefined {
     return this.#nodes.get(nodeId)?.status;
   }
 
-  /** Down, and not because of its engine: a remaining session must be closed. */
+  /** Whether the node is down, and not because of its engine. Its session must then be closed. */
   isLost(nodeId: NodeId): boolean {
     return this.#nodes.get(nodeId)?.isLost === true;
   }
@@ -228,7 +228,8 @@ export class Liveness {
     const count = { fresh: 0, late: 0, silent: 0, due: 0, "not-expected": 0 };
     for (const node of this.#nodes.values()) {
       const contact = node.contact(atMs);
-      // One that stays up past its limit would prolong the guard's incident.
+      // A node that stays up past its limit is left out, because it would prolong the guard's
+      // incident.
       if (contact !== "due" || node.status?.state !== "disconnected") count[contact]++;
     }
     const { fresh, late, silent, due } = count;
@@ -240,8 +241,8 @@ export class Liveness {
 export const CHECK_PERIOD_MS = 100;
 
 /**
- * The longest one while no limit can be reached: waking up costs more than checking. Above the default
- * heartbeat period, so that a heartbeat usually comes first.
+ * The longest interval, which applies while no limit can be reached: waking up costs more than
+ * checking. It is above the default heartbeat period, so that a heartbeat usually comes first.
  */
 const QUIET_PERIOD_MS = 600;
 /** How late a check may be, because timers are never exact. */

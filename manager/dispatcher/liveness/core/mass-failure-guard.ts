@@ -10,8 +10,8 @@ export interface ContactSummary {
   /** The silent nodes that have been silent for longer than their limit. */
   readonly due: number;
   /**
-   * Those in `due`, and those within one heartbeat of their limit: they became silent at the same
-   * time.
+   * The nodes in `due`, and those within one heartbeat of their limit: they became silent at the
+   * same time.
    */
   readonly silent: number;
   /** The other nodes that have sent a message within their last two heartbeats. */
@@ -26,16 +26,19 @@ export type Down = "allow" | "if-unreachable" | "suppress";
 /** In a smaller cluster a third is a single node, which may well have failed. */
 const MIN_NODES = 6;
 const MAX_SUPPRESSION_MS = 5_000;
-/** A large cluster waits longer for the nodes that witnesses have not found unreachable: they probe in turns. */
+/**
+ * A large cluster waits longer for the nodes that witnesses have not found unreachable: they probe
+ * in turns.
+ */
 const PROBING_PER_NODE_MS = 50;
 /**
- * Used if at least half of the nodes respond throughout: then a rack has failed, not the manager.
- * (Fewer may just be those on the manager's own host.)
+ * The suppression is this short if at least half of the nodes respond throughout: then a rack has
+ * failed, not the manager. Fewer responding nodes may just be those on the manager's own host.
  */
 const MIN_SUPPRESSION_MS = 1_000;
 /**
- * Used once the other nodes respond again: then it was the manager's network, and the remaining
- * nodes may need a second or more to reconnect.
+ * The suppression lasts this much longer once the other nodes respond again: then the manager's
+ * network was at fault, and the remaining nodes may need a second or more to reconnect.
  */
 const RECONNECT_MS = 2_000;
 

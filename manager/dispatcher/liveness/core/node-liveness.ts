@@ -23,7 +23,10 @@ const DISCONNECTED_AFTER_MS = 1_000;
  * closed by the host.
  */
 const FRESH_PERIODS = 2;
-/** This holds even with a short heartbeat period: a shorter outage must move no task. */
+/**
+ * No node is suspected sooner, even with a short heartbeat period: a shorter outage must move no
+ * task.
+ */
 const SUSPECTED_AFTER_MS = 1_000;
 /** Witnesses are asked once a heartbeat is so late, whatever the period. */
 const LATE_HEARTBEAT_MS = 500;
@@ -59,7 +62,9 @@ interface Hold {
 type Phase =
   /** Ready when the term started, but not connected since. */
   | { readonly kind: "awaited"; readonly lastMessageMs: number; readonly limitMs: number }
-  /** Not expected to be connected when the term started: it has just joined, or was disconnected. */
+  /**
+   * Not expected to be connected when the term started: it has just joined, or was disconnected.
+   */
   | { readonly kind: "absent"; readonly sinceMs: number; readonly isNew: boolean }
   | {
       readonly kind: "connected";
@@ -113,17 +118,17 @@ export class NodeLiveness {
     return this.#status;
   }
 
-  /** Down, and not because of its engine: a remaining session must be closed. */
+  /** Whether the node is down, and not because of its engine. Its session must then be closed. */
   get isLost(): boolean {
     return this.#phase.kind === "down";
   }
 
-  /** Was up in an earlier term, and has not connected in this one. */
+  /** Whether the node was up in an earlier term, and has not connected in this one. */
   get isAwaited(): boolean {
     return this.#phase.kind === "awaited" || (this.#phase.kind === "absent" && !this.#phase.isNew);
   }
 
-  /** Its daemon has ended the session, and nothing suggests that the host is gone. */
+  /** The node's daemon has ended the session, and nothing suggests that the host is gone. */
   get isRestarting(): boolean {
     return this.#phase.kind === "closed" && this.#evidence?.isUnanswered !== true;
   }
@@ -168,7 +173,7 @@ export class NodeLiveness {
     this.#evidence = undefined;
   }
 
-  /** Agents have found it silent before this term began. */
+  /** Agents have found the node silent before this term began. */
   reportedSilent(): void {
     if (this.#phase.kind === "awaited") this.#evidence ??= new SilenceEvidence();
   }
@@ -206,7 +211,9 @@ export class NodeLiveness {
     // Otherwise the connection was lost: the silence timeout continues.
   }
 
-  /** Was ready in an earlier term, and should have connected in this one by now. */
+  /**
+   * Whether the node was ready in an earlier term, and should have connected in this one by now.
+   */
   isMissing(atMs: number): boolean {
     const phase = this.#phase;
     return phase.kind === "awaited" && atMs - phase.lastMessageMs >= DISCONNECTED_AFTER_MS;

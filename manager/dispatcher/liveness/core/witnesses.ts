@@ -2,8 +2,9 @@
  * Decides which nodes are asked whether they reach a silent one, and draws a verdict from their
  * answers. Exists for one term of leadership.
  *
- * A firewall may drop probes. So nodes are also probed while they work, and a witness counts against
- * a worker only if it has reached that worker before. Every node must be able to reach the managers.
+ * A firewall may drop probes. So nodes are also probed while they work, and a witness counts
+ * against a worker only if it has reached that worker before. Every node must be able to reach the
+ * managers.
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type LivenessLimits, SILENCE_LIMIT_MS } from "../../../../shared/model/liveness-limits.js";
@@ -18,17 +19,20 @@ import {
 
 /** Managers come first: five include a member of every majority of up to nine. */
 const WITNESSES_MAX = 5;
-/** A single one may be on the leader's host, and see no more than the leader. */
+/** A single witness may be on the leader's host, and see no more than the leader. */
 const WITNESSES_MIN = 2;
 /** A round is repeated after this time; later answers are ignored. */
 const ROUND_MS = 1_000;
 /** Silent nodes whose round starts per check, in turns. Bounds the sockets of a witness. */
 const SUSPECTS_AT_ONCE = 16;
-/** Working nodes that are probed per check, in turns; more in a cluster that would need further turns. */
+/**
+ * Working nodes that are probed per check, in turns; more in a cluster that would need further
+ * turns.
+ */
 const BASELINES = { atOnce: 8, turns: 32 };
 /** The time until a witness that did not reach a working node tries again. */
 const RETRY_MS = 60_000;
-/** The same for one that did: firewalls change. */
+/** The time until a witness that did reach the node probes it again, because firewalls change. */
 const REFRESH_MS = 300_000;
 
 /**
@@ -52,7 +56,7 @@ export interface ProbeOrder {
 interface Round {
   readonly probeId: number;
   readonly node: ProbedNode;
-  /** `baseline`: the node works. */
+  /** A `baseline` round probes a node that works. */
   readonly purpose: "baseline" | "suspicion";
   /** The answer of each witness; undefined until it has answered. */
   readonly answers: Map<NodeId, Reach | undefined>;
@@ -100,7 +104,7 @@ export class Witnesses {
     ];
   }
 
-  /** @returns undefined if the answers so far allow none */
+  /** @returns undefined if the answers so far allow no verdict */
   answered(witness: NodeId, result: ProbeResult): Verdict | undefined {
     const round = this.#rounds.get(result.nodeId);
     if (round?.probeId !== result.probeId || !round.answers.has(witness)) return undefined;
@@ -159,7 +163,9 @@ export class Witnesses {
   ): readonly ProbeOrder[] {
     const { address, nodeId } = node;
     const running = this.#rounds.get(nodeId);
-    const asked = witnesses.filter((one) => one !== nodeId && running?.answers.has(one) !== true);
+    const asked = witnesses.filter(
+      (witness) => witness !== nodeId && running?.answers.has(witness) !== true,
+    );
     if (asked.length === 0) return [];
     const round: Round = running ?? {
       probeId: ++this.#lastProbeId,
@@ -203,17 +209,23 @@ export function probeTurnMs(suspects: number, checkPeriodMs: number): number {
   return Math.max(ROUND_MS, Math.ceil(suspects / SUSPECTS_AT_ONCE) * checkPeriodMs);
 }
 
-/** So many turns of probes an answer counts: at least 3 s, which is enough for an agent to reconnect. */
+/**
+ * An answer counts for this many turns of probes. That is at least 3 s, which is enough for an
+ * agent to reconnect.
+ */
 const VALID_TURNS = 3;
 /**
- * In session limits. The failed tasks of a node without a session are not replaced, so even a
- * reachable one is given up in the end.
+ * A node that answers probes stays up for this many times the limit of a closed session. Even such
+ * a node is given up in the end, because the failed tasks of a node without a session are not
+ * replaced.
  */
 const REACHABLE_LIMITS = 10;
 /** A host may have been gone for this long when the first probe of it fails. */
 const UNNOTICED_MS = ROUND_MS + PROBE_ATTEMPTS * PROBE_INTERVAL_MS;
 
-/** What is known about a node since its last message: whether the fault is the node's or the path's. */
+/**
+ * What is known about a node since its last message: whether the fault is the node's or the path's.
+ */
 export class SilenceEvidence {
   #verdict: Verdict | undefined;
   #reachedMs = Number.NEGATIVE_INFINITY;
@@ -230,7 +242,9 @@ export class SilenceEvidence {
     return this.#unansweredMs !== undefined;
   }
 
-  /** Whether a host without a session has missed probes for as long as another may miss heartbeats. */
+  /**
+   * Whether a host without a session has missed probes for as long as another may miss heartbeats.
+   */
   isHostGone(atMs: number, { silenceMs }: LivenessLimits): boolean {
     if (this.isUnreachable && silenceMs <= SILENCE_LIMIT_MS) return true;
     // The other witnesses get at least one more round.

@@ -38,7 +38,7 @@ export function planAttach(
   { id, containerName, networks }: AttachRequest,
 ): Change | undefined {
   const before = attachmentOfNode(view, nodeId, id);
-  const current = new Map(before?.networks.map((one) => [one.networkId, one]));
+  const current = new Map(before?.networks.map((network) => [network.networkId, network]));
   for (const { target, aliases, wanted } of networks) {
     const network = attachableNetwork(view, target, current);
     checkEncryption(network, view.node(nodeId));
@@ -82,7 +82,9 @@ export function planDetach(
   return putIfChanged(before, { ...before, networks });
 }
 
-/** After a failed allocation, this removes the networks on which the attachment has no addresses. */
+/**
+ * After a failed allocation, this removes the networks on which the attachment has no addresses.
+ */
 export function planRemoveUnallocated(view: StoreView, id: TaskId): Change | undefined {
   const before = view.attachment(id);
   if (before === undefined) return undefined;
@@ -120,9 +122,9 @@ function attachableNetwork(
 }
 
 function checkEncryption(network: Network, node: Node | undefined): void {
-  const obstacle = node && isEncrypted(network) ? encryptionObstacle(node) : undefined;
-  if (obstacle === undefined || node === undefined) return;
+  const reason = node && isEncrypted(network) ? encryptionObstacle(node) : undefined;
+  if (reason === undefined || node === undefined) return;
   throw new FailedPreconditionError(
-    `network ${networkName(network.spec)} is encrypted, and node ${nodeHostname(node)} ${obstacle}`,
+    `network ${networkName(network.spec)} is encrypted, and node ${nodeHostname(node)} ${reason}`,
   );
 }

@@ -12,10 +12,11 @@ import { SHORT_ID_LENGTH } from "./service-endpoints.js";
 
 /** The endpoints are sorted by id. */
 export function attachedEndpoints(view: StoreView, networkId: NetworkId): readonly Endpoint[] {
-  return view.attachments().flatMap((attachment) => {
+  const endpoints: Endpoint[] = [];
+  for (const attachment of view.attachments()) {
     const { id: taskId, nodeId, addresses: all = [] } = attachment;
-    const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];
-    if (addresses.length === 0) return [];
+    const addresses = all.find((allocated) => allocated.networkId === networkId)?.addresses ?? [];
+    if (addresses.length === 0) continue;
     const isNodeUp = view.node(nodeId)?.status.state !== "down";
     const state = isNodeUp ? attachment.state : "silent";
     const names = state === "serving" ? namesOn(attachment, networkId) : [];
@@ -23,15 +24,16 @@ export function attachedEndpoints(view: StoreView, networkId: NetworkId): readon
     const node = isNodeUp ? {} : ({ node: "down" } as const);
     const rank = lookupRankOn(view, networkId, all, undefined);
     const mac = macOf(addresses);
-    return [{ taskId, nodeId, mac, addresses, names, state, kind, ...node, ...rank }];
-  });
+    endpoints.push({ taskId, nodeId, mac, addresses, names, state, kind, ...node, ...rank });
+  }
+  return endpoints;
 }
 
 function namesOn(
   { containerId, containerName, networks }: Attachment,
   networkId: NetworkId,
 ): readonly string[] {
-  const aliases = networks.find((one) => one.networkId === networkId)?.aliases ?? [];
+  const aliases = networks.find((network) => network.networkId === networkId)?.aliases ?? [];
   const all = [containerName, containerId.slice(0, SHORT_ID_LENGTH), ...aliases];
   return [...new Set(all.filter((name) => name !== ""))];
 }

@@ -1,7 +1,8 @@
 /**
  * Drains the endpoints of tasks before they are stopped. The order to stop is held back until all
  * nodes that route connections to the task have removed it and no router has a request under way to
- * it, or until a timeout. Otherwise connections made in between would be refused, and requests lost.
+ * it, or until a timeout. Otherwise connections made in between would be refused, and requests
+ * lost.
  */
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import { isDown } from "../../../../shared/model/node.js";
@@ -17,7 +18,10 @@ import { hasEndpoints, isServing } from "./service-endpoints.js";
 /** A node that does not respond delays the stop of a task without routes by no more than this. */
 export const DRAIN_TIMEOUT_MS = 1_000;
 
-/** Without another task, the wait prolongs an outage, and routers hold new requests for only 5 s. */
+/**
+ * The last task of a service waits only briefly: its wait prolongs an outage, and routers hold new
+ * requests for only 5 s.
+ */
 const LAST_TASK_TIMEOUT_MS = 2_000;
 
 interface Group {
@@ -75,12 +79,17 @@ export function unfinishedDrains(view: StoreView): {
   if (router === undefined) return { taskIds: [], routers: [] };
   const routed = view.services().filter(({ frame }) => isRouted(frame));
   return {
-    taskIds: routed.flatMap(running).flatMap(({ desired, id }) => (shouldRun(desired) ? [] : id)),
-    routers: running(router).flatMap(({ nodeId }) => nodeId ?? []),
+    taskIds: routed
+      .flatMap(running)
+      .filter(({ desired }) => !shouldRun(desired))
+      .map(({ id }) => id),
+    routers: running(router)
+      .map(({ nodeId }) => nodeId)
+      .filter((nodeId) => nodeId !== undefined),
   };
 }
 
-/** Methods that return tasks return those that can be stopped now. */
+/** Tracks the drains. Where a method returns tasks, they are the tasks that can be stopped now. */
 export class EndpointDrains {
   /** Tasks whose removal has not been sent to the nodes yet. */
   readonly #started = new Set<TaskId>();

@@ -5,7 +5,7 @@ import { isIngress, type NetworkAddresses } from "../../../../shared/model/netwo
 import type { Endpoint } from "../../../../shared/model/node-networks.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** @param addresses of one task or container, on all its networks */
+/** @param addresses the addresses of one task or container, on all its networks */
 export function lookupRankOn(
   view: StoreView,
   networkId: NetworkId,

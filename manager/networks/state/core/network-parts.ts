@@ -24,7 +24,9 @@ export function ownPart(
   network: Network,
   gateways: readonly string[],
 ): Omit<OverlayNetwork, keyof SharedPart> | undefined {
-  const subnets = network.subnets.flatMap(({ cidr }) => subnetFor(cidr, gateways));
+  const subnets = network.subnets
+    .map(({ cidr }) => subnetFor(cidr, gateways))
+    .filter((subnet) => subnet !== undefined);
   if (subnets.length === 0) return undefined;
   const { Labels: labels = {} } = network.spec;
   const labelCharacters = Object.entries(labels).join().length;
@@ -44,14 +46,17 @@ export function ownPart(
   };
 }
 
-/** Empty while the node has no address in the subnet. */
-function subnetFor(cidr: string, gateways: readonly string[]): readonly Subnet[] {
+/** Returns undefined while the node has no address in the subnet. */
+function subnetFor(cidr: string, gateways: readonly string[]): Subnet | undefined {
   const range = rangeOf(cidr);
   const gateway = gateways.find((address) => offsetIn(range, address) !== undefined);
-  return gateway === undefined ? [] : [{ cidr, gateway }];
+  return gateway === undefined ? undefined : { cidr, gateway };
 }
 
-/** Every change of a network lists all of its peers again, and the ingress network has every node. */
+/**
+ * Peers are cached, because every change of a network lists all of its peers again, and the ingress
+ * network has every node.
+ */
 const peers = new WeakMap<NetworkAddresses, Peer>();
 
 /** The node as the others on the network see it. */
@@ -59,7 +64,8 @@ export function peerOn(id: NetworkId, node: Node | undefined): Peer | undefined 
   const own = node?.gateways?.find(({ networkId }) => networkId === id);
   const underlay = node === undefined ? "" : underlayAddress(node);
   if (node === undefined || own === undefined || underlay === "") return undefined;
-  const [known, manager] = [peers.get(own), node.manager?.address];
+  const known = peers.get(own);
+  const manager = node.manager?.address;
   if (known?.nodeId === node.id && known.underlay === underlay && known.manager === manager)
     return known;
   const { addresses: gateways } = own;

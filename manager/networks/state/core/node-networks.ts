@@ -50,7 +50,7 @@ interface KnownOverlay {
 
 const NO_KEYS: readonly NetworkKey[] = [];
 const NO_PORTS: readonly IngressPort[] = [];
-/** So many changed services and networks take about a tenth of a second. */
+/** An update of this many changed services and networks takes about a tenth of a second. */
 const FAR_BEHIND = 200;
 
 export class NodeNetworksIndex {
@@ -59,7 +59,10 @@ export class NodeNetworksIndex {
   readonly #nodesByNetwork = new SetMultimap<NetworkId, NodeId>();
   readonly #publishers = new Set<ServiceId>();
   readonly #sharedParts = new Map<NetworkId, SharedPart>();
-  /** By a node's addresses on a network. A change of one network leaves its others as they are. */
+  /**
+   * A cache by a node's addresses on a network. A change of one network leaves the node's other
+   * networks as they are.
+   */
   readonly #overlays = new WeakMap<NetworkAddresses, KnownOverlay>();
   #ports: readonly IngressPort[] = [];
   readonly #states = new Map<NodeId, NodeNetworks>();
@@ -67,18 +70,18 @@ export class NodeNetworksIndex {
   readonly #dirtyNetworks = new Set<NetworkId>();
   readonly #dirtyNodes = new Set<NodeId>();
   #arePortsDirty = false;
-  /** Since the last `update`. */
+  /** The nodes whose state has changed since the last `update`. */
   readonly #changedNodes = new Set<NodeId>();
   /** Only routers need to know which peers are down, and each such change is sent to all nodes. */
   #hasRouter = false;
 
-  /** It has no states before the first update. */
+  /** The index has no states before the first update. */
   constructor(view: StoreView) {
     for (const id of servicesWithEndpoints(view)) this.#dirtyServices.add(id);
     for (const node of view.nodes()) this.#observeNode(undefined, node);
   }
 
-  /** Whether an update would take long, as the first one does, and that after many nodes were lost. */
+  /** Whether an update would take long, as it does at first, and after many nodes were lost. */
   get isFarBehind(): boolean {
     return this.#dirtyServices.size + this.#dirtyNetworks.size > FAR_BEHIND;
   }
@@ -89,7 +92,8 @@ export class NodeNetworksIndex {
   }
 
   /**
-   * As of the last update. Its peers include the node itself, so that all nodes share one list.
+   * The node's state as of the last update. Its peers include the node itself, so that all nodes
+   * share one list.
    * @returns undefined for a node that cannot use cluster networks
    */
   of(nodeId: NodeId): NodeNetworks | undefined {
@@ -137,7 +141,10 @@ export class NodeNetworksIndex {
     return new Set(takeAll(this.#changedNodes));
   }
 
-  /** The work of an update. The events between its steps are left to the next one, which must follow. */
+  /**
+   * Does the work of an update in steps. Events between the steps are left to the next update,
+   * which must follow.
+   */
   *catchUp(view: StoreView): Steps<void> {
     const hasRouter = view.serviceByName(ROUTER_SERVICE) !== undefined;
     if (hasRouter !== this.#hasRouter) for (const { id } of view.networks()) this.#markNetwork(id);
@@ -171,7 +178,8 @@ export class NodeNetworksIndex {
       (!this.#hasRouter || isDown(before) === isDown(after));
     if (isSamePeer && before?.gateways === after?.gateways && !hasChangedSupport) return;
     this.#dirtyNodes.add(id);
-    const [former, current] = [new Set(before?.gateways), new Set(after?.gateways)];
+    const former = new Set(before?.gateways);
+    const current = new Set(after?.gateways);
     for (const gateways of former) {
       if (isSamePeer && current.has(gateways)) continue;
       this.#nodesByNetwork.delete(gateways.networkId, id);
@@ -194,8 +202,8 @@ export class NodeNetworksIndex {
   }
 
   #markAttachment(before: Attachment | undefined, after: Attachment | undefined): void {
-    for (const { addresses = [] } of [before, after].filter((one) => one !== undefined))
-      for (const { networkId } of addresses) this.#dirtyNetworks.add(networkId);
+    for (const attachment of [before, after])
+      for (const { networkId } of attachment?.addresses ?? []) this.#dirtyNetworks.add(networkId);
   }
 
   #settleService(id: ServiceId, view: StoreView): void {
@@ -224,10 +232,12 @@ export class NodeNetworksIndex {
     }
     const shares = [...this.#servicesByNetwork.of(id)]
       .sort()
-      .flatMap((serviceId) => this.#services.get(serviceId)?.networks.get(id) ?? []);
+      .map((serviceId) => this.#services.get(serviceId)?.networks.get(id))
+      .filter((share) => share !== undefined);
     const peers = [...this.#nodesByNetwork.of(id)]
       .sort()
-      .flatMap((nodeId) => peerOn(id, view.node(nodeId)) ?? [])
+      .map((nodeId) => peerOn(id, view.node(nodeId)))
+      .filter((peer) => peer !== undefined)
       .map((peer): Peer =>
         this.#hasRouter && isDown(view.node(peer.nodeId)) ? { ...peer, node: "down" } : peer,
       );
@@ -265,9 +275,9 @@ export class NodeNetworksIndex {
   #networksOf(node: Node | undefined, view: StoreView): NodeNetworks | undefined {
     const address = node === undefined ? "" : underlayAddress(node);
     if (node === undefined || !hasOverlays(node) || address === "") return undefined;
-    const networks = (node.gateways ?? []).flatMap(
-      (gateways) => this.#overlayOf(gateways, view) ?? [],
-    );
+    const networks = (node.gateways ?? [])
+      .map((gateways) => this.#overlayOf(gateways, view))
+      .filter((overlay) => overlay !== undefined);
     const hasIngress = networks.some(({ kind }) => kind === "ingress");
     const isEncrypting = networks.some(({ encryption }) => encryption !== undefined);
     const cluster = view.cluster();
@@ -280,10 +290,8 @@ export class NodeNetworksIndex {
   }
 
   #overlayOf(gateways: NetworkAddresses, view: StoreView): OverlayNetwork | undefined {
-    const [network, shared] = [
-      view.network(gateways.networkId),
-      this.#sharedParts.get(gateways.networkId),
-    ];
+    const network = view.network(gateways.networkId);
+    const shared = this.#sharedParts.get(gateways.networkId);
     if (network === undefined || shared === undefined) return undefined;
     const known = this.#overlays.get(gateways);
     if (known?.network === network && known.shared === shared) return known.overlay;
@@ -305,7 +313,7 @@ function reuseList<T>(before: readonly T[] | undefined, after: readonly T[]): re
   const isUnchanged =
     before?.length === after.length &&
     before.every(
-      (one, at) => one === after[at] || JSON.stringify(one) === JSON.stringify(after[at]),
+      (item, at) => item === after[at] || JSON.stringify(item) === JSON.stringify(after[at]),
     );
   return isUnchanged ? before : after;
 }
@@ -317,7 +325,7 @@ function isSame(before: NodeNetworks, after: NodeNetworks): boolean {
     JSON.stringify(before.keys) === JSON.stringify(after.keys) &&
     JSON.stringify(before.underlay) === JSON.stringify(after.underlay) &&
     before.networks.length === after.networks.length &&
-    before.networks.every((one, at) => isSameNetwork(one, after.networks[at]))
+    before.networks.every((network, at) => isSameNetwork(network, after.networks[at]))
   );
 }
 

@@ -56,7 +56,7 @@ export function withRole(
 
 /**
  * @param plain the entry that the service would have without a primary
- * @param vips those of an additional alias
+ * @param vips the virtual IPs of an additional alias
  */
 export function withAlias(
   { alias: { kind, name }, targets }: PrimaryRouting,
@@ -64,9 +64,9 @@ export function withAlias(
   endpoints: readonly Endpoint[],
   vips: readonly string[],
 ): NetworkService[] {
-  const backends = endpoints.flatMap(({ addresses, taskId }) =>
-    targets.has(taskId) ? addresses : [],
-  );
+  const backends = endpoints
+    .filter(({ taskId }) => targets.has(taskId))
+    .flatMap(({ addresses }) => addresses);
   const narrowed = { ...plain, backends, primaryOf: { members: plain.backends } };
   if (kind === "additional") return [plain, { ...narrowed, name, aliases: [], vips }];
   return [{ ...narrowed, aliases: [...new Set([...plain.aliases, name])] }];

@@ -1,10 +1,10 @@
 /**
  * The endpoints of one service: on each network its tasks' addresses, its VIPs and the DNS names of
- * both, and its published ports. Only ready, healthy tasks that are not about to stop are found
- * by a service's names and receive its connections.
+ * both, and its published ports. Only ready, healthy tasks that are not about to stop are found by
+ * a service's names and receive its connections.
  *
- * A service without such tasks uses those that wait for a hold on their volumes. They may start while
- * there is no manager to announce them.
+ * A service without such tasks uses those that wait for a hold on their volumes. They may start
+ * while there is no manager to announce them.
  */
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
@@ -74,20 +74,25 @@ export function endpointsOfService(view: StoreView, serviceId: ServiceId): Servi
     ...placed.flatMap(({ task }) => (task.addresses ?? []).map(({ networkId }) => networkId)),
     ...specNetworks(view, serviceId),
   ]);
-  const serving = placed.flatMap(({ state, task }) => (state === "serving" ? task : []));
+  const serving = placed.filter(({ state }) => state === "serving").map(({ task }) => task);
   const routedOn = routedTasks(view, serviceId, serving);
   const primary = primaryRouting(view, serviceId, serving);
   const networks = new Map<NetworkId, ServiceNetworkEndpoints>();
   for (const networkId of networkIds) {
     const network = view.network(networkId);
     if (network === undefined) continue;
-    const plain = placed.flatMap((one) =>
-      endpointOn(view, networkId, one, routedOn(network, one.task)),
-    );
-    const endpoints = primary ? plain.map((one) => withRole(primary, network, one)) : plain;
+    const plain = placed
+      .map((entry) => endpointOn(view, networkId, entry, routedOn(network, entry.task)))
+      .filter((endpoint) => endpoint !== undefined);
+    const endpoints = primary
+      ? plain.map((endpoint) => withRole(primary, network, endpoint))
+      : plain;
     if (isIngress(network)) {
       networks.set(networkId, {
-        endpoints: endpoints.map(({ withheldName: _, ...one }) => ({ ...one, names: [] })),
+        endpoints: endpoints.map(({ withheldName: _, ...endpoint }) => ({
+          ...endpoint,
+          names: [],
+        })),
       });
       continue;
     }
@@ -97,7 +102,9 @@ export function endpointsOfService(view: StoreView, serviceId: ServiceId): Servi
   return { networks, ports: portsOf(view, serviceId, networks, primary) };
 }
 
-/** The others have no endpoints. Cheaper than listing the tasks of every service. */
+/**
+ * The services that may have endpoints. This is cheaper than listing the tasks of every service.
+ */
 export function servicesWithEndpoints(view: StoreView): ReadonlySet<ServiceId> {
   const isOnNetwork = ({ endpoint, id }: Service): boolean =>
     (endpoint?.ports.length ?? 0) + specNetworks(view, id).length > 0;
@@ -234,14 +241,14 @@ function endpointOn(
   networkId: NetworkId,
   { task, ...shown }: PlacedTask,
   routed: RoutedTask | undefined,
-): readonly Endpoint[] {
+): Endpoint | undefined {
   const { id: taskId, nodeId, revision, serviceId, addresses: all = [] } = task;
-  const addresses = all.find((one) => one.networkId === networkId)?.addresses ?? [];
-  if (addresses.length === 0) return [];
+  const addresses = all.find((allocated) => allocated.networkId === networkId)?.addresses ?? [];
+  if (addresses.length === 0) return undefined;
   const labels = view.service(serviceId)?.frame.Labels;
   const stack = stackOfTask(labels, view.revision(serviceId, revision)?.template);
   const endpoint = { taskId, nodeId, mac: macOf(addresses), addresses, ...shown };
-  return [{ ...endpoint, ...(routed && { routed }), ...lookupRankOn(view, networkId, all, stack) }];
+  return { ...endpoint, ...(routed && { routed }), ...lookupRankOn(view, networkId, all, stack) };
 }
 
 /** The networks that new tasks can join; tasks of an older revision may be on others. */
@@ -252,7 +259,9 @@ function specNetworks(view: StoreView, serviceId: ServiceId): readonly NetworkId
 function wantedTemplates(view: StoreView, serviceId: ServiceId): readonly TaskSpec[] {
   const service = view.service(serviceId);
   if (service === undefined) return [];
-  return wantedRevisions(service).flatMap((one) => view.revision(serviceId, one)?.template ?? []);
+  return wantedRevisions(service)
+    .map((number) => view.revision(serviceId, number)?.template)
+    .filter((template) => template !== undefined);
 }
 
 function servicesOn(

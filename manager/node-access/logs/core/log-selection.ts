@@ -13,7 +13,10 @@ export type LogSelection =
       readonly serviceId: ServiceId;
       /** Selects only the tasks in the slot of this task, or on its node for a global service. */
       readonly replica?: Pick<Task, "nodeId" | "slot">;
-      /** Also selects the tasks that the store has forgotten, and those of former services of this name. */
+      /**
+       * Also selects the tasks that the store has forgotten, and those of former services of this
+       * name.
+       */
       readonly includesEarlier?: boolean;
     }
   | { readonly kind: "task"; readonly taskId: TaskId }
@@ -42,7 +45,7 @@ export function planReading(
     const { nodeId } = task;
     if (nodeId === undefined || !hasLog(task)) continue;
     if (follow && view.node(nodeId)?.status.state === "down") {
-      // The follower names the node, and waits for it.
+      // A reader that follows reports the node as down, and waits for it.
       searches.delete(nodeId);
       followed.push(task);
     } else if (follow && !isTerminal(task.status.state)) {
@@ -90,7 +93,9 @@ export function isSelected(task: Task, selection: LogSelection): boolean {
   return replica.slot === NO_SLOT ? task.nodeId === replica.nodeId : task.slot === replica.slot;
 }
 
-/** Whether the task has started, or is about to: a task with a health check writes before it runs. */
+/**
+ * Whether the task has started, or is about to: a task with a health check writes before it runs.
+ */
 export function hasLog({ nodeId, status: { state } }: Task): boolean {
   return (
     nodeId !== undefined && state !== "rejected" && observedRank(state) >= observedRank("starting")

@@ -1,11 +1,11 @@
 /**
- * Consecutive entries as one record, for encrypted segments: setting up the cipher takes longer than
- * everything else that is done for a small entry.
+ * Consecutive entries as one record, for encrypted segments: setting up the cipher takes longer
+ * than everything else that is done for a small entry.
  */
 import type { Entry } from "../../core/message.js";
 import type { LogRecord } from "./record.js";
 
-/** What is decrypted at most to read one small entry. */
+/** At most this much is decrypted to read one small entry. */
 const GROUP_BYTES_MAX = 64 * 1024;
 
 export function groupEntries(records: readonly LogRecord[]): LogRecord[] {

@@ -1,7 +1,6 @@
 /**
  * The position on disk of each log entry. Four flat arrays instead of an object per entry: a log
- * may hold some 100,000 entries between two snapshots, and this index is all of them that stays in
- * memory.
+ * may hold some 100,000 entries between two snapshots, and only this index stays in memory.
  */
 import { assert } from "../../../../shared/errors/assert.js";
 
@@ -46,11 +45,9 @@ export class EntryIndex {
     const i = index - this.#firstIndex;
     const term = this.#terms[i];
     if (term === undefined) return undefined;
-    const [segment, offset, endOffset] = [
-      this.#segments[i],
-      this.#offsets[i],
-      this.#endOffsets[i],
-    ] as [number, number, number];
+    const segment = this.#segments[i] as number;
+    const offset = this.#offsets[i] as number;
+    const endOffset = this.#endOffsets[i] as number;
     return { index, term, segment, offset, endOffset };
   }
 

@@ -33,8 +33,8 @@ export interface SegmentHeader {
 
 export const SEGMENT_HEADER_BYTES = 48;
 /**
- * A new one for every change of the header or of the record layout. Each segment has the lowest that
- * can express it, so that earlier releases read what needs no encryption.
+ * There is a new format for every change of the header or of the record layout. Each segment has
+ * the lowest that can express it, so that earlier releases read what needs no encryption.
  */
 const FORMAT = { plain: 1, encrypted: 2 } as const;
 const LAYOUT: HeaderLayout<SegmentHeader> = {

@@ -33,8 +33,8 @@ export const CHUNK_HEADER_BYTES = 8;
 export const MAX_CHUNK_BYTES = 16 * 1024 * 1024;
 
 /**
- * A new one for every change of the header or of the chunks. Each snapshot has the lowest that can
- * express it, so that earlier releases read what needs no encryption.
+ * There is a new format for every change of the header or of the chunks. Each snapshot has the
+ * lowest that can express it, so that earlier releases read what needs no encryption.
  */
 const FORMAT = { plain: 2, encrypted: 3 } as const;
 const LAYOUT: HeaderLayout<SnapshotHeader> = {
@@ -125,7 +125,8 @@ export type ChunkHeader =
 export function decodeChunkHeader(bytes: Uint8Array, seed: number): ChunkHeader | undefined {
   if (bytes.length < CHUNK_HEADER_BYTES) return undefined;
   const view = viewOf(bytes);
-  const [length, crc] = [view.getUint32(0, true), view.getUint32(4, true)];
+  const length = view.getUint32(0, true);
+  const crc = view.getUint32(4, true);
   if (length === END_MARK) return crc === seed ? { kind: "end" } : undefined;
   return length > MAX_CHUNK_BYTES ? undefined : { kind: "chunk", bytes: length, crc };
 }

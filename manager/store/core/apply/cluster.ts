@@ -31,11 +31,13 @@ export function updateCluster(draft: Draft, change: ChangeOf<"update-cluster">):
   const { authority = before.authority, epoch = before.epoch } = change;
   const { clientCertificates = before.clientCertificates } = change;
   const { dataPath = before.dataPath, networkKeys = before.networkKeys } = change;
-  const { rootRotation = change.authority === undefined ? before.rootRotation : undefined } =
-    change;
+  // A new authority ends the rotation.
+  const formerRotation = change.authority === undefined ? before.rootRotation : undefined;
+  const { rootRotation = formerRotation } = change;
   const isLocked = spec.EncryptionConfig?.AutoLockManagers === true;
   const unlockKey = isLocked ? (change.unlockKey ?? before.unlockKey) : undefined;
-  const isUnseen = isLocked && (change.unlockKey === undefined ? before : change).unlockKeyUnseen;
+  const { unlockKeyUnseen } = change.unlockKey === undefined ? before : change;
+  const isUnseen = isLocked && unlockKeyUnseen;
   if (epoch < before.epoch)
     throw new FailedPreconditionError(
       `the epoch of the cluster is ${before.epoch} and cannot go back to ${epoch}`,

@@ -117,9 +117,9 @@ function deleteNetwork(draft: Draft, network: Network): void {
 export function expectUnused(state: StoreView, network: Network): void {
   const { id } = network;
   for (const service of state.services()) {
-    const revisions = wantedRevisions(service).flatMap(
-      (one) => state.revision(service.id, one) ?? [],
-    );
+    const revisions = wantedRevisions(service)
+      .map((number) => state.revision(service.id, number))
+      .filter((revision) => revision !== undefined);
     const targets = revisions.flatMap(({ template }) => overlayTargets(template));
     const hasMesh = revisions.some(({ mesh }) => mesh !== undefined);
     if (targets.includes(id) || (isIngress(network) && hasMesh))

@@ -67,11 +67,12 @@ export function allocateNode(draft: Draft, { nodeId, gateways }: ChangeOf<"alloc
   const before = existingNode(draft.state, nodeId);
   for (const { networkId } of gateways) existingNetwork(draft.state, networkId);
   const { gateways: former = [], ...node } = before;
-  // A router is on many networks. What is derived from an entry stays valid if that is the same object.
-  const known = new Map(former.map((one) => [one.networkId, one]));
-  const kept = gateways.map((one) => {
-    const same = known.get(one.networkId);
-    return same !== undefined && isSameAddresses(one, same) ? same : one;
+  // An unchanged entry stays the same object, so that what is cached for it stays valid. A router's
+  // node is on many networks.
+  const known = new Map(former.map((gateway) => [gateway.networkId, gateway]));
+  const kept = gateways.map((gateway) => {
+    const same = known.get(gateway.networkId);
+    return same !== undefined && isSameAddresses(gateway, same) ? same : gateway;
   });
   draft.setNode(nodeId, before, {
     ...node,

@@ -30,7 +30,8 @@ export function createTask(draft: Draft, task: Task): void {
   const node = task.nodeId === undefined ? undefined : existingNode(state, task.nodeId);
   expectNode(task, task.status);
   const created = copyTask(task);
-  // One copy of each id in memory, however many tasks have it.
+  // The task shares the id strings of its service and its node, so that each is in memory only
+  // once.
   created.serviceId = service.id;
   if (node !== undefined) created.nodeId = node.id;
   created.version = sequence;
@@ -133,8 +134,8 @@ function expectNode(task: Task, status: TaskStatus): void {
 type TaskFields = { -readonly [Field in keyof Task]-?: Task[Field] | undefined };
 
 /**
- * Makes a copy to change. Its fields are written out because the scheduler is measurably slower with a
- * spread (`npm run bench -- schedule`).
+ * Makes a copy to change. Its fields are written out because the scheduler is measurably slower
+ * with a spread (`npm run bench -- schedule`).
  */
 function copyTask(task: Task): { -readonly [Field in keyof Task]: Task[Field] } {
   const copy: TaskFields = {

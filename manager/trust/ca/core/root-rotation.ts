@@ -15,7 +15,10 @@ export function issuingRoot({ authority, rootRotation }: Cluster): Authority {
 /** URLs of the external authorities that have the key of this root. */
 export function externalUrls({ spec }: Pick<Cluster, "spec">, rootPem: string): readonly string[] {
   const authorities = spec.CAConfig?.ExternalCAs ?? [];
-  return authorities.flatMap(({ CACert, URL }) => (CACert === rootPem && URL ? [URL] : []));
+  return authorities
+    .filter(({ CACert }) => CACert === rootPem)
+    .map(({ URL = "" }) => URL)
+    .filter((url) => url !== "");
 }
 
 /**
@@ -30,7 +33,10 @@ export function nodesToRotate(nodes: readonly Node[], wanted: TLSInfo): readonly
   });
 }
 
-/** The next root as the present one. Only it has to be accepted by hosts that trust the former. */
+/**
+ * The next root as it is stored once it is the present root. Only the first of its cross-signed
+ * certificates is kept, which hosts that trust the former root need.
+ */
 export function successor(next: Authority): Authority {
   const [crossSignedPem] = next.crossSignedPem?.match(/-----BEGIN[^]+?-----END [^\n]+\n/) ?? [];
   const { certificatePem, keyPem } = next;
