@@ -1,7 +1,7 @@
 // What deployments leave in `skep history`, also if they meet each other or lose their clients.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { LEASE_MS } from "../../shared/model/release.js";
+import { DEPLOYMENT_LEASE } from "../../shared/model/lease.js";
 import { runAdvice } from "../../test/setup/advice.js";
 import { ReleasedProject, web } from "../../test/setup/released-project.js";
 
@@ -59,7 +59,7 @@ test.each([
 
 test("a long deployment keeps its lease", async () => {
   const check = "healthcheck: { test: [CMD, check], interval: 10s, start_period: 1h }";
-  await shop.deploy(web("sick", check), `--timeout ${1.5 * LEASE_MS}ms`);
+  await shop.deploy(web("sick", check), `--timeout ${1.5 * DEPLOYMENT_LEASE.durationMs}ms`);
   expect(await shop.history()).toEqual(["1 failed +web"]);
 });
 

@@ -5,15 +5,15 @@
 import { onAbort } from "../../shared/async/signals.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { OneOffRequest, OneOffStatus } from "../../shared/docker-api/one-off.js";
-import { ONE_OFF_LEASE_MS } from "../../shared/model/one-off.js";
+import { ONE_OFF_LEASE } from "../../shared/model/lease.js";
 import { nonZeroExit } from "../../shared/model/task.js";
 import { type CommandContext, printLine } from "../context.js";
 import { CommandLostError, CommandStatusError, UsageError } from "../errors.js";
+import { keepRenewing } from "../keep-renewing.js";
 import { connectStreams, MARKED_END, type Streams } from "../operations/attach.js";
 import { isUnknownRoute, unless } from "../optional-answer.js";
 import { Poller } from "../output/progress/poller.js";
 
-const RENEWAL_PERIOD_MS = ONE_OFF_LEASE_MS / 6;
 /** A shorter wait needs no explanation. */
 const SILENT_WAIT_MS = 3 * SECOND_MS;
 /** The first process of a container ignores SIGINT unless it has a handler. It is then stopped as any task is. */
@@ -40,7 +40,9 @@ export async function runOneOff(context: CommandContext, oneOff: OneOff): Promis
     client: client.with({ signal: ended.signal }).withRetry({ waits: "always" }),
     interrupted: ended.signal,
   };
-  using _lease = renewLease(lasting, id);
+  using _renewals = keepRenewing(context.clock, ONE_OFF_LEASE, () =>
+    lasting.client.request("POST /skep/v1/one-offs/:id/renew", { id }),
+  );
   let stays = false;
   try {
     const { Name, TaskID = "" } = await until(
@@ -147,16 +149,6 @@ function reporter({ clock, stderr }: CommandContext): (status: OneOffStatus) => 
     shown.add(Message);
     printLine(stderr, `Waiting for ${Name}: ${Message}`);
   };
-}
-
-/** A failed renewal does no harm if a later one succeeds. Otherwise the task's state shows it. */
-function renewLease({ client, clock }: CommandContext, id: string): Disposable {
-  const renew = (): void => {
-    timer = clock.after(RENEWAL_PERIOD_MS, renew);
-    void Promise.allSettled([client.request("POST /skep/v1/one-offs/:id/renew", { id })]);
-  };
-  let timer = clock.after(RENEWAL_PERIOD_MS, renew);
-  return { [Symbol.dispose]: () => timer.cancel() };
 }
 
 /** Passes Ctrl-C on to the command, and aborts `ended` unless that ends it. */

@@ -5,7 +5,8 @@ import {
   FailedPreconditionError,
   ProposalDroppedError,
 } from "../../shared/errors/cluster-error.js";
-import { LEASE_MS, RELEASES_KEPT } from "../../shared/model/release.js";
+import { DEPLOYMENT_LEASE } from "../../shared/model/lease.js";
+import { RELEASES_KEPT } from "../../shared/model/release.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../shared/ports/random.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
@@ -41,8 +42,8 @@ class World {
     const { log, store } = this.memory;
     log.stepDown();
     await this.stop();
-    await this.clock.advance(this.#random.below(2 * LEASE_MS));
-    this.clock.shiftWall((this.#random.below(21) - 10) * LEASE_MS);
+    await this.clock.advance(this.#random.below(2 * DEPLOYMENT_LEASE.durationMs));
+    this.clock.shiftWall((this.#random.below(21) - 10) * DEPLOYMENT_LEASE.durationMs);
     log.lead();
     log.release();
     const term = new AbortController();
@@ -106,7 +107,7 @@ class World {
   }
 
   #extend(): void {
-    this.#dueMs = this.clock.nowMs() + LEASE_MS;
+    this.#dueMs = this.clock.nowMs() + DEPLOYMENT_LEASE.durationMs;
   }
 
   #ended(outcome: string): void {
@@ -126,9 +127,9 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
       // New clients arrive, and earlier ones are lost for good.
       const id = String(Math.floor(step / 10) + random.below(3));
       await world[actions[random.below(actions.length)]!]({ stack: "shop", id, by });
-      await world.wait(random.below(LEASE_MS / 4));
+      await world.wait(random.below(DEPLOYMENT_LEASE.durationMs / 4));
     }
-    await world.wait(LEASE_MS);
+    await world.wait(DEPLOYMENT_LEASE.durationMs);
     await world.stop();
     const stored = releasesOf(world.memory.store.committed, "shop");
     const expected = [...world.outcomes].map(([id, outcome], at) => [at + 1, id, outcome]);

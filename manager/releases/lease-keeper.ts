@@ -1,8 +1,10 @@
-/**
- * The leader's loop that ends the deployments whose clients no longer renew their leases. It measures
- * with its own monotonic clock, so a new leader gives each lease its full time again.
- */
-import { LEASE_MS } from "../../shared/model/release.js";
+/** The leader's loop that observes the leases of deployments, and ends a deployment whose lease has expired. */
+import {
+  DEPLOYMENT_LEASE,
+  leaseRemainingMs,
+  observeLease,
+  type SeenRenewal,
+} from "../../shared/model/lease.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { ControlLoop } from "../loops/control-loop.js";
@@ -28,18 +30,20 @@ export class LeaseKeeper implements LeaderLoop {
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const { clock, logger, store } = this.#options;
-    const deadlines = new Map<string, { readonly version: number; readonly dueMs: number }>();
+    const seenByStack = new Map<string, SeenRenewal>();
     const check = (tx: Transaction, stack: string): void => {
       const lease = findRecord(tx.view, "deployment", stack);
       if (lease === undefined && removeParts(tx, stack)) loop.enqueue(stack);
       if (lease === undefined || isStarted(tx.view, lease)) {
-        deadlines.delete(stack);
+        seenByStack.delete(stack);
         return;
       }
-      const [known, nowMs] = [deadlines.get(stack), clock.nowMs()];
-      const dueMs = known?.version === lease.version ? known.dueMs : nowMs + LEASE_MS;
-      deadlines.set(stack, { version: lease.version, dueMs });
-      if (nowMs < dueMs) loop.enqueueAfter(stack, dueMs - nowMs);
+      const nowMs = clock.nowMs();
+      // The count of renewals would not tell this lease from the stack's previous one.
+      const seen = observeLease(seenByStack.get(stack), lease.version, nowMs);
+      seenByStack.set(stack, seen);
+      const remainingMs = leaseRemainingMs(DEPLOYMENT_LEASE, seen, nowMs);
+      if (remainingMs > 0) loop.enqueueAfter(stack, remainingMs);
       else if (lease.facts.onlyPrepares === true) endLease(tx, lease, { Outcome: "refused" });
       else endLease(tx, lease, { Outcome: "interrupted", Message: "its client was lost" });
     };

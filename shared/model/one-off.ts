@@ -1,5 +1,4 @@
 /** A one-off task runs a command once, with the settings of a service. It has a temporary service of its own. */
-import { MINUTE_MS } from "../core/time.js";
 import type { Labels } from "./settings/setting.js";
 
 /** On the temporary service and on its container: the name of the service whose settings it has. */
@@ -9,9 +8,6 @@ export const ONE_OFF_STACK_LABEL = "skep.one-off.stack";
 
 /** An earlier manager would run it as a job, and an earlier agent would never close its input. */
 export const ONE_OFF_FORMAT = 9;
-
-/** The task is removed if its client is silent for this time, which outlasts a change of the manager. */
-export const ONE_OFF_LEASE_MS = MINUTE_MS;
 
 export function isOneOff(labelled: { readonly Labels?: Labels } | undefined): boolean {
   return labelled?.Labels?.[ONE_OFF_LABEL] !== undefined;

@@ -1,12 +1,9 @@
-/** What clients and managers agree on about releases, and about the lease of a deployment. */
+/** What clients and managers agree on about releases and deployments. */
 import { HOUR_MS, MINUTE_MS } from "../core/time.js";
 import type { Release } from "../docker-api/release.js";
 
 /** It has the id of a deployment. The leader refuses the request's writes once that has ended. */
 export const DEPLOYMENT_HEADER = "x-skep-deployment";
-
-/** In this time, a client can notice that its manager is lost and reach another one. */
-export const LEASE_MS = MINUTE_MS;
 
 /** Kubernetes waits as long for the progress of a deployment. */
 export const PROGRESS_TIMEOUT_MS = 10 * MINUTE_MS;

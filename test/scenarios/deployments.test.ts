@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { findOperation, runningOperations } from "../../manager/operations/core/read-operations.js";
 import { listRecords } from "../../manager/records/core/read-records.js";
 import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
-import { LEASE_MS } from "../../shared/model/release.js";
+import { DEPLOYMENT_LEASE } from "../../shared/model/lease.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { runAdvice } from "../setup/advice.js";
@@ -153,7 +153,7 @@ describe("through the API", () => {
     const Data = btoa("an uploaded secret");
     expect((await post("files", { Kind: "secret", Name: "key", Data })).status).toBe(200);
     expect(backupNeedsKey(shop.state, STATE_FORMAT)).toBe(true);
-    await shop.swarm.clock.advance(LEASE_MS);
+    await shop.swarm.clock.advance(DEPLOYMENT_LEASE.durationMs);
     expect(shop.state.records()).toEqual([]);
     expect((await post("start", { Wanted: { Services: [service()] } })).text).toContain(
       "lost its lease",

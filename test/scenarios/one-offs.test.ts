@@ -13,7 +13,7 @@ import type { Transaction } from "../../manager/store/store-access.js";
 import { haveStopped } from "../../manager/volumes/core/placement/volume-stops.js";
 import { HOUR_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { ServiceId } from "../../shared/model/ids.js";
-import { ONE_OFF_LEASE_MS } from "../../shared/model/one-off.js";
+import { ONE_OFF_LEASE } from "../../shared/model/lease.js";
 import { isPlaced } from "../../shared/model/task.js";
 import type { OneOffFacts } from "../../shared/records/one-off.js";
 import { editSpec } from "./service-options.js";
@@ -139,11 +139,11 @@ test("it stays while its lease is renewed, and a new leader removes it afterward
   await create(cluster);
   for (const renewals of [1, 2, 3]) {
     await change(cluster, { renewals, started: "attached" });
-    await cluster.world.wait(ONE_OFF_LEASE_MS / 2);
+    await cluster.world.wait(ONE_OFF_LEASE.durationMs / 2);
   }
   expect(stateOf(cluster)).toBe("running: n2");
   await cluster.world.changeLeader();
-  await cluster.world.wait(ONE_OFF_LEASE_MS + SECOND_MS);
+  await cluster.world.wait(ONE_OFF_LEASE.durationMs + SECOND_MS);
   expect(stateOf(cluster)).toBe("gone");
 });
 
@@ -206,7 +206,7 @@ test("whatever happens, one task is placed, and nothing is left", async () => {
       await create(cluster, { image, volume: "own-{{.Task.ID}}" });
       await cluster.join("n2", {});
       for (const name of [...names, "up"]) await EVENTS[name]?.(cluster);
-      await cluster.world.wait(2 * ONE_OFF_LEASE_MS);
+      await cluster.world.wait(2 * ONE_OFF_LEASE.durationMs);
       expect([placed.size, stateOf(cluster)]).toEqual([1, "gone"]);
     },
   );

@@ -1,21 +1,21 @@
 /**
- * The right to reboot hosts, and the progress that the cluster keeps with it. A client takes over once it
- * has seen no renewal for a while. The former one then fails at its next `save`, which precedes each step.
+ * The lease that allows a command to reboot hosts, and the progress that the cluster keeps with it. The next
+ * command is the lease's observer: it takes over once it has seen no renewal for the lease's duration. The former
+ * command then fails at its next `save`, which precedes each step.
  */
 import { randomUUID } from "node:crypto";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { RebootProgress, RebootStatus } from "../../../shared/docker-api/maintenance.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
-import type { Timer } from "../../../shared/ports/clock.js";
+import { leaseRemainingMs, observeLease, REBOOT_LEASE } from "../../../shared/model/lease.js";
 import type { CommandContext } from "../../context.js";
+import { keepRenewing } from "../../keep-renewing.js";
 import { isUnknownRoute, unless } from "../../optional-answer.js";
 import type { Managers } from "../managers.js";
 import type { Progress } from "../progress.js";
 
-const RENEWAL_MS = 3 * SECOND_MS;
-/** This covers an election, and is what a repetition waits after Ctrl-C. */
-const LEASE_MS = 20 * SECOND_MS;
+const POLL_MS = SECOND_MS;
 
 /** @throws FailedPreconditionError another command is rebooting hosts */
 export async function readIdleReboot(
@@ -31,10 +31,16 @@ export async function readIdleReboot(
     );
   });
   if (!first.IsHeld) return first;
-  progress.print(`Checking for ${LEASE_MS / SECOND_MS} s that the earlier command has ended.`);
-  for (let waitedMs = 0; waitedMs < LEASE_MS; waitedMs += SECOND_MS) {
-    await clock.sleep(SECOND_MS, interrupted);
-    if ((await managers.request("GET /skep/v1/reboot")).Version !== first.Version)
+  const seconds = REBOOT_LEASE.durationMs / SECOND_MS;
+  progress.print(`Checking for ${seconds} s that the earlier command has ended.`);
+  // Only the pauses count. While a request waits for an election, the holder cannot renew either.
+  let pausedMs = 0;
+  const seen = observeLease(undefined, first.Version, pausedMs);
+  while (leaseRemainingMs(REBOOT_LEASE, seen, pausedMs) > 0) {
+    await clock.sleep(POLL_MS, interrupted);
+    pausedMs += POLL_MS;
+    const { Version } = await managers.request("GET /skep/v1/reboot");
+    if (Version !== seen.version)
       throw new FailedPreconditionError(
         "another `skep cluster reboot` is running: wait until it has ended",
       );
@@ -47,7 +53,8 @@ export class Lease implements AsyncDisposable {
   readonly #context: CommandContext;
   readonly #managers: Managers;
   readonly #holder = randomUUID();
-  #timer: Timer | undefined;
+  #renewals: Disposable | undefined;
+  #isRenewing = false;
 
   constructor(context: CommandContext, managers: Managers, progress: RebootProgress) {
     this.#context = context;
@@ -60,7 +67,7 @@ export class Lease implements AsyncDisposable {
     await this.#managers.request("POST /skep/v1/reboot", {
       body: { Holder: this.#holder, Action: "acquire", Version, Progress: this.progress },
     });
-    this.#renewLater();
+    this.#renewals = keepRenewing(this.#context.clock, REBOOT_LEASE, () => this.#renew());
   }
 
   /** @throws ClusterError another command has taken over */
@@ -78,15 +85,19 @@ export class Lease implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#renewals?.[Symbol.dispose]();
     await this.#attempt("release");
   }
 
-  #renewLater(): void {
-    this.#timer = this.#context.clock.after(RENEWAL_MS, () => {
-      void this.#attempt("renew").then(() => this.#timer && this.#renewLater());
-    });
+  /** A manager that is rebooting may not answer for many periods, in which renewals must not pile up. */
+  async #renew(): Promise<void> {
+    if (this.#isRenewing) return;
+    this.#isRenewing = true;
+    try {
+      await this.#attempt("renew");
+    } finally {
+      this.#isRenewing = false;
+    }
   }
 
   /** After a failure, the lease expires by itself. */

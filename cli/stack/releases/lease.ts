@@ -11,16 +11,15 @@ import type {
   Release,
 } from "../../../shared/docker-api/release.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
-import { LEASE_MS } from "../../../shared/model/release.js";
-import type { Timer } from "../../../shared/ports/clock.js";
+import { DEPLOYMENT_LEASE } from "../../../shared/model/lease.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { keepRenewing } from "../../keep-renewing.js";
 import { isUnknownRoute, unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
 import { currentStack } from "../current-stack.js";
 import type { ProjectFlags } from "../project-flags.js";
 
-const RENEWAL_PERIOD_MS = LEASE_MS / 6;
 /** After Ctrl-C or an error in a file, the user should not wait for a manager that is silent. */
 const BRIEF_END_MS = 3 * SECOND_MS;
 const END = "POST /skep/v1/stacks/:id/deployments/:deployment/end";
@@ -32,7 +31,6 @@ export class Lease {
   readonly #context: CommandContext;
   readonly #timeoutMs: number;
   readonly #path: { readonly id: string; readonly deployment: string };
-  #renewal: Timer | undefined;
 
   constructor(context: CommandContext, stack: string, timeoutMs: number) {
     this.stack = stack;
@@ -49,11 +47,14 @@ export class Lease {
     begin: DeploymentBegin,
     prepare: (release: Release) => Promise<DeploymentStart>,
   ): Promise<Release> {
+    const { client, clock } = this.#context;
     try {
       const release = await this.#acquire({ ...begin, OnlyPrepares: true });
-      this.#renewLater();
+      using _renewals = keepRenewing(clock, DEPLOYMENT_LEASE, () =>
+        client.request("POST /skep/v1/stacks/:id/deployments/:deployment/renew", this.#path),
+      );
       const body = { ...(await prepare(release)), TimeoutMs: this.#timeoutMs };
-      await this.#context.client.request("POST /skep/v1/stacks/:id/deployments/:deployment/start", {
+      await client.request("POST /skep/v1/stacks/:id/deployments/:deployment/start", {
         ...this.#path,
         body,
       });
@@ -62,8 +63,6 @@ export class Lease {
       // A request whose answer is missing may have been granted.
       await unless("failed", this.end());
       return explainEarlierManager(error);
-    } finally {
-      this.#renewal?.cancel();
     }
   }
 
@@ -105,17 +104,6 @@ export class Lease {
       poller.adjustInterval("same");
       await poller.wait();
     }
-  }
-
-  /** A renewal may fail, because the start reports a lost lease. */
-  #renewLater(): void {
-    const { client, clock } = this.#context;
-    this.#renewal = clock.after(RENEWAL_PERIOD_MS, () => {
-      this.#renewLater();
-      client
-        .request("POST /skep/v1/stacks/:id/deployments/:deployment/renew", this.#path)
-        .catch(() => undefined);
-    });
   }
 }
 

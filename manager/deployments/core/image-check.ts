@@ -4,14 +4,14 @@
  * If the deployment ends meanwhile, the end of the lease removes that task.
  */
 import type { DeploymentPlan } from "../../../shared/docker-api/deployment.js";
-import { ONE_OFF_LEASE_MS } from "../../../shared/model/one-off.js";
+import { ONE_OFF_LEASE } from "../../../shared/model/lease.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import { shortName } from "../../../shared/model/stack.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
-import { createdAfterRemoval, firstNodeOf } from "../plan/core/check-successors.js";
 import { describeRejection } from "../../orchestration/orchestrator/core/updater/describe-obstacle.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
+import { createdAfterRemoval, firstNodeOf } from "../plan/core/check-successors.js";
 import {
   type DeploymentStep,
   nextStage,
@@ -21,7 +21,7 @@ import {
 } from "./deployment-step.js";
 import type { ImageCheck, Stage } from "./stage.js";
 
-const RENEWAL_MS = ONE_OFF_LEASE_MS / 3;
+const RENEWAL_MS = ONE_OFF_LEASE.durationMs / 3;
 
 export function imageCheckStages(view: StoreView, plan: DeploymentPlan): Stage[] {
   const stages: Stage[] = [];

@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { SKEP } from "../../../deploy/lab/built-programs.js";
-import { ONE_OFF_LEASE_MS } from "../../../shared/model/one-off.js";
+import { ONE_OFF_LEASE } from "../../../shared/model/lease.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { Terminal } from "../../e2e/terminal.js";
@@ -158,14 +158,14 @@ describeIf("Compose", condaObstacle(DOCKER_29), () => {
 
     test(
       "the task of a killed client is removed, while that of a live one stays",
-      { timeout: 5 * ONE_OFF_LEASE_MS },
+      { timeout: 5 * ONE_OFF_LEASE.durationMs },
       async () => {
         const live = skep.start(["run", "web", "sh", "-c", "echo started; cat"]);
         await live.waitForOutput(/started/);
         const killed = skep.start(["run", "--name=killed", "web", ...WAIT]);
         await killed.waitForOutput(/started/);
         killed.kill("SIGKILL");
-        await setTimeout(ONE_OFF_LEASE_MS);
+        await setTimeout(ONE_OFF_LEASE.durationMs);
         await eventuallyPasses(async () => {
           expect(await cluster.docker(["service", "ls"])).not.toContain("killed");
         });

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { requestCancellation } from "../../../manager/operations/operation-records.js";
 import { routeOwners } from "../../../manager/routes/core/claimed-routes.js";
-import { LEASE_MS } from "../../../shared/model/release.js";
+import { DEPLOYMENT_LEASE } from "../../../shared/model/lease.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
 import { cutPower } from "../whole/faults.js";
@@ -57,7 +57,7 @@ test.each([
 
 test("a deployment without a client waits for the database's host for longer than a lease lasts", async () => {
   const id = world.clients.deploy({ ...SECOND_VERSION, databaseTag: 2 });
-  await reboot(await hostOfTask(DATABASE, 2), LEASE_MS + 5_000);
+  await reboot(await hostOfTask(DATABASE, 2), DEPLOYMENT_LEASE.durationMs + 5_000);
   expect(await resultOf(id)).toBe("succeeded");
 });
 

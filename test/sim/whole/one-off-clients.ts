@@ -4,15 +4,15 @@
  */
 import { oneOffSpec } from "../../../manager/one-offs/core/one-off-spec.js";
 import { showOneOff } from "../../../manager/one-offs/core/show-one-off.js";
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { findRecord } from "../../../manager/records/core/read-records.js";
 import { createRecord, updateRecord } from "../../../manager/records/write-records.js";
+import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { epochOf } from "../../../manager/store/core/epoch.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { newId, type ServiceId, type TaskId } from "../../../shared/model/ids.js";
-import { ONE_OFF_LEASE_MS } from "../../../shared/model/one-off.js";
+import { ONE_OFF_LEASE } from "../../../shared/model/lease.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import type { OneOffFacts } from "../../../shared/records/one-off.js";
 import { pick } from "../pick.js";
@@ -53,7 +53,8 @@ class OneOffClient implements Check {
     this.#image = pick(random, ["once", "crash", "plain", "slow", "stubborn", "missing"]);
     this.#kind = pick(random, ["stays", "dies", "detaches"] as const);
     this.#nextMs = context.nowMs + random.below(untilMs);
-    this.#endMs = this.#nextMs + random.below(pick(random, [5_000, 1.5 * ONE_OFF_LEASE_MS]));
+    this.#endMs =
+      this.#nextMs + random.below(pick(random, [5_000, 1.5 * ONE_OFF_LEASE.durationMs]));
     for (const { engine } of context.workers) {
       const { onStarted } = engine;
       engine.onStarted = (taskId) => {
@@ -86,7 +87,7 @@ class OneOffClient implements Check {
       if (ExitCode !== undefined) this.#checkExit(TaskID as TaskId, ExitCode);
     } else if (this.#facts !== undefined && !this.#isRemoved) {
       this.#isRemoved = true;
-      if (this.#facts.started === "detached" || nowMs - this.#renewedMs < ONE_OFF_LEASE_MS)
+      if (this.#facts.started === "detached" || nowMs - this.#renewedMs < ONE_OFF_LEASE.durationMs)
         this.#violate("stays while its lease lasts");
     }
   }

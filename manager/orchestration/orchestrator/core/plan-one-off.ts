@@ -3,8 +3,13 @@
  * attached to it. Once placed it is never replaced, so the command runs at most once.
  */
 import { HOUR_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import {
+  leaseRemainingMs,
+  observeLease,
+  ONE_OFF_LEASE,
+  type SeenRenewal,
+} from "../../../../shared/model/lease.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
-import { ONE_OFF_LEASE_MS } from "../../../../shared/model/one-off.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { OneOffFacts } from "../../../../shared/records/one-off.js";
@@ -21,22 +26,16 @@ const DETACHED_KEPT_MS = HOUR_MS;
 /** Neither the scheduler's refusal nor the placement of another service's task causes an event for this one. */
 const WAITING_PERIOD_MS = SECOND_MS;
 
-/** Since when this leader has seen that number of renewals. A new leader counts again. */
-export interface Lease {
-  readonly renewals: number;
-  readonly sinceMs: number;
-}
-
 interface OneOffPlan {
   readonly actions: readonly Action[];
   readonly wakeInMs?: number;
-  readonly lease?: Lease;
+  readonly lease?: SeenRenewal;
 }
 
 export function planOneOff(
   context: ServiceContext,
   facts: OneOffFacts,
-  before: Lease | undefined,
+  before: SeenRenewal | undefined,
 ): OneOffPlan {
   const { service, time, view } = context;
   const { epoch, failure, renewals, started } = facts;
@@ -45,10 +44,10 @@ export function planOneOff(
   const hasEnded = failure !== undefined || (task !== undefined && isTerminal(task.status.state));
   const actions = hasEnded ? [] : advance(context, facts, task);
   if (started === "detached" && !hasEnded) return { actions };
-  const lease = before?.renewals === renewals ? before : { renewals, sinceMs: time.nowMs };
-  const limitMs = started === "detached" ? DETACHED_KEPT_MS : ONE_OFF_LEASE_MS;
-  const leftMs = lease.sinceMs + limitMs - time.nowMs;
-  if (leftMs <= 0) return { actions: [{ kind: "remove-one-off" }] };
+  const lease = observeLease(before, renewals, time.nowMs);
+  const terms = started === "detached" ? { durationMs: DETACHED_KEPT_MS } : ONE_OFF_LEASE;
+  const leftMs = leaseRemainingMs(terms, lease, time.nowMs);
+  if (leftMs === 0) return { actions: [{ kind: "remove-one-off" }] };
   const isWaiting = !hasEnded && started === undefined;
   return { actions, lease, wakeInMs: isWaiting ? Math.min(leftMs, WAITING_PERIOD_MS) : leftMs };
 }
@@ -56,8 +55,8 @@ export function planOneOff(
 function advance(context: ServiceContext, { started }: OneOffFacts, task?: Task): Action[] {
   if (task === undefined || !isPlaced(task))
     return started === undefined ? place(context, task) : fail("its task was removed", task);
-  const obstacle = obstacleOf(context, task);
-  if (obstacle !== undefined) return fail(obstacle, task);
+  const reason = failureReason(context, task);
+  if (reason !== undefined) return fail(reason, task);
   const starts = started !== undefined && task.desired === "ready";
   return starts ? [{ kind: "start-task", taskId: task.id, goal: "complete" }] : [];
 }
@@ -78,7 +77,7 @@ function place(context: ServiceContext, task: Task | undefined): Action[] {
 }
 
 /** Why a placed task cannot go on. */
-function obstacleOf(context: ServiceContext, task: Task): string | undefined {
+function failureReason(context: ServiceContext, task: Task): string | undefined {
   const { service, view } = context;
   const node = task.nodeId && view.node(task.nodeId);
   if (node === undefined) return "its node was removed";

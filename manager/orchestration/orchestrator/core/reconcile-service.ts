@@ -4,6 +4,7 @@
  * service has converged.
  */
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import type { SeenRenewal } from "../../../../shared/model/lease.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -15,7 +16,7 @@ import { admitStops } from "./admit-stops.js";
 import { planCanarySlots } from "./canary-slots.js";
 import { planGlobalSlots } from "./global.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
-import { type Lease, planOneOff } from "./plan-one-off.js";
+import { planOneOff } from "./plan-one-off.js";
 import { planSchedule } from "./plan-schedule.js";
 import { historyLimit, reapSlot } from "./reap.js";
 import { planRebalance } from "./rebalancer/plan-rebalance.js";
@@ -34,8 +35,8 @@ export interface ServiceTimers {
   /** When a task was first seen waiting with desired state `ready`. */
   readonly readySince: ReadonlyMap<TaskId, number>;
   readonly settledTimes: SettledTimes;
-  /** Only a one-off task has a lease. */
-  readonly lease?: Lease | undefined;
+  /** Only the service of a one-off task has a lease. */
+  readonly lease?: SeenRenewal | undefined;
 }
 
 export const NO_TIMERS: ServiceTimers = { readySince: new Map(), settledTimes: NO_SETTLED_TIMES };
