@@ -9,7 +9,7 @@ import { deadFiles, entriesWithoutFile } from "./tidy/dead-files.js";
 import { earlyReturns } from "./tidy/early-returns.js";
 import { earlyImports } from "./tidy/late-code.js";
 import { wrongImports } from "./tidy/layers.js";
-import { brokenLinks } from "./tidy/links.js";
+import { brokenLinks, missingPaths } from "./tidy/links.js";
 import { globalClockAndRandom } from "./tidy/purity.js";
 import { filesTooLong, filesWithoutHeader, vagueFileNames } from "./tidy/shape.js";
 import { describeFinding, type Finding, readTree, type Tree } from "./tidy/source-tree.js";
@@ -30,6 +30,7 @@ const RULES: readonly (readonly [name: string, rule: (tree: Tree) => readonly Fi
   ["no unfinished work, disabled tests or machine-specific paths", forbiddenWords],
   ["no test returns early", earlyReturns],
   ["links in the manual lead somewhere", brokenLinks],
+  ["the sources that the manual names exist", missingPaths],
   ["names are standard terms", inventedNames],
   ["comments use plain terms", oddComments],
   ["every file is used", (all) => deadFiles(all, entryPoints())],

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { brokenLinks } from "./links.js";
+import { brokenLinks, missingPaths } from "./links.js";
 import { treeOf } from "./source-tree.js";
 
 test.each([
@@ -12,4 +12,14 @@ test.each([
 ])("a link to %s has %i findings", (target, count) => {
   const tree = treeOf({ "README.md": `See [this](${target}).`, "docs/a.md": "## Run `skepd`" });
   expect(brokenLinks(tree)).toHaveLength(count);
+});
+
+test.each([
+  ["manager/store/store.ts", 0],
+  ["manager/store/", 0],
+  ["manager/api/store.ts", 1],
+  ["manager/stor/", 1],
+])("the path %s has %i findings", (path, count) => {
+  const tree = treeOf({ "README.md": `See \`${path}\`.`, "manager/store/store.ts": "" });
+  expect(missingPaths(tree)).toHaveLength(count);
 });

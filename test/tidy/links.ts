@@ -1,10 +1,13 @@
-/** Finds links in the manual to files or sections that do not exist. */
+/** Finds links in the manual, and paths of the sources that it names, which lead to nothing. */
 import { dirname, join } from "node:path/posix";
 
 import { sectionName } from "../../shared/manual/core/topics.js";
 import type { Finding, Tree } from "./source-tree.js";
 
 const LINK = /\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g;
+/** A source file or a directory, written as code. */
+const SOURCE_PATH =
+  /`((?:bench|cli|dashboard|manager|node|shared|test|worker)\/[\w./-]*(?:\.tsx?|\/))`/g;
 
 export function brokenLinks(tree: Tree): Finding[] {
   const pages = [...tree.values()].filter(({ path }) => path.endsWith(".md"));
@@ -18,6 +21,17 @@ export function brokenLinks(tree: Tree): Finding[] {
         found !== undefined && (section === undefined || sectionsOf(found).includes(section));
       return exists ? [] : [{ path, message: `has the broken link ${link.slice(1)}` }];
     }),
+  );
+}
+
+export function missingPaths(tree: Tree): Finding[] {
+  const files = [...tree.keys()];
+  const pages = [...tree.values()].filter(({ path }) => path.endsWith(".md"));
+  return pages.flatMap(({ path, text }) =>
+    [...text.matchAll(SOURCE_PATH)]
+      .map(([, named = ""]) => named)
+      .filter((named) => !files.some((file) => file.startsWith(named)))
+      .map((named) => ({ path, message: `names ${named}, which does not exist` })),
   );
 }
 
