@@ -16,7 +16,7 @@ const REMOVALS_MAX = CHANGES_PER_COMMAND_MAX / 2;
 const JSON_PARTS = ["wanted", "stages"] as const;
 type JsonPart = (typeof JSON_PARTS)[number];
 
-/** The planner reads its parts after every commit. */
+/** The decoded parts are cached, because the planner reads them after every commit. */
 const decoded = new WeakMap<StoredRecord, unknown>();
 
 export function putPart(
@@ -60,7 +60,11 @@ export function removeUpload(tx: RecordWriter, stack: string, { Kind, Name }: Fi
   removeRecord(tx, "deployment-part", `${stack}/${Kind}/${Name}`);
 }
 
-/** @returns whether uploads are left for another command. No deployment uses one whose digest it has not checked. */
+/**
+ * Removes the parts of a stack's deployment, as far as one command can. Uploads that are left do no harm, because
+ * no deployment uses an upload whose digest it has not checked.
+ * @returns whether uploads are left for another command
+ */
 export function removeParts(tx: RecordWriter, stack: string): boolean {
   for (const part of JSON_PARTS) removeRecord(tx, "deployment-part", `${stack}/${part}`);
   const uploads = listRecords(tx.view, "deployment-part").filter(

@@ -44,7 +44,7 @@ import { removeParts } from "./deployment-parts.js";
 import { releasedSpecs, SOURCE_BYTES_MAX, storeRelease } from "./release-records.js";
 import { checkRollbackGuard, guardAfterRefusal } from "./rollback-guard.js";
 
-/** The message of a failure can have many lines. */
+/** A release stores this much of a failure's message, which can have many lines. */
 const MESSAGE_LENGTH_MAX = 1000;
 
 type Lease = StoredRecord<"deployment">;
@@ -63,7 +63,7 @@ class LeaseLostError extends FailedPreconditionError {
   }
 }
 
-/** @throws FailedPreconditionError it has ended before, or its rollback is refused; TooLargeError */
+/** @throws FailedPreconditionError if the deployment has ended before, or its rollback is refused; TooLargeError */
 export function beginDeployment(
   tx: Transaction,
   deployer: Deployer,
@@ -87,7 +87,7 @@ export function beginDeployment(
     const outdated = outdatedVolumesOf(tx, target);
     if (outdated.length > 0) throw new OutdatedReleaseError(target, outdated);
   }
-  // A pipeline may run a rollback without a number after each failure, which no person has seen.
+  // Only a rollback with a number shows that a person has seen the undo. A pipeline may run one without a number after each failure.
   if (Rollback?.To !== undefined) acknowledgeUndo(tx, stack);
   recordFoundStack(tx, stack, content);
   forgetFinishedMoves(tx, stack);
@@ -114,7 +114,10 @@ export function outdatedVolumesOf({ atMs, view }: Transaction, target: Release):
   return outdatedVolumesOfRelease(view, target, releasedSpecs(view, target), atMs);
 }
 
-/** A rollback must be able to return to the stack as it was, whichever commands have made it so. */
+/**
+ * Brings the history up to date with the stack as a new deployment finds it. A rollback must be able to return to
+ * that state, whichever commands have caused it.
+ */
 function recordFoundStack(tx: Transaction, stack: string, content: StackContent): void {
   const latest = releaseRecords(tx.view, stack).at(-1);
   const rolledBack = servicesOf(tx.view, stack)
@@ -126,10 +129,11 @@ function recordFoundStack(tx: Transaction, stack: string, content: StackContent)
   const confirmed = works && { WasRunning: true };
   if (latest !== undefined && isUnconfirmed(latest.facts, content.digest)) {
     const { release } = latest.facts;
-    // Its client did not wait to see which services complete, and which canaries are promoted.
+    // The client of that release did not wait to see which services complete, and which canaries are promoted.
     const Services = release.IsTooLarge === true ? [] : content.Services;
     updateRecord<"release">(tx, latest, { release: { ...release, ...confirmed, Services } });
   }
+  // A failed release that has kept running for a long time counts as accepted by its users.
   const hasLasted =
     latest?.facts.digest === content.digest && hasEndedLongAgo(latest.facts.release, tx.atMs);
   if (hasLasted && hasFailed(latest.facts.release) && isStackRunning(tx.view, stack))
@@ -149,10 +153,10 @@ function nextRelease(
   Stack: string,
   Outcome: Release["Outcome"],
 ): Release {
-  const Number = (releasesOf(view, Stack).at(-1)?.Number ?? 0) + 1;
+  const number = (releasesOf(view, Stack).at(-1)?.Number ?? 0) + 1;
   return {
     Stack,
-    Number,
+    Number: number,
     Outcome,
     StartedAt: new Date(atMs).toISOString(),
     Services: [],
@@ -167,7 +171,10 @@ export function leaseOf(view: StoreView, deployer: Deployer): Lease {
   return lease;
 }
 
-/** Fences the writes of a deployment. @throws FailedPreconditionError it has ended */
+/**
+ * Refuses the writes of a deployment that no longer has its lease.
+ * @throws FailedPreconditionError
+ */
 export function checkDeploymentRuns(view: StoreView, id: string): void {
   if (!listRecords(view, "deployment").some(({ facts }) => facts.id === id))
     throw new LeaseLostError();
@@ -228,7 +235,9 @@ export function endLease(
     if (facts.onlyPrepares === true && facts.release.RollbackOf === undefined)
       guardAfterRefusal(tx, stack);
   } else {
-    const holds = servicesOf(tx.view, stack).some((one) => canaryRevision(one) !== undefined);
+    const holds = servicesOf(tx.view, stack).some(
+      (service) => canaryRevision(service) !== undefined,
+    );
     const release: Release = {
       ...facts.release,
       Outcome: Outcome === "succeeded" && holds ? "canaries" : Outcome,
@@ -258,7 +267,8 @@ function acknowledgeUndo(tx: Transaction, stack: string): void {
 
 function resultOf(tx: Transaction, { id, stack }: Deployer): DeploymentResult {
   const history = historyOf(tx.view, stack);
-  const [own, latest] = [history.find((entry) => entry.id === id), history.at(-1)];
+  const own = history.find((entry) => entry.id === id);
+  const latest = history.at(-1);
   if (own === undefined) return { IsStored: false, ...(latest && { Release: latest.release }) };
   const target = own === latest && hasFailed(own.release) ? undoTarget(history) : undefined;
   const stored = { IsStored: true, Release: own.release };
@@ -271,7 +281,7 @@ function resultOf(tx: Transaction, { id, stack }: Deployer): DeploymentResult {
   };
 }
 
-/** This also ends a running deployment, which would otherwise create a removed stack again. */
+/** Removes the releases of a stack. This also ends a running deployment, which would otherwise create a removed stack again. */
 export function removeHistory(tx: Transaction, stack: string): void {
   removeRecord(tx, "deployment", stack);
   removeParts(tx, stack);

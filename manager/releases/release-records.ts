@@ -13,7 +13,7 @@ import type { Transaction } from "../store/store-access.js";
 import { releaseKey } from "./core/read-releases.js";
 import type { StackContent } from "./core/stack-content.js";
 
-/** One command may have the content of a release, and the sources of two. */
+/** These limits let one command hold the content of a release, and the sources of two releases. */
 const CONTENT_BYTES_MAX = COMMAND_BYTES_MAX / 2;
 export const SOURCE_BYTES_MAX = COMMAND_BYTES_MAX / 6;
 

@@ -24,7 +24,7 @@ export function guardRollback(
   });
 }
 
-/** A script rolls back at once. A person who does so later has read why the deployment changed nothing. */
+/** The guard lasts a minute, because a script rolls back at once. A person who does so later has read why the deployment changed nothing. */
 export function guardAfterRefusal(tx: Transaction, stack: string): void {
   if (isReadableByManagers(tx.view, OPERATIONS_FORMAT))
     guardRollback(tx, stack, "the last deployment has changed nothing", tx.atMs + MINUTE_MS);

@@ -29,7 +29,7 @@ export function startDeployment(
     Undo: undo = "default",
     Wanted: wanted,
   } = start;
-  // The keeper of operations has this word for all of its subjects.
+  // The keeper of operations uses "all" as the key for all of its subjects.
   if (id === "all") throw new InvalidArgumentError('a deployment cannot have the id "all"');
   const earlier = findOperation(tx.view, id);
   if (earlier?.deployment !== undefined && earlier.operation.Subject === stack)

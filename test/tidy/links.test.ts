@@ -16,9 +16,7 @@ test.each([
 
 test.each([
   ["manager/store/store.ts", 0],
-  ["manager/store/", 0],
   ["manager/api/store.ts", 1],
-  ["manager/stor/", 1],
 ])("the path %s has %i findings", (path, count) => {
   const tree = treeOf({ "README.md": `See \`${path}\`.`, "manager/store/store.ts": "" });
   expect(missingPaths(tree)).toHaveLength(count);

@@ -5,9 +5,8 @@ import { sectionName } from "../../shared/manual/core/topics.js";
 import type { Finding, Tree } from "./source-tree.js";
 
 const LINK = /\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g;
-/** A source file or a directory, written as code. */
-const SOURCE_PATH =
-  /`((?:bench|cli|dashboard|manager|node|shared|test|worker)\/[\w./-]*(?:\.tsx?|\/))`/g;
+/** The path of a source file, written as code. */
+const SOURCE_PATH = /`((?:bench|cli|dashboard|manager|node|shared|test|worker)\/[\w./-]*\.tsx?)`/g;
 
 export function brokenLinks(tree: Tree): Finding[] {
   const pages = [...tree.values()].filter(({ path }) => path.endsWith(".md"));
@@ -25,12 +24,11 @@ export function brokenLinks(tree: Tree): Finding[] {
 }
 
 export function missingPaths(tree: Tree): Finding[] {
-  const files = [...tree.keys()];
   const pages = [...tree.values()].filter(({ path }) => path.endsWith(".md"));
   return pages.flatMap(({ path, text }) =>
     [...text.matchAll(SOURCE_PATH)]
       .map(([, named = ""]) => named)
-      .filter((named) => !files.some((file) => file.startsWith(named)))
+      .filter((named) => !tree.has(named))
       .map((named) => ({ path, message: `names ${named}, which does not exist` })),
   );
 }

@@ -1,4 +1,4 @@
-/** Secrets and configs differ only in where they are stored, their size, and who can read them. */
+/** Lets one piece of code handle secrets and configs, which differ only in their table, their size, and who can read them. */
 import type { ContainerSpec } from "../../../shared/docker-api/container-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import type { ConfigId, SecretId } from "../../../shared/model/ids.js";
@@ -16,11 +16,11 @@ export interface FileReference {
 
 export interface FileKind {
   readonly kind: "secret" | "config";
-  /** The data must be smaller. */
+  /** The data must be smaller than this. */
   readonly bytesLimit: number;
   /** Whether the API returns the data. */
   readonly isReadable: boolean;
-  /** Comes before any comparison with the data, whose result would confirm a guess. */
+  /** Call this before any comparison with the data, whose result would confirm a guess of a reserved secret. */
   readonly checkNotReserved: (name: string | undefined) => void;
   readonly all: (view: StoreView) => readonly StoredFile[];
   readonly byName: (view: StoreView, name: string) => StoredFile | undefined;
@@ -28,7 +28,7 @@ export interface FileKind {
   readonly update: (id: string, spec: StoredFile["spec"], expectedVersion?: number) => Change;
   readonly remove: (id: string) => Change;
   readonly references: (container: ContainerSpec) => readonly FileReference[];
-  /** Replaces the references for which `replace` returns one. */
+  /** Replaces each reference for which `replace` returns another. */
   readonly mapReferences: (container: ContainerSpec, replace: ReplaceReference) => ContainerSpec;
 }
 
@@ -53,9 +53,11 @@ export const SECRET: FileKind = {
     secrets.map(({ SecretID: id = "", SecretName: name = "" }) => ({ id, name })),
   mapReferences: ({ Secrets: secrets = [], ...container }, replace) => ({
     ...container,
-    Secrets: secrets.map((one) => {
-      const found = replace({ id: one.SecretID ?? "", name: one.SecretName ?? "" });
-      return found === undefined ? one : { ...one, SecretID: found.id, SecretName: found.name };
+    Secrets: secrets.map((secret) => {
+      const found = replace({ id: secret.SecretID ?? "", name: secret.SecretName ?? "" });
+      return found === undefined
+        ? secret
+        : { ...secret, SecretID: found.id, SecretName: found.name };
     }),
   }),
 };
@@ -84,12 +86,12 @@ export const CONFIG: FileKind = {
 function replaceConfigs(container: ContainerSpec, replace: ReplaceReference): ContainerSpec {
   const { Configs: configs = [], Privileges: privileges } = container;
   const newIds = new Map<string, string>();
-  const Configs = configs.map((one) => {
-    const { ConfigID: id = "", ConfigName: name = "" } = one;
+  const Configs = configs.map((config) => {
+    const { ConfigID: id = "", ConfigName: name = "" } = config;
     const found = replace({ id, name });
-    if (found === undefined) return one;
+    if (found === undefined) return config;
     newIds.set(id, found.id);
-    return { ...one, ConfigID: found.id, ConfigName: found.name };
+    return { ...config, ConfigID: found.id, ConfigName: found.name };
   });
   const credentials = privileges?.CredentialSpec;
   const credentialsId = newIds.get(credentials?.Config ?? "");

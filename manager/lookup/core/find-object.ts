@@ -41,7 +41,7 @@ export function findService(view: StoreView, reference: string): Service {
 }
 
 /**
- * A secret or a config; names are case-insensitive.
+ * Finds a secret or a config. Their names are case-insensitive.
  * @throws NotFoundError, AmbiguousError
  */
 export function findFile<T extends Secret | Config>(

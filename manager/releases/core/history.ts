@@ -7,65 +7,72 @@ import type { Facts } from "../../../shared/records/record.js";
 
 type Entry = Facts<"release">;
 
-/** Oldest first. */
+/** The releases of a stack, oldest first. */
 export type History = readonly Entry[];
 
 /**
- * The release that undoes the last change. Rollbacks in a row go further back, and never return to
- * what one of them has undone.
- * @param digest of the stack as it is now
+ * Finds the release that undoes the last change. Rollbacks in a row go further back, and never return to
+ * a release that one of them has undone.
+ * @param digest the digest of the stack as it is now
  */
 function defaultTarget(history: History, digest: string): Release | undefined {
   const latest = history.at(-1);
   if (latest === undefined) return undefined;
   const { release } = latest;
-  // The services may have rolled back by themselves, so the target can equal the present stack.
-  if (!hasWorked(release))
-    return (
-      numbered(history, wantedBy(history, release))?.release ?? newestWorking(history, () => true)
-    );
+  if (!hasWorked(release)) {
+    // A failed rollback is tried again. After a failed deployment the services may have rolled back by
+    // themselves, so the target can equal the present stack.
+    const retried = numbered(history, wantedBy(history, release))?.release;
+    return retried ?? newestWorking(history, () => true);
+  }
+  // Other commands have changed the stack since its latest release.
   if (latest.digest !== digest) return release;
   // `skep deploy || skep rollback` must not go back a second time.
   if (release.UndoOf !== undefined) return release;
   const origin = originOf(history, latest);
   if (origin === undefined) return undefined;
-  const present = [effectOf(latest), effectOf(origin)];
-  return newestWorking(history, (entry) =>
-    [entry, originOf(history, entry) ?? entry].every((one) => !present.includes(effectOf(one))),
+  const presentEffects = [effectOf(latest), effectOf(origin)];
+  const differsFromPresent = (entry: Entry): boolean => !presentEffects.includes(effectOf(entry));
+  return newestWorking(
+    history,
+    (entry) => differsFromPresent(entry) && differsFromPresent(originOf(history, entry) ?? entry),
   );
 }
 
-/** The release at which a chain of rollbacks ends, unless it has expired. */
+/** Follows a chain of rollbacks to the release that a deployment made. The result is undefined if that release has expired. */
 function originOf(history: History, entry: Entry | undefined): Entry | undefined {
   const target = entry?.release.RollbackOf;
   return target === undefined ? entry : originOf(history, numbered(history, target));
 }
 
-/** The release from which the failures at the end of the history began, even if it is not known to have worked. */
+/**
+ * Finds the release to which an automatic undo returns: the release that the stack had before the failures at
+ * the end of its history. That release need not be known to have worked.
+ */
 export function undoTarget(history: History): Release | undefined {
   const failed = history.at(-1);
-  const at = history.slice(0, -1).findLastIndex(({ digest }) => digest === failed?.formerDigest);
-  const start = history[at]?.release;
+  const index = history.slice(0, -1).findLastIndex(({ digest }) => digest === failed?.formerDigest);
+  const start = history[index]?.release;
   if (start === undefined || failed?.release.RollbackOf !== undefined)
     return defaultTarget(history, failed?.digest ?? "");
-  if (history[at]?.isAccepted === true) return start;
-  if (hasFailed(start)) return undoTarget(history.slice(0, at + 1));
+  if (history[index]?.isAccepted === true) return start;
+  const untilStart = history.slice(0, index + 1);
+  if (hasFailed(start)) return undoTarget(untilStart);
   // A rollback to canaries would promote them. An earlier release will do if it differs in nothing else.
-  const stable = history
-    .slice(0, at + 1)
-    .findLast(
-      ({ release }) =>
-        !hasFailed(release) && release.Services.every(({ HasCanaries }) => HasCanaries !== true),
-    )?.release;
+  const stable = untilStart.findLast(
+    ({ release }) =>
+      !hasFailed(release) && release.Services.every(({ HasCanaries }) => HasCanaries !== true),
+  )?.release;
   const isSame =
     stable?.Services.length === start.Services.length &&
     start.Services.every(
       ({ Digest, HasCanaries }) =>
-        HasCanaries === true || stable.Services.some((one) => one.Digest === Digest),
+        HasCanaries === true || stable.Services.some((service) => service.Digest === Digest),
     );
   return isSame ? stable : undefined;
 }
 
+/** Finds the newest wanted release that has worked. The releases that a rollback has undone are skipped. */
 function newestWorking(history: History, isWanted: (entry: Entry) => boolean): Release | undefined {
   let limit = Infinity;
   for (const entry of history.toReversed()) {
@@ -77,13 +84,16 @@ function newestWorking(history: History, isWanted: (entry: Entry) => boolean): R
   return undefined;
 }
 
-/** The target of a rollback. One that has never worked is given up when the rollback to it fails. */
+/** Returns the number of a rollback's target. If the rollback has failed and its target never worked, the target is given up. */
 function wantedBy(history: History, { Outcome, RollbackOf }: Release): number | undefined {
   const target = numbered(history, RollbackOf)?.release;
   return Outcome === "failed" && target && !hasWorked(target) ? undefined : RollbackOf;
 }
 
-/** What a rollback restores: no migrations, and the number of replicas only where the file sets it. */
+/**
+ * Returns a text that is equal for two releases to which a rollback has the same effect. A rollback restores no
+ * migrations, and the number of replicas only where the file sets it.
+ */
 function effectOf({ digest, release: { Files, IsTooLarge, Services, Source } }: Entry): string {
   if (IsTooLarge === true) return digest;
   const replicas = new Map(Source?.Services.map(({ Name, Replicas }) => [Name, Replicas]));
@@ -129,13 +139,13 @@ export function chooseTarget(
   return target;
 }
 
-/** Whether other commands have changed the stack, other than by undoing a release that did not work. */
+/** Whether other commands have changed the stack. A return to the last release that worked does not count. */
 export function isUnrecorded(history: History, digest: string): boolean {
   const known = [history.at(-1), numbered(history, newestWorking(history, () => true)?.Number)];
   return known.every((entry) => entry?.digest !== digest);
 }
 
-/** Whether no client has seen how this release, which the stack still has, turned out. */
+/** Whether the stack still has this release, and no client has seen how the release turned out. */
 export function isUnconfirmed(latest: Entry, digest: string): boolean {
   return latest.digest === digest && !hasWorked(latest.release) && !hasFailed(latest.release);
 }
@@ -159,7 +169,7 @@ export function remainsOfFailure(
     deployed.Services.some(
       ({ Digest, HasCanaries, Name }) =>
         (HasCanaries === true || rolledBack.includes(Name)) &&
-        !present.some((one) => one.Digest === Digest),
+        !present.some((service) => service.Digest === Digest),
     )
   );
 }
@@ -169,13 +179,15 @@ export function addsToHistory(history: History, { digest, release }: Entry): boo
   const latest = history.at(-1);
   if (latest?.digest !== digest || hasFailed(release)) return true;
   if (hasWorked(release) && !hasWorked(latest.release)) return true;
-  const { Number, RollbackOf } = latest.release;
-  if (release.RollbackOf !== undefined) return ![Number, RollbackOf].includes(release.RollbackOf);
-  const reading = ({ Source }: Release): string => canonicalText({ ...Source, Commit: "" });
-  return reading(release) !== reading(latest.release);
+  const last = latest.release;
+  if (release.RollbackOf !== undefined)
+    return release.RollbackOf !== last.Number && release.RollbackOf !== last.RollbackOf;
+  const sourceWithoutCommit = ({ Source }: Release): string =>
+    canonicalText({ ...Source, Commit: "" });
+  return sourceWithoutCommit(release) !== sourceWithoutCommit(last);
 }
 
-/** However many deployments fail, the release that undoes them stays. */
+/** Lists the releases that are too old to keep. However many deployments fail, the release that undoes them stays. */
 export function expiredReleases(history: History): Release[] {
   const target = defaultTarget(history, history.at(-1)?.digest ?? "");
   return history

@@ -1,4 +1,4 @@
-/** Tells migrations from servers. While they run, only their specs differ. */
+/** Distinguishes migrations from servers. While they run, only their specs differ. */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isRouted } from "../../../shared/model/route.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
@@ -6,7 +6,7 @@ import { isJob, type Service } from "../../../shared/model/service.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
 
-/** `unknown`: both servers and migrations are commonly restarted on failure. */
+/** The lifetime is `unknown` for a service that restarts on failure, as both servers and migrations commonly do. */
 type Lifetime = "once" | "repeated" | "unknown";
 
 export function lifetimeOf(spec: ServiceSpec): Lifetime {

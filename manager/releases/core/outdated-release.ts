@@ -1,4 +1,4 @@
-/** Whether the data of a stack has moved since one of its releases. */
+/** Finds the volumes of a release whose data has moved elsewhere since, so that a rollback would return to outdated data. */
 import type { Release } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";

@@ -1,4 +1,4 @@
-/** Finds the releases of stacks, and what they keep from being collected. */
+/** Finds the stored releases of stacks. */
 import type { Release } from "../../../shared/docker-api/release.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { listRecords } from "../../records/core/read-records.js";

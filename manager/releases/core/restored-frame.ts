@@ -1,4 +1,4 @@
-/** The number of replicas that a rollback gives a service. */
+/** Decides the number of replicas that a rollback gives a service. */
 import type { Release } from "../../../shared/docker-api/release.js";
 import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
 import { isAutoscaled, withKeptScale } from "../../../shared/model/autoscaling.js";
@@ -6,11 +6,11 @@ import { serviceName } from "../../../shared/model/service.js";
 import type { StoreView } from "../../store/core/view.js";
 import { releasesOf } from "./read-releases.js";
 
-/** @param frame as the release has it */
+/** @param frame the service as the release has it */
 export function restoredFrame(view: StoreView, target: Release, frame: ServiceFrame): ServiceFrame {
   const present = view.serviceByName(serviceName(frame))?.frame;
   const { Replicated } = present?.Mode ?? {};
-  // A release without autoscaling may be unfit for the autoscaler's number, as one with a volume is.
+  // A release without autoscaling returns to its own number. It may be unfit for more replicas, such as with a volume.
   if (present !== undefined && isAutoscaled(present) && !isAutoscaled(frame)) return frame;
   const keepsScale =
     Replicated && frame.Mode?.Replicated && !isScaledByFile(view, target, serviceName(frame));
@@ -19,9 +19,9 @@ export function restoredFrame(view: StoreView, target: Release, frame: ServiceFr
 
 /** As in a deployment, a service that a user has scaled keeps its size unless a file sets it. */
 function isScaledByFile(view: StoreView, target: Release, name: string): boolean {
-  return releasesOf(view, target.Stack).some(
-    ({ Number, Source }) =>
-      Number >= target.Number &&
-      Source?.Services.some(({ Name, Replicas }) => Name === name && Replicas !== undefined),
-  );
+  const setsReplicas = ({ Source }: Release): boolean =>
+    (Source?.Services ?? []).some(({ Name, Replicas }) => Name === name && Replicas !== undefined);
+  return releasesOf(view, target.Stack)
+    .filter((release) => release.Number >= target.Number)
+    .some(setsReplicas);
 }

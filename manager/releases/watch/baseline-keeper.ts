@@ -10,7 +10,7 @@ import type { RecentTraffic } from "../../routes/traffic/recent-traffic.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import { planBaseline, stacksWithErrors, storedRoutes } from "./core/baseline.js";
 
-/** The counts get a new period this often. */
+/** The routers' counts get a new period this often. */
 const PERIOD_MS = 5 * SECOND_MS;
 const KIND = "release-baseline";
 

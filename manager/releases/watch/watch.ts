@@ -43,7 +43,7 @@ import { runningWatch, servicesToWatch, WATCH_KIND } from "./core/watched-servic
 
 export interface NewWatch {
   readonly id: string;
-  /** The transaction has stored it, with the outcome `succeeded` or `canaries`. */
+  /** The transaction has stored this release, with the outcome `succeeded` or `canaries`. */
   readonly release: Pick<Release, "Number" | "Stack">;
   readonly by: OperationUser;
   readonly undoes: boolean;
@@ -57,7 +57,7 @@ export interface FailedWatch extends Failure, ExplainedFailure {
 
 export interface WatchOptions extends BaselineKeeperOptions {
   readonly explain: (failure: Failure, signal: AbortSignal) => Promise<ExplainedFailure>;
-  /** The release is the stack's newest, and no deployment runs. */
+  /** Is called only while the failed release is the stack's newest, and no deployment runs. */
   readonly onFailed: (
     tx: Transaction,
     failed: FailedWatch,
@@ -91,7 +91,7 @@ export function beginWatch(tx: Transaction, { by, id, release: key, undoes }: Ne
   return true;
 }
 
-/** Create them for each term. */
+/** Creates the loops for one term of a leader. */
 export function watchLoops(options: WatchOptions): LeaderLoop[] {
   return [new OperationKeeper(watchKind(options), options), new BaselineKeeper(options)];
 }

@@ -23,10 +23,10 @@ import { releasesOf } from "../../core/read-releases.js";
 import { servicesOf } from "../../core/stack-content.js";
 import { hasFailedVersion, runningWatch } from "./watched-services.js";
 
-/** Errors that began just before a deployment are few in the total, so this period counts by itself. */
+/** The latest errors are also counted by themselves, because errors that began just before a deployment are few in the total. */
 const LATEST_MS = 15 * SECOND_MS;
-/** A lower percentage is well within the verdict's margin. */
-const STORED_FROM = 0.5;
+/** A route with a lower percentage of errors is not stored, because that is well within the verdict's margin. */
+const STORED_FROM_PERCENT = 0.5;
 
 export function baselineOf(view: StoreView, stack: string, address: string): Counts {
   return storedRoutes(view, stack).find((route) => route.address === address) ?? NO_COUNTS;
@@ -67,10 +67,10 @@ export function planBaseline(
       const { errors, requests } = supersedes(counted, stored) ? counted : stored;
       return { address, requests, errors };
     })
-    .filter((route) => errorPercentage(route) >= STORED_FROM);
+    .filter((route) => errorPercentage(route) >= STORED_FROM_PERCENT);
 }
 
-/** The errors of a new release must not become its own baseline. */
+/** Whether a release is being compared with the baseline. The baseline then stays, or the release's errors would become their own baseline. */
 function isBeingCompared(view: StoreView, stack: string, atMs: number): boolean {
   if (findRecord(view, "deployment", stack) !== undefined) return true;
   // A repeated pipeline would otherwise pass a failed version that has stayed.

@@ -12,9 +12,9 @@ import type { StoreView } from "../../../store/core/view.js";
 import { isScaledToZero } from "./watched-services.js";
 
 export interface Disturbance {
-  /** Infinity while it lasts. */
+  /** The time is Infinity while the disturbance lasts. */
   readonly endedAtMs: number;
-  /** A clause for users. */
+  /** A clause that explains the disturbance to users. */
   readonly reason: string;
 }
 
@@ -28,7 +28,8 @@ export function absentNodes(view: StoreView): Node[] {
 }
 
 /**
- * Any host counts, because even one without a task of the stack may have a router.
+ * Records which hosts are absent, and when the services have recovered from the last change. Any host counts,
+ * because even a host without a task of the stack may have a router.
  * @returns undefined if the stored hosts are up to date
  */
 export function planHosts(
@@ -61,7 +62,7 @@ export function hostDisturbance({ change }: WatchedHosts): Disturbance | undefin
   };
 }
 
-/** A task that works reports nothing, so any change of a dependency's tasks counts. */
+/** Any change of a dependency's tasks counts as a disturbance, because a task that works reports nothing. */
 export function dependencyDisturbance(view: StoreView, service: Service): Disturbance {
   const tasks = activeTasks(view, service).filter((task) => !isAddedForLoad(service, task));
   return {
@@ -70,7 +71,7 @@ export function dependencyDisturbance(view: StoreView, service: Service): Distur
   };
 }
 
-/** A bad release may be the very reason why the autoscaler adds tasks to another service. */
+/** Whether the autoscaler has added a healthy task. That is no disturbance, because a bad release may be the very reason for it. */
 function isAddedForLoad(
   { scaling }: Service,
   { createdAtMs, restartsAtMs, status }: Task,
@@ -84,7 +85,7 @@ function isAddedForLoad(
   );
 }
 
-/** A user has scaled or restarted the service, or an operation on its volumes has stopped it. */
+/** Finds a disturbance by maintenance: a user has scaled or restarted the service, or an operation on its volumes has stopped it. */
 export function maintenanceDisturbance(
   view: StoreView,
   service: Service,

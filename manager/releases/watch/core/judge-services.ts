@@ -30,7 +30,7 @@ import { isScaledToZero, withDependents } from "./watched-services.js";
 
 /** Errors count only at this age, because the leader learns later of the lost host that has caused them. */
 const ERRORS_COUNT_AFTER_MS = 10 * SECOND_MS;
-/** A burst of up to 10 s is in at most three periods. */
+/** Errors must last for this many periods, because a harmless burst of up to 10 s can span three. */
 const FAILING_PERIODS_MIN = 4;
 /** After a disturbance, applications need time to connect again. */
 const RECOVERY_MS = 15 * SECOND_MS;
@@ -42,13 +42,13 @@ export interface JudgingInput extends CountedTraffic {
   readonly release: Release;
   readonly watch: WatchState;
   readonly related: readonly Service[];
-  /** For how long this manager has been the leader. It has no older counts. */
+  /** The time for which this manager has been the leader. It has no older counts of requests. */
   readonly leadsForMs: number;
 }
 
 export interface Judgement {
   readonly service: WatchedService;
-  /** `disturbed`: its time is over, and it could not be judged. */
+  /** The kind `disturbed` means that the service's time is over, and that it could not be judged. */
   readonly kind: "watching" | "passed" | "disturbed" | "failed";
   /** The failure, or the disturbance that delays or prevents the verdict. */
   readonly reason?: string | undefined;
@@ -64,7 +64,7 @@ export function judgeServices(input: JudgingInput): Judgement[] {
     .map((service) => ({ name: serviceName(service.frame), ...asDependency(input, service) }))
     .filter(({ endedAtMs }) => endedAtMs > Date.parse(release.StartedAt));
   return watch.services.map((service) => {
-    // The failure of a service that needs this one is a consequence, and no excuse.
+    // A service that needs this service fails as a consequence, so its failure is no disturbance.
     const dependents = withDependents(release, service.name);
     const unchanged = dependencies.filter(
       ({ name }) =>

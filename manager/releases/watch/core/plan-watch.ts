@@ -29,7 +29,7 @@ export interface Failure {
   readonly undoes: boolean;
 }
 
-/** The cause with what the failed tasks say, and their last lines. */
+/** The cause of a failure with the errors of the failed tasks, and their last lines. */
 export interface ExplainedFailure {
   readonly message: string;
   readonly lastLines: string[];
@@ -43,7 +43,7 @@ export type WatchWrites =
   | { readonly write: "end"; readonly ending: Ending }
   | { readonly write: "fail"; readonly failure: Failure & ExplainedFailure };
 
-/** The only effect reads the last lines of the failing services. */
+/** A watch has one effect, which reads the last lines of the failing services. */
 type WatchStep = Step<WatchWrites, Failure>;
 
 export interface WatchInput extends PlanningInput<ExplainedFailure> {
@@ -69,7 +69,7 @@ export function planWatch(input: WatchInput, facts: RunningWatch): WatchStep {
   const related = relatedServices(view, stack);
   const hosts = planHosts(view, watch.hosts, related, input.atMs);
   if (hosts !== undefined) return { kind: "change", write: "hosts", hosts };
-  // The deployment may turn out to change nothing.
+  // The watch waits for a running deployment, which may turn out to change nothing.
   if (findRecord(view, "deployment", stack) !== undefined) return WAIT;
   const aborted = canaryFailure(input, release, watch);
   if (aborted !== undefined) return fail(input, aborted);
@@ -85,7 +85,7 @@ export function withoutVerdict({ number }: WatchState, reason: string): Ending {
   };
 }
 
-/** The digest is too costly to compute every second, and differs only after a write or a removal. */
+/** Whether another command has changed the stack. The costly digest is computed only after a write or a removal. */
 function isStackChanged(
   view: StoreView,
   { digest, release }: Facts<"release">,
@@ -133,7 +133,7 @@ function rowOf({ kind, reason, service }: Judgement): OperationRow {
   return { Name: service.name, Text: kind === "passed" ? "passed" : `watching for ${duration}` };
 }
 
-/** The cluster has aborted the canaries, or the update has failed after their promotion. */
+/** Finds a failure of canaries: the cluster has aborted them, or the update has failed after their promotion. */
 function canaryFailure(
   { view }: WatchInput,
   release: Release,

@@ -17,7 +17,7 @@ import { servicesOf } from "../../core/stack-content.js";
 
 export const WATCH_KIND = "watch";
 
-/** A stack has at most one. */
+/** Finds the running watch of a stack. A stack has at most one. */
 export function runningWatch(view: StoreView, stack: string): OperationFacts | undefined {
   return runningOperations(view, WATCH_KIND).find(({ operation }) => operation.Subject === stack);
 }
@@ -55,7 +55,7 @@ export function servicesToWatch(
   return watched;
 }
 
-/** An undo may have kept services of the release that failed. */
+/** Whether the stack has services of a failed release. An undo may have kept some of them. */
 export function hasFailedVersion(release: Release): boolean {
   return hasFailed(release) || release.Keeps !== undefined;
 }
@@ -64,7 +64,7 @@ function wasLive(release: Release): boolean {
   return !hasFailedVersion(release) && !release.Services.some(({ HasCanaries }) => HasCanaries);
 }
 
-/** Labels alone replace no task, but they can break a route. */
+/** Whether a release has changed a service. A change of labels counts only for a routed service: it replaces no task, but can break a route. */
 function isChanged({ frame }: Service, former: Release | undefined, release: Release): boolean {
   const before = former?.Services.find(({ Name }) => Name === frame.Name);
   const after = release.Services.find(({ Name }) => Name === frame.Name);
@@ -72,7 +72,7 @@ function isChanged({ frame }: Service, former: Release | undefined, release: Rel
   return before?.Revision !== after.Revision || before.Image !== after.Image || isRouted(frame);
 }
 
-/** The services of the stack, and those that share a network with it. Few files declare all dependencies. */
+/** Lists the services of the stack, and those that share a network with it. Networks count because few files declare all dependencies. */
 export function relatedServices(view: StoreView, stack: string): Service[] {
   const networksOf = ({ id, revision }: Service): readonly string[] =>
     overlayTargets(view.revision(id, revision)?.template ?? {});
