@@ -71,6 +71,7 @@ describe("help", () => {
     async (line) => {
       expect((await skep(line)).stdout).toBe(
         "Usage:  skep service rm SERVICE [SERVICE...]\n\nRemove one or more services\n\n" +
+          "It removes no named volume, but a volume that no service uses gets no more\nbackups.\n\n" +
           "Examples:\n  # Remove two services; their volumes stay\n  skep service rm web report\n\n" +
           "Aliases:\n  skep service rm, skep service remove\n",
       );

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 
 import { allCommands, checkCall, skepCallsIn } from "../../test/setup/command-lines.js";
 import { COMMAND_TREE } from "../command-tree.js";
+import { CAVEATS } from "./caveats.js";
 import { EXAMPLES, examplesOf } from "./examples.js";
 import { EVERY_DAY, GET_STARTED, SUBJECTS } from "./first-page.js";
 import { FOREIGN_COMMANDS } from "./suggestions.js";
@@ -14,6 +15,11 @@ test("the first page lists each command once", () => {
 test("every command has an example", async () => {
   const paths = (await allCommands()).map(([path]) => path);
   expect(paths.filter((path) => examplesOf(path).length === 0)).toEqual([]);
+});
+
+test("every caveat belongs to a command", async () => {
+  const paths = (await allCommands()).map(([path]) => path);
+  expect(Object.keys(CAVEATS).filter((key) => !paths.includes(`skep ${key}`))).toEqual([]);
 });
 
 test.each([...GET_STARTED, ...EXAMPLES])("the example parses: %s", async (_comment, line) => {

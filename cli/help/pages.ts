@@ -1,7 +1,8 @@
 /** `--help`: usage, flags and subcommands, wrapped to the width of the terminal. */
 import type { Command } from "../command.js";
 import type { Flag, FlagSet } from "../flags/flag.js";
-import { wrap } from "../output/wrap.js";
+import { wrap, wrapMessage } from "../output/wrap.js";
+import { caveatOf } from "./caveats.js";
 import { type Example, examplesOf } from "./examples.js";
 import { EVERY_DAY, GET_STARTED, SUBJECTS } from "./first-page.js";
 
@@ -16,6 +17,7 @@ export function commandHelp(commandPath: string, command: Command, width: number
   return sections([
     `Usage:  ${commandPath}${command.synopsis === "" ? "" : ` ${command.synopsis}`}`,
     command.summary,
+    wrapMessage(caveatOf(commandPath) ?? "", WIDTH_MAX).join("\n"),
     exampleList("Examples", examplesOf(commandPath)),
     names.length > 1 ? `Aliases:\n  ${names.join(", ")}` : "",
     Object.keys(command.flags).length > 0 ? `Options:\n${flagList(command.flags, width)}` : "",
