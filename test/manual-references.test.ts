@@ -38,6 +38,23 @@ test.each(CITED_TOPICS)("messages can cite %s", (cited) => {
   expect([page.topic, section?.name].join(" ").trim()).toBe(cited);
 });
 
+test.each([
+  ["high availability", "availability"],
+  ["zero downtime", "updates"],
+  ["failover", "failures"],
+  ["self healing", "failures"],
+  ["load balancing", "routes"],
+])("a search for %s suggests the page %s", (phrase, topic) => {
+  expect(() => findTopic(MANUAL, phrase.split(" "))).toThrow(
+    new RegExp(`no page "${phrase}", but these come close:\n(.*\n)?  skep docs ${topic} `),
+  );
+});
+
+test("words of a page's title show the page, although the first word is its topic", () => {
+  const { page, section } = findTopic(MANUAL, ["disaster", "recovery"]);
+  expect({ topic: page.topic, section }).toEqual({ topic: "disaster", section: undefined });
+});
+
 test("no message, and no file that users get, names a path in docs/", () => {
   const texts = [...PROGRAM_TEXTS, ...SHIPPED_TEXTS].filter(
     ({ path }) => !path.endsWith(".md") && !path.startsWith("shared/manual/"),

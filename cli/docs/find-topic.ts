@@ -23,25 +23,33 @@ export function findTopic(manual: Manual, args: readonly string[]): FoundTopic {
     .join(" ")
     .trim()
     .split(/[\s#]+/);
-  const page = findPage(manual, name);
+  const phrase = [name, ...words].join(" ");
+  const page = findPage(manual, name, phrase);
   const wanted = sectionName(words.join(" "));
-  return { page, section: wanted === "" ? undefined : findSection(page, wanted) };
+  if (wanted === "") return { page, section: undefined };
+  // In "disaster recovery", the second word is a part of the page's title, and names no section.
+  const isSection = sectionsOfPage(page).some((section) => section.name.includes(wanted));
+  if (!isSection && hasWords(page.title, phrase)) return { page, section: undefined };
+  return { page, section: findSection(page, wanted) };
 }
 
 export function sectionsOfPage(page: Page): Section[] {
   return page.kind === "markdown" ? sectionsOf(parseBlocks(page.text)) : [];
 }
 
-function findPage(manual: Manual, name: string): Page {
+/** @param phrase all arguments, which may be a search such as "high availability" */
+function findPage(manual: Manual, name: string, phrase: string): Page {
   const named = manual.pagesNamed(name.replace(/\/$/, ""));
   const [page] = named;
   if (page !== undefined && named.length === 1) return page;
   if (page !== undefined)
     throw errorWithChoices(`several pages are called "${name}"`, named.map(pageChoice));
-  const choices = closeChoices(manual, name.toLowerCase());
-  if (choices.length === 0)
-    throw new UsageError(`the manual has no page "${name}" ('skep docs' lists the pages)`);
-  throw errorWithChoices(`the manual has no page "${name}", but these come close`, choices);
+  for (const search of [phrase, name]) {
+    const choices = closeChoices(manual, search.toLowerCase());
+    if (choices.length > 0)
+      throw errorWithChoices(`the manual has no page "${search}", but these come close`, choices);
+  }
+  throw new UsageError(`the manual has no page "${name}" ('skep docs' lists the pages)`);
 }
 
 function findSection(page: Page, wanted: string): Section {
@@ -78,17 +86,21 @@ function closeChoices(manual: Manual, name: string): Choice[] {
     .map(({ path }) => shortName(path))
     .filter((short) => short !== undefined);
   const meant = nearest(word, shortNames);
-  const hasWord = (text: string): boolean => `-${sectionName(text)}`.includes(`-${word}`);
   const closePages = pages.filter(({ path, title }) => {
     const short = shortName(path) ?? "";
-    return short === meant || hasWord(short) || hasWord(title);
+    return short === meant || hasWords(short, word) || hasWords(title, word);
   });
   const closeSections = pages.flatMap((page) =>
     sectionsOfPage(page)
-      .filter((section) => hasWord(section.name))
+      .filter((section) => hasWords(section.name, word))
       .map((section) => sectionChoice(page, section)),
   );
   return [...closePages.map(pageChoice), ...closeSections];
+}
+
+/** The last word may be the beginning of a longer word, so "update" finds "updates". */
+function hasWords(text: string, words: string): boolean {
+  return `-${sectionName(text)}`.includes(`-${sectionName(words)}`);
 }
 
 function pageChoice({ title, topic }: Page): Choice {
