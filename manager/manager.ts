@@ -21,7 +21,7 @@ import type { ManagerAddress, ManagerReachability } from "./consensus/membership
 import type { JoinRaftRequest, JoinRaftResponse } from "./consensus/membership/membership-rpc.js";
 import { MembershipService } from "./consensus/membership/membership-service.js";
 import { correctReplayedAddress, publishAddress } from "./consensus/membership/publish-address.js";
-import { replacementObstacle } from "./consensus/node-replacement/node-replacer.js";
+import { whyNotReplacing } from "./consensus/node-replacement/node-replacer.js";
 import { raftReport } from "./consensus/raft-report.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
 import { answers } from "./dispatcher/liveness/host-answers.js";
@@ -332,9 +332,9 @@ export class Manager implements ApiManager {
     return this.#consensus.managers.reachabilityOf(nodeId);
   }
 
-  replacementObstacle(node: Node): string | undefined {
+  whyNotReplacing(node: Node): string | undefined {
     const { managers, store } = this.#consensus;
-    return replacementObstacle(node, { managers, store, clock: this.#options.clock });
+    return whyNotReplacing(node, { managers, store, clock: this.#options.clock });
   }
 
   /**

@@ -192,5 +192,5 @@ export interface ApiManager {
   /** Raft status of the node's manager; undefined for workers. */
   managerStatus(nodeId: NodeId): ManagerReachability | undefined;
   /** Why the node has not replaced another one yet, as a phrase that follows its name. */
-  replacementObstacle(node: Node): string | undefined;
+  whyNotReplacing(node: Node): string | undefined;
 }

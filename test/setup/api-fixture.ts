@@ -324,7 +324,7 @@ export class ApiFixture {
         nodeId === this.managerId
           ? { leader: true, reachability: "reachable", address: "127.0.0.1:2377" }
           : undefined,
-      replacementObstacle: () => undefined,
+      whyNotReplacing: () => undefined,
     };
     return {
       hostname: "manager1",

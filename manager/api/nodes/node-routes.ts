@@ -10,23 +10,9 @@ import type { Node } from "../../../shared/model/node.js";
 import { planNodeRemoval } from "../../consensus/node-replacement/core/plan-node-removal.js";
 import { planDrain } from "../../drains/core/drain-change.js";
 import { checkCopiesRemain } from "../../images/core/image-use.js";
-import type { StoreView } from "../../store/core/view.js";
-import { waitForState } from "../../store/wait-for-state.js";
-import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
-import type { ApiManager } from "../api-host.js";
 import { parseFilters } from "../../lookup/core/filters.js";
 import { findNode } from "../../lookup/core/find-object.js";
 import { NODE_FILTERS, selectNodes } from "../../lookup/core/select-objects.js";
-import {
-  idempotent,
-  pathId,
-  queryFlag,
-  queryText,
-  queryVersion,
-  readJson,
-} from "../request-input.js";
-import { serve } from "../route-handler.js";
 import {
   checkNodeSpec,
   checkTasksAreSpare,
@@ -36,6 +22,20 @@ import {
   planNodeUpdate,
 } from "../../nodes/core/node-changes.js";
 import { showNode } from "../../nodes/core/show-node.js";
+import type { StoreView } from "../../store/core/view.js";
+import { waitForState } from "../../store/wait-for-state.js";
+import { writerFor } from "../access/client-writer.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import type { ApiManager } from "../api-host.js";
+import {
+  idempotent,
+  pathId,
+  queryFlag,
+  queryText,
+  queryVersion,
+  readJson,
+} from "../request-input.js";
+import { serve } from "../route-handler.js";
 
 /** A removal often follows a demotion at once, which may first have to move the leadership. */
 const DEMOTION_TIMEOUT_MS = 5_000;
@@ -119,7 +119,7 @@ function showNodeOf(view: StoreView, manager: ApiManager, node: Node): ShownNode
   const status = manager.managerStatus(node.id);
   return showNode(node, {
     status,
-    obstacle: manager.replacementObstacle(node),
+    obstacle: manager.whyNotReplacing(node),
     drainWaits: drainWaits(view, node),
   });
 }

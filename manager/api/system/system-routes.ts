@@ -4,11 +4,11 @@ import type { FastifyInstance } from "fastify";
 import { NotAManagerError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { nodeHostname, nodeRole } from "../../../shared/model/node.js";
 import { routerImageWarnings } from "../../routes/core/router-image.js";
+import { showCluster } from "../../swarm/core/show-cluster.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiHost, ApiManager } from "../api-host.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
 import { type RouteReply, serve } from "../route-handler.js";
-import { showCluster } from "../../swarm/core/show-cluster.js";
 import { ignoredLabels } from "./core/ignored-labels.js";
 import { showSwarmInfo, type SwarmState } from "./core/show-swarm-info.js";
 import { showVersion } from "./core/show-version.js";
@@ -75,7 +75,7 @@ function swarmState({ host }: ApiContext): SwarmState {
     problems: [
       ...(manager.store.committed.cluster()?.unlockKeyUnseen === true ? [UNSEEN_KEY] : []),
       ...nodes.flatMap((node) => {
-        const obstacle = manager.replacementObstacle(node);
+        const obstacle = manager.whyNotReplacing(node);
         return obstacle === undefined ? [] : [`${nodeHostname(node)} ${obstacle}`];
       }),
       ...ignoredLabels(view),

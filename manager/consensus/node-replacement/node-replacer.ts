@@ -110,7 +110,7 @@ export class NodeReplacer implements LeaderLoop {
  * Why the node has not taken the place of another one yet, as a phrase that follows its name;
  * undefined if there is nothing that a user should know.
  */
-export function replacementObstacle(
+export function whyNotReplacing(
   node: Node,
   { store, ...seen }: Pick<NodeReplacerOptions, "clock" | "managers" | "store">,
 ): string | undefined {

@@ -8,7 +8,7 @@ import { ONE_OFF_LEASE } from "../../../shared/model/lease.js";
 import { formatHash, stableHash } from "../../../shared/model/stable-hash.js";
 import { shortName } from "../../../shared/model/stack.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
-import { describeRejection } from "../../orchestration/orchestrator/core/updater/describe-obstacle.js";
+import { describeRejection } from "../../orchestration/orchestrator/core/updater/describe-blocked-successor.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
 import { createdAfterRemoval, firstNodeOf } from "../plan/core/check-successors.js";

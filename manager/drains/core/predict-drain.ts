@@ -15,7 +15,7 @@ import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { findNode } from "../../lookup/core/find-object.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
-import { minimumObstacles } from "../../orchestration/orchestrator/core/availability.js";
+import { minimumViolations } from "../../orchestration/orchestrator/core/availability.js";
 import type { PlanTime } from "../../orchestration/orchestrator/core/service-context.js";
 import { slotKey, tasksOfSlot } from "../../orchestration/orchestrator/core/slot.js";
 import { copyState } from "../../store/core/copy-state.js";
@@ -106,7 +106,7 @@ function moveOf(view: StoreView, task: Task): Omit<DrainedTask, "Name"> {
 }
 
 function obstacleOf(after: StoreView, task: Task): string {
-  const [name, [minimum]] = [taskName(after, task), minimumObstacles(after, [task])];
+  const [name, [minimum]] = [taskName(after, task), minimumViolations(after, [task])];
   if (minimum !== undefined)
     return `${name} cannot stop: ${minimum}\nWait for tasks that are starting, repair or add one on another node, or give --ignore-min-available.`;
   const reason = successorOf(after, task)?.status.error ?? "it may not become ready";

@@ -12,7 +12,7 @@ import {
 import { formatTime } from "../../../shared/model/format-time.js";
 import { ISOLATION_DELAY_MS, ISOLATION_MS } from "../../../shared/model/isolation.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
-import { minimumObstacles } from "../../orchestration/orchestrator/core/availability.js";
+import { minimumViolations } from "../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { allVolumes, policyOf } from "../../volumes/core/lookup/read-volumes.js";
@@ -90,7 +90,7 @@ function harmToCluster(
 }
 
 function belowMinimum(view: StoreView, node: Node): string | undefined {
-  const obstacles = minimumObstacles(view, view.tasksOfNode(node.id));
+  const obstacles = minimumViolations(view, view.tasksOfNode(node.id));
   if (obstacles.length === 0) return undefined;
   return `${obstacles.join("; ")}, including those of this node. Use --ignore-min-available to accept the outage`;
 }

@@ -7,6 +7,7 @@ import {
   FailedPreconditionError,
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import {
   AVAILABILITIES,
   type Node,
@@ -16,10 +17,9 @@ import {
   nodeRole,
 } from "../../../shared/model/node.js";
 import { labelsProblem } from "../../../shared/model/settings/check-labels.js";
-import { minimumObstacles } from "../../orchestration/orchestrator/core/availability.js";
+import { minimumViolations } from "../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 
 /**
  * @throws MalformedRequestError for an unknown or missing role or availability; Docker has no
@@ -91,12 +91,12 @@ function withDrain(
 
 /** Lists the reasons why the drain of a node cannot stop all of its tasks now. */
 export function drainWaits(view: StoreView, node: Node): string[] {
-  return isDrained(node) ? minimumObstacles(view, view.tasksOfNode(node.id)) : [];
+  return isDrained(node) ? minimumViolations(view, view.tasksOfNode(node.id)) : [];
 }
 
 /** @throws FailedPreconditionError a service needs the node's tasks for its minimum */
 export function checkTasksAreSpare(view: StoreView, node: Node): void {
-  const obstacles = minimumObstacles(view, view.tasksOfNode(node.id));
+  const obstacles = minimumViolations(view, view.tasksOfNode(node.id));
   if (obstacles.length === 0) return;
   throw new FailedPreconditionError(
     `node ${nodeHostname(node)} cannot be removed, because ${obstacles.join("; ")}: drain it first, or use \`skep node rm --force --ignore-min-available ${nodeHostname(node)}\``,

@@ -18,3 +18,9 @@ export interface RouteCertificate {
   /** Present if the certificate is ordered from an ACME directory. */
   readonly acme?: NameState;
 }
+
+/** Returns "expires on DAY" or "expired on DAY". */
+export function describeExpiry(notAfterMs: number, nowMs: number): string {
+  const day = new Date(notAfterMs).toISOString().replace(/T.*/, "");
+  return `${nowMs < notAfterMs ? "expires" : "expired"} on ${day}`;
+}

@@ -6,7 +6,7 @@ import {
 import { scheduleOf } from "../../../shared/model/schedule.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { Action } from "../../orchestration/orchestrator/core/action.js";
-import { currentState, overlapObstacle } from "../../orchestration/orchestrator/core/due-runs.js";
+import { currentState, overlapRefusal } from "../../orchestration/orchestrator/core/due-runs.js";
 import { planNewRun } from "../../orchestration/orchestrator/core/plan-schedule.js";
 import type { StoreView } from "../../store/core/view.js";
 
@@ -22,7 +22,7 @@ export function planRunRequest(view: StoreView, service: Service, atMs: number):
       `service ${name} has no schedule: \`service update --force\` runs its tasks again`,
     );
   const state = currentState(service, schedule);
-  const refusalReason = overlapObstacle(state.runs, schedule);
+  const refusalReason = overlapRefusal(state.runs, schedule);
   if (refusalReason !== undefined)
     throw new FailedPreconditionError(`cannot run ${name}: ${refusalReason}`);
   return planNewRun(view, service, schedule, { startedAtMs: atMs });

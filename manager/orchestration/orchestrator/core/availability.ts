@@ -100,7 +100,7 @@ export class Availability {
 }
 
 /** A sentence for each service that cannot spare its share of these tasks. */
-export function minimumObstacles(view: StoreView, tasks: readonly Task[]): string[] {
+export function minimumViolations(view: StoreView, tasks: readonly Task[]): string[] {
   return [...new Set(tasks.map(({ serviceId }) => serviceId))]
     .map((id) => Availability.of(view, view.service(id)))
     .filter((availability) => availability !== undefined)

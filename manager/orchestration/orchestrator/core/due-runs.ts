@@ -46,7 +46,7 @@ export function withDueRun(state: ScheduleState, schedule: Schedule, atMs: numbe
   let { runs } = state;
   if (isLate) runs = withSkip(runs, firstMs, atMs, "it could not start within its max delay");
   if (dueAtMs !== undefined && dueAtMs <= atMs) {
-    const refusal = overlapObstacle(runs, schedule);
+    const refusal = overlapRefusal(runs, schedule);
     runs =
       refusal === undefined
         ? withStart(runs, schedule, { dueAtMs, startedAtMs: atMs })
@@ -56,14 +56,14 @@ export function withDueRun(state: ScheduleState, schedule: Schedule, atMs: numbe
 }
 
 /** @returns why no run can start now */
-export function overlapObstacle(runs: readonly Run[], { overlap }: Schedule): string | undefined {
+export function overlapRefusal(runs: readonly Run[], { overlap }: Schedule): string | undefined {
   const running = runs.filter(isRunning);
   if (running.length >= RUNNING_MAX) return `${RUNNING_MAX} runs are still running`;
   const [first] = running;
   return first && overlap === "skip" ? `run ${first.number} is still running` : undefined;
 }
 
-/** Adds a new run. The caller has checked `overlapObstacle`. */
+/** Adds a new run. The caller has checked `overlapRefusal`. */
 export function withStart(
   runs: readonly Run[],
   { overlap }: Schedule,

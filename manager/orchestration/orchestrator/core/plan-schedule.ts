@@ -50,7 +50,7 @@ export function planSchedule(context: ServiceContext): SchedulePlan | undefined 
   return planRuns(withDueRun(state, { ...schedule, overlap }, time.atMs), schedule, context);
 }
 
-/** Starts a run that no time of the schedule has caused. There must be no `overlapObstacle`. */
+/** Starts a run that no time of the schedule has caused. There must be no `overlapRefusal`. */
 export function planNewRun(
   view: StoreView,
   service: Service,

@@ -2,9 +2,11 @@
 import type { TaskId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
-import { explainBoundRefusal } from "./explain-bound-refusal.js";
-import { explainRefusal } from "./filters.js";
+import { NO_SLOT } from "../../../store/core/slot-index.js";
+import { describeVolumes } from "../../../volumes/core/placement/slot-volumes.js";
+import { explainRefusal, filterFailures, type RefusalCause } from "./filters.js";
 import type { NodeIndex } from "./node-index.js";
+import type { NodeLoad } from "./node-load.js";
 import type { RevisionState } from "./revision-state.js";
 
 /** Tasks for which no node was found, and the reason. */
@@ -38,4 +40,24 @@ export function refusalsOf(
 function refusalOf(tasks: readonly Task[], reason: string): Refusal[] {
   const changed = tasks.filter((task) => task.status.error !== reason);
   return changed.length === 0 ? [] : [{ taskIds: changed.map((task) => task.id), reason }];
+}
+
+/**
+ * Explains why the node that a task is bound to rejects it.
+ * @param service undefined if it was removed
+ */
+function explainBoundRefusal(
+  load: NodeLoad,
+  task: Task,
+  { demand, revision }: RevisionState,
+  service: Service | undefined,
+): { readonly cause: RefusalCause; readonly reason: string } {
+  const refusal = explainRefusal([load], demand, task.serviceId);
+  const { relieves, slot } = task;
+  // Tasks of global services and of a rebalance are bound for other reasons.
+  if (service === undefined || slot === NO_SLOT || relieves !== undefined) return refusal;
+  const volumes = describeVolumes(load.node, { service, slot, template: revision.template });
+  if (volumes === undefined) return refusal;
+  const failures = filterFailures(load, demand, task.serviceId).map(({ reason }) => reason);
+  return { ...refusal, reason: `${volumes}, which ${failures.join(" and ")}` };
 }

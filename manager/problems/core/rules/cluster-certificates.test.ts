@@ -18,7 +18,7 @@ import { waitFor } from "../../../../test/setup/wait-for.js";
 import { change } from "../../../../test/store/writes.js";
 import { RootRotator } from "../../../trust/ca/root-rotator.js";
 import { clusterTlsInfo } from "../../../trust/ca/tls-info.js";
-import { readCertificates } from "../../read-certificates.js";
+import { readCertificates } from "../../rule-input.js";
 import { findExpiringClients, findExpiringRoot } from "./cluster-certificates.js";
 
 let api: ApiFixture;

@@ -2,8 +2,7 @@
 import { DAY_MS } from "../../../../shared/core/time.js";
 import type { ClientCertificate } from "../../../../shared/model/client-certificate.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
-import type { CertificateInput } from "../certificate-input.js";
-import { describeExpiry } from "../describe-expiry.js";
+import { type CertificateInput, describeExpiry } from "../certificate-input.js";
 import type { Finding, RuleInput } from "../finding.js";
 
 const ROOT_NOTICE_MS = 90 * DAY_MS;

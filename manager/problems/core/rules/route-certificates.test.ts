@@ -17,7 +17,7 @@ import {
 } from "../../../routes/certificates/core/attempts.js";
 import { acmeState } from "../../../routes/certificates/name-state.js";
 import { noteStatus } from "../../../routes/certificates/note-status.js";
-import { readCertificates } from "../../read-certificates.js";
+import { readCertificates } from "../../rule-input.js";
 import { findFailingCertificates } from "./route-certificates.js";
 
 const SHOP = "shop.example.com";

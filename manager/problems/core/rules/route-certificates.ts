@@ -7,8 +7,11 @@ import { warningMs } from "../../../routes/certificates/core/lifetime.js";
 import { allowedMs } from "../../../routes/certificates/core/retry.js";
 import { claimedRoutes, routerService, stackOf } from "../../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../../store/core/view.js";
-import type { CertificateInput, RouteCertificate } from "../certificate-input.js";
-import { describeExpiry } from "../describe-expiry.js";
+import {
+  type CertificateInput,
+  describeExpiry,
+  type RouteCertificate,
+} from "../certificate-input.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 
 /**

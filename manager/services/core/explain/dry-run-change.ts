@@ -7,6 +7,7 @@ import type { ServiceId } from "../../../../shared/model/ids.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { changeRefusal } from "../../../orchestration/explain/core/change-refusal.js";
 import { dryRun } from "../../../orchestration/explain/core/dry-run.js";
 import {
   contextFor,
@@ -14,16 +15,15 @@ import {
   type ExplainContext,
 } from "../../../orchestration/explain/core/explain-service.js";
 import { describeHeldStops } from "../../../orchestration/explain/core/held-stops.js";
-import { planObstacle } from "../../../orchestration/explain/core/plan-obstacle.js";
 import type { PlannedStep } from "../../../orchestration/explain/core/planned-steps.js";
+import { showSteps, showWaiting } from "../../../orchestration/explain/core/show-steps.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { waitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { anonymousVolumeWarnings } from "../warnings/anonymous-volume-warnings.js";
 import { changedService } from "../service-changes.js";
+import { anonymousVolumeWarnings } from "../warnings/anonymous-volume-warnings.js";
 import { serviceWarnings } from "../warnings/service-warnings.js";
-import { showSteps, showWaiting } from "../../../orchestration/explain/core/show-steps.js";
 
 /**
  * @param simulation with earlier changes, which this one joins
@@ -47,7 +47,7 @@ export function dryRunChange(
   if (outlook === "waiting")
     Warnings.push(...describeHeldStops(contextFor(simulation, service, input.observations)));
   Warnings.push(...anonymousVolumeWarnings(input.copyState(), view, service));
-  const Obstacle = planObstacle(view, service, before, result);
+  const Obstacle = changeRefusal(view, service, before, result);
   const plannedSteps = showSteps(view, serviceId, steps);
   const unchangedSteps = before === undefined ? [] : stepsWithoutChange(input, serviceId);
   return {

@@ -6,7 +6,7 @@ import type { HoldOrder } from "../../../../shared/model/volumes/volume-orders.j
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { fail, firstStep, waitUpTo, within } from "../../../operations/core/step.js";
-import { minimumObstacles } from "../../../orchestration/orchestrator/core/availability.js";
+import { minimumViolations } from "../../../orchestration/orchestrator/core/availability.js";
 import {
   haveStopped,
   keepsMinimum,
@@ -53,7 +53,7 @@ function untilAdmitted(run: Run, volumes: string[]): Step | undefined {
   const tasks = tasksOn(view, volumes);
   if (tasks.every(({ serviceId }) => minAvailable(view.service(serviceId)?.frame ?? {}) === 0))
     return undefined;
-  const [obstacle] = minimumObstacles(view, tasks);
+  const [obstacle] = minimumViolations(view, tasks);
   if (obstacle === undefined) return change({ operation: { ...operation, claimed: volumes } });
   const limitMs = operation.operation === "backup" ? BACKUP_WAIT_MS : Infinity;
   return (

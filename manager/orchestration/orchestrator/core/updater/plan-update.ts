@@ -18,7 +18,7 @@ import { isOccupied } from "../repair-slot.js";
 import type { ServiceContext } from "../service-context.js";
 import type { Slot, SlotKey } from "../slot.js";
 import { awaitedDatabase } from "./awaited-database.js";
-import { describeObstacle, describeRejection } from "./describe-obstacle.js";
+import { describeBlockedSuccessor, describeRejection } from "./describe-blocked-successor.js";
 import {
   evaluateUpdate,
   IN_PROGRESS,
@@ -89,7 +89,11 @@ export function planUpdate(
       findMissingPrimary: () => missingPrimary(context, progress, rules),
       describeBlocked: () =>
         waiting.blocked &&
-        describeObstacle(context.view, serviceAfterFailure(context, rules), waiting.blocked),
+        describeBlockedSuccessor(
+          context.view,
+          serviceAfterFailure(context, rules),
+          waiting.blocked,
+        ),
       describeRejection: (task) => describeRejection(context.view, task),
     },
   );

@@ -6,7 +6,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { commonMemberSources } from "../../../volumes/core/placement/members.js";
 import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { groupBySlot, isRefused } from "../../orchestrator/core/slot.js";
-import { describeObstacle } from "../../orchestrator/core/updater/describe-obstacle.js";
+import { describeBlockedSuccessor } from "../../orchestrator/core/updater/describe-blocked-successor.js";
 import { type Succession, SuccessorRoom } from "../../orchestrator/core/updater/successor-room.js";
 import type { DryRunResult } from "./dry-run.js";
 
@@ -14,7 +14,7 @@ import type { DryRunResult } from "./dry-run.js";
  * @param view the state after the dry run
  * @param before the service before the change; undefined for a new one
  */
-export function planObstacle(
+export function changeRefusal(
   view: StoreView,
   service: Service,
   before: Service | undefined,
@@ -24,7 +24,7 @@ export function planObstacle(
   if (before === undefined) return describeNodeShortage(view, service);
   const waitsForEver = outlook === "waiting" && service.revision !== before.revision;
   const succession = blocked ?? (waitsForEver ? findWaiting(view, service) : undefined);
-  return succession && describeObstacle(view, before, succession);
+  return succession && describeBlockedSuccessor(view, before, succession);
 }
 
 /**

@@ -25,7 +25,7 @@ export function describeRejection(view: StoreView, { nodeId, status }: Task): st
 }
 
 /** @param service the service as it will be when the user follows the advice */
-export function describeObstacle(
+export function describeBlockedSuccessor(
   view: StoreView,
   service: Service,
   succession: Succession,
