@@ -286,6 +286,22 @@ volumes: { data: { x-backup: { replicated: true, dump: a, load: b, archive: c, a
   });
 });
 
+test("keeps the settings of an archive, also if the release has that secret as an ordinary one", async () => {
+  const file = (tag: number, archive: string): string =>
+    `${web(`web:${tag}`, "secrets: [key], volumes: [data:/data], deploy: { replicas: 1, placement: { max_replicas_per_node: 1 } }")}
+secrets: { key: { content: 'off' } }
+volumes: { data: { x-backup: { replicated: true, dump: a, load: b, ${archive} } } }`;
+  await shop.deployed(file(1, ""));
+  await shop.deployed(file(2, "archive: c, archive_secret: key"));
+  expect((await shop.swarm.skep("secret rotate myshop_key -", { input: "on" })).status).toBe(0);
+  await shop.output("rollback -p myshop 1");
+  const { data, id } = shop.state.secretByName("myshop_key")!;
+  expect(data).toBe(btoa("on"));
+  expect((await shop.service("web")).Spec).toMatchObject({
+    TaskTemplate: { ContainerSpec: { Image: "web:1", Secrets: [{ SecretID: id }] } },
+  });
+});
+
 test("rotations keep the secrets of releases, and a rollback without one changes nothing", async () => {
   for (const content of ["a", "b", "c", "d"]) await shop.deployed(withSecret(content));
   await shop.output("secret rm myshop_key.v2");

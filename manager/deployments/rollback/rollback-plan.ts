@@ -22,19 +22,19 @@ import {
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { routeMoves } from "../../../shared/model/route-moves.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
+import { findService } from "../../lookup/core/find-object.js";
 import { hasCompleted } from "../../releases/core/migrations.js";
 import {
   OutdatedReleaseError,
   outdatedVolumesOfRelease,
 } from "../../releases/core/outdated-release.js";
-import { servicesOf, stackContent } from "../../releases/core/stack-content.js";
+import { filesToRestore, servicesOf, stackContent } from "../../releases/core/stack-content.js";
 import { releasedSpecs } from "../../releases/release-records.js";
 import { routeOwners, stackOf } from "../../routes/core/claimed-routes.js";
-import type { StoreView } from "../../store/core/view.js";
-import { findService } from "../../lookup/core/find-object.js";
 import { usersOf } from "../../secrets/core/rotation.js";
-import { anonymousVolumeWarnings } from "../../services/core/warnings/anonymous-volume-warnings.js";
 import { modeOf } from "../../services/core/service-changes.js";
+import { anonymousVolumeWarnings } from "../../services/core/warnings/anonymous-volume-warnings.js";
+import type { StoreView } from "../../store/core/view.js";
 import { checkKeepsLogin } from "../plan/core/check-login.js";
 import {
   type DryRunInput,
@@ -171,7 +171,7 @@ function* tryOrder(
     stack: target.Stack,
     removeFirst: removesFirst ? removed : [],
     moves,
-    objects: target.Files.map(fileChange),
+    objects: filesToRestore(rollback.view, target).map(fileChange),
     services: [...order].map(([name, needed]) =>
       serviceChange(rollback, specs.get(name) ?? {}, needed),
     ),

@@ -2,7 +2,8 @@
  * Reads the content of a release from the state. No client supplies it, so a release has only specs that
  * the cluster has accepted from a client with the role for them.
  */
-import type { ReleasedFile, ReleasedService } from "../../../shared/docker-api/release.js";
+import type { SecretReference } from "../../../shared/docker-api/container-spec.js";
+import type { Release, ReleasedFile, ReleasedService } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { backupPolicyOf, backupSettingsOf } from "../../../shared/model/backup-policy.js";
@@ -143,17 +144,25 @@ function ownFiles(view: StoreView, stack: string, specs: readonly ServiceSpec[])
       if (tls.kind === "own") add("secret", view.secretByName(tls.secret));
     }
   }
-  for (const id of specs.flatMap(archiveSecretIds)) files.delete(id);
+  for (const { SecretID = "" } of specs.flatMap(archiveSecrets)) files.delete(SecretID);
   return [...files.values()].sort((a, b) => (`${a.Name} ${a.ID}` < `${b.Name} ${b.ID}` ? -1 : 1));
 }
 
+/**
+ * The secrets and configs that a rollback to the release restores. The release may have a secret that
+ * has since become the settings of an archive, which stay.
+ */
+export function filesToRestore(view: StoreView, { Files, Stack }: Release): ReleasedFile[] {
+  const specs = servicesOf(view, Stack).map((service) => specOf(view, service));
+  const kept = specs.flatMap(archiveSecrets).map(({ SecretName }) => SecretName);
+  return Files.filter(({ Kind, Name }) => Kind !== "secret" || !kept.includes(Name));
+}
+
 /** The secrets that the backup policies of a service name as their `archive_secret`. */
-function archiveSecretIds({ Labels, TaskTemplate }: ServiceSpec): string[] {
+function archiveSecrets({ Labels, TaskTemplate }: ServiceSpec): SecretReference[] {
   const targets = [...backupSettingsOf(Labels).keys()]
     .map((volume) => backupPolicyOf(Labels, volume)?.archive?.secret)
     .filter((target) => target !== undefined);
   const { Secrets = [] } = TaskTemplate?.ContainerSpec ?? {};
-  return Secrets.filter(({ File }) => targets.includes(File?.Name ?? ""))
-    .map(({ SecretID }) => SecretID)
-    .filter((id) => id !== undefined);
+  return Secrets.filter(({ File }) => targets.includes(File?.Name ?? ""));
 }

@@ -4,11 +4,12 @@ import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js"
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { withStoredImage } from "../../../images/core/image-use.js";
-import { restoredFrame } from "../../../releases/core/restored-frame.js";
-import type { StoreView } from "../../../store/core/view.js";
 import { CONFIG, SECRET } from "../../../lookup/core/file-kind.js";
 import { withNetworkIds } from "../../../networks/core/network-changes.js";
+import { restoredFrame } from "../../../releases/core/restored-frame.js";
+import { filesToRestore } from "../../../releases/core/stack-content.js";
 import { type AcceptedSpec, splitSpec } from "../../../services/core/service-changes.js";
+import type { StoreView } from "../../../store/core/view.js";
 
 /** @throws ClusterError a network or an image of the cluster no longer exists */
 export function restoredSpec(view: StoreView, target: Release, spec: ServiceSpec): AcceptedSpec {
@@ -30,6 +31,7 @@ function withExternalFiles(
 ): TaskSpec {
   const { ContainerSpec: container } = template;
   if (container === undefined) return template;
+  const restored = filesToRestore(view, target);
   const mounted =
     (present && view.revision(present.id, present.revision)?.template.ContainerSpec) ?? {};
   const ContainerSpec = [SECRET, CONFIG]
@@ -37,7 +39,7 @@ function withExternalFiles(
     .reduce(
       (mapped, kind) =>
         kind.mapReferences(mapped, ({ id, name }) => {
-          if (target.Files.some(({ ID }) => ID === id)) return undefined;
+          if (restored.some(({ ID }) => ID === id)) return undefined;
           const file =
             kind.references(mounted).find((reference) => reference.name === name) ??
             kind.byName(view, name);
