@@ -221,6 +221,7 @@ describe("losses", () => {
     for (const part of ["routes: a.test", "variables: KEY", "fields: Resources.Limits.MemoryBytes"])
       expect(text).toContain(`myshop_web loses its ${part}"`);
     expect(text).not.toContain("hidden");
+    expect(text).toContain("skips x-route");
   });
 });
 

@@ -23,6 +23,8 @@ export interface ServiceUpdate {
   readonly rollback?: "previous";
   readonly ignoreMinAvailable?: boolean | undefined;
   readonly allowOutdatedVolumes?: boolean | undefined;
+  /** The user has chosen no number of replicas, so an autoscaled service keeps its present number. */
+  readonly keepReplicas?: true | undefined;
   /** If this is undefined, the service keeps the credentials of its current spec. */
   readonly registryAuth?: string | undefined;
 }
@@ -42,6 +44,7 @@ export function updateRequest({
   rollback,
   ignoreMinAvailable,
   allowOutdatedVolumes,
+  keepReplicas,
   registryAuth,
 }: ServiceUpdate): RequestOptions<"POST /services/:id/update"> {
   return {
@@ -51,6 +54,7 @@ export function updateRequest({
       rollback,
       ignoreMinAvailable,
       allowOutdatedVolumes,
+      keepReplicas,
       registryAuthFrom: registryAuth === undefined ? "spec" : undefined,
     },
     body: spec,

@@ -36,6 +36,16 @@ export function lostParts(view: StoreView, before: Service, after: Service): str
   return lost.map((part) => `${serviceName(before.frame)} loses its ${part}`);
 }
 
+/** Docker's command line drops `x-route` before it sends the spec, so the managers cannot know whether the file has it. */
+export function lostRouteAdvice(before: Service, after: Service): string[] {
+  const isOfStack = before.frame.Labels?.[STACK_LABEL] !== undefined;
+  if (!isOfStack || routesOf(before.frame).length === 0 || routesOf(after.frame).length > 0)
+    return [];
+  return [
+    `Visitors no longer reach ${serviceName(after.frame)}. \`docker stack deploy\` skips x-route: deploy the file with \`skep deploy\`, or write its routes as the label ${ROUTE_LABEL} under deploy.labels.`,
+  ];
+}
+
 /** Clients up to 0.3.0 store no release, but only their `skep deploy` ships files. */
 function wasReadAsCompose(view: StoreView, stack: string, template: TaskSpec): boolean {
   if (releasesOf(view, stack).at(-1)?.Source?.Dialect === "compose") return true;

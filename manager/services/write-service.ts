@@ -1,16 +1,16 @@
 /** Stores a user's change of a service, and collects the warnings about it. */
+import { serviceName } from "../../shared/model/service.js";
+import { findService } from "../lookup/core/find-object.js";
+import { chainWarningsOfService } from "../routes/chain-warnings.js";
 import type { Change } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
-import { findService } from "../lookup/core/find-object.js";
-import { changedService } from "./core/service-changes.js";
-import { serviceName } from "../../shared/model/service.js";
 import type { Transaction } from "../store/store-access.js";
-import { chainWarningsOfService } from "../routes/chain-warnings.js";
 import { scaleWarnings } from "./core/checks/check-autoscaling.js";
+import { changedService } from "./core/service-changes.js";
 import { affectsLookups, contestedLookups } from "./core/warnings/name-lookups.js";
 import { nameWarnings } from "./core/warnings/name-warnings.js";
 import { serviceWarnings } from "./core/warnings/service-warnings.js";
-import { lostParts } from "./lost-parts.js";
+import { lostParts, lostRouteAdvice } from "./lost-parts.js";
 
 /** @returns the warnings; null for none, as in Docker */
 export function applyRequest(tx: Transaction, request: ServiceRequest): string[] | null {
@@ -30,7 +30,8 @@ export function applyRequest(tx: Transaction, request: ServiceRequest): string[]
     ...(checksNames ? nameWarnings(tx.view, [serviceName(after.frame)], lookups) : []),
     ...chainWarningsOfService(tx.view, after),
   ];
-  if (replacesSpec && before) warnings.push(...lostParts(tx.view, before, after));
+  if (replacesSpec && before)
+    warnings.push(...lostParts(tx.view, before, after), ...lostRouteAdvice(before, after));
   return warnings.length === 0 ? null : warnings;
 }
 

@@ -102,6 +102,19 @@ test("an update keeps a number that has changed since the client read it", async
   expect(await replicasOf(swarm)).toBe(4);
 });
 
+test("an update that changes nothing does not scale the service", async () => {
+  await using swarm = await SimulatedSwarm.start();
+  const { succeed } = checkedCommands((line) => swarm.skep(line));
+  await succeed(`${CREATE} ${SCALING} app`);
+  expect(await succeed(`${UPDATE} --image app web`)).not.toContain("goes on scaling");
+
+  const { Spec, Version } = await swarm.service("web");
+  await autoscale(swarm, "web", 6);
+  const path = `/services/web/update?version=${Version.Index}&keepReplicas=1`;
+  const answer = await swarm.api.post(path, Spec);
+  expect([answer.status, await replicasOf(swarm)]).toEqual([200, 6]);
+});
+
 test("lists, explanations and events show the load, the number and the reason", async () => {
   await using swarm = await SimulatedSwarm.start();
   const { succeed } = checkedCommands((line) => swarm.skep(line));
@@ -125,6 +138,29 @@ test("lists, explanations and events show the load, the number and the reason", 
 describe("a Compose file", () => {
   const scaled = (image: string): string =>
     web(image, "x-autoscale: { min: 2, max: 8, cpu: 60% }, scale: 3");
+
+  test("gets a warning for a number outside the bounds", async () => {
+    await using swarm = await SimulatedSwarm.start();
+    const warningsFor = async (scale: number): Promise<string> => {
+      const keys = `x-autoscale: { min: 2, max: 8, cpu: 60% }, deploy: { replicas: ${scale} }`;
+      return (await swarm.deploy(web("one", keys), "--plan")).stderr;
+    };
+    expect(await warningsFor(12)).toContain("from 2 to 8 replicas, so it does not get the 12");
+    expect(await warningsFor(1)).toContain("so it does not get the 1");
+    expect(await warningsFor(8)).toBe("");
+  });
+
+  test("without `x-autoscale` keeps the present number, and says so", async () => {
+    await using swarm = await SimulatedSwarm.start();
+    await swarm.deploy(web("one", "x-autoscale: { min: 2, max: 8, cpu: 60% }"));
+    await autoscale(swarm, "shop_web", 7);
+    const withNumber = await swarm.deploy(web("one", "deploy: { replicas: 3 }"), "--plan");
+    expect(withNumber.stderr).not.toContain("no longer scales");
+    const { stderr } = await swarm.deploy(web("one", ""));
+    expect(stderr).toContain("no longer scales with its load, and keeps its 7 replicas");
+    await runAdvice(stderr, "service scale", (line) => swarm.skep(`${line} --detach`));
+    expect(await replicasOf(swarm, "shop_web")).toBe(2);
+  });
 
   test("gives the first number, which deployments and rollbacks then leave alone", async () => {
     await using shop = await ReleasedProject.start();

@@ -1,6 +1,7 @@
 /** `skep service update`: updates a service and shows its progress. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
+import { isAutoscaled } from "../../../shared/model/autoscaling.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
@@ -127,7 +128,8 @@ async function updateFrom(
   const pinned = isResolved
     ? await pinImage(context, task, registryAuth, before.Spec.TaskTemplate)
     : task;
-  return { before, spec: { ...spec, TaskTemplate: pinned }, registryAuth };
+  const keepReplicas = isAutoscaled(spec) && flags.replicas === undefined ? true : undefined;
+  return { before, spec: { ...spec, TaskTemplate: pinned }, keepReplicas, registryAuth };
 }
 
 async function withReferences(

@@ -103,6 +103,24 @@ test.each([
   expect((await swarm.deploy(stack(options), "--plan")).stderr).toMatch(warning);
 });
 
+describe("a volume that mounts a share, of which no host reports", () => {
+  const share = (path: string): string => `driver_opts: { type: nfs, device: ":${path}" }`;
+
+  test.each([
+    [share("/a"), share("/a"), /^$/],
+    [share("/a"), share("/b"), /"shop_data" .* keeps its former driver options\./],
+    [share("/a"), "", /keeps its former driver options\./],
+    [share("/a"), "external: true, name: shop_data", /^$/],
+    ["driver: one", "driver: other", /keeps its former driver\./],
+  ])("from { %s } to { %s }, a quiet deployment says %s", async (before, after, warning) => {
+    await using swarm = await SimulatedSwarm.start();
+    await swarm.deploy(stack(before));
+    const { status, stderr } = await swarm.deploy(stack(after), "-q");
+    const [line = ""] = /.*exists already.*/.exec(stderr) ?? [];
+    expect([status, line]).toEqual([0, expect.stringMatching(warning)]);
+  });
+});
+
 describe("other data at a mount point", () => {
   async function warningsOf(before: string, after: string, keys = ""): Promise<string> {
     await using swarm = await SimulatedSwarm.start();

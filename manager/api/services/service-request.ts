@@ -83,15 +83,18 @@ export function readServiceUpdate(
   const ignoresMinimum = queryFlag(request, "ignoreMinAvailable");
   // Every stored spec has this default, and no Compose file can set it.
   const editsSpec = Boolean(sent.TaskTemplate?.Runtime);
+  // The autoscaler changes no version, so only the client knows that its number is merely what it has read.
+  const keepsReplicas = queryFlag(request, "keepReplicas");
+  const askedReplicas = keepsReplicas ? undefined : sent.Mode?.Replicated?.Replicas;
   return {
     replacesSpec: !editsSpec,
-    askedReplicas: sent.Mode?.Replicated?.Replicas,
+    askedReplicas,
     changeOf: withOverride(request, (view, atMs) =>
       updateChange(view, findService(view, id), spec, {
         expectedVersion,
         atMs,
         by,
-        editsSpec,
+        mayScale: editsSpec && askedReplicas !== undefined,
         ignoresMinimum,
       }),
     ),

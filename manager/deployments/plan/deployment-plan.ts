@@ -21,9 +21,10 @@ import {
 import { hasSwitch, routeMoves, splitAtSwitch } from "../../../shared/model/route-moves.js";
 import { serviceName } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { decodeRegistryAuth } from "../../images/registry-auth.js";
 import { servicesOf, stackContent } from "../../releases/core/stack-content.js";
 import { routeOwners } from "../../routes/core/claimed-routes.js";
-import { decodeRegistryAuth } from "../../images/registry-auth.js";
+import { outOfBoundsWarnings } from "../../services/core/checks/check-autoscaling.js";
 import { prunedVolumeWarnings } from "../../services/core/warnings/anonymous-volume-warnings.js";
 import { checkNoneRenamed } from "./core/check-renamed.js";
 import { checkSuccessors } from "./core/check-successors.js";
@@ -79,6 +80,7 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
     GainedSources: gainedSources(change),
     Warnings: [
       ...plan.Warnings,
+      ...change.after.flatMap(outOfBoundsWarnings),
       ...handOverWarnings(change, removed),
       ...removed.flatMap((name) => prunedVolumeWarnings(view, name)),
     ],

@@ -107,8 +107,8 @@ interface Authorship {
 export interface PlannedUpdate extends Authorship {
   /** The service version that the client read. */
   readonly expectedVersion: number;
-  /** The client has edited the stored spec, as `service scale` does, and has not written it anew. */
-  readonly editsSpec?: boolean;
+  /** The client may have chosen the number of replicas, as `service scale` does. */
+  readonly mayScale?: boolean;
 }
 
 /**
@@ -119,7 +119,7 @@ export function planServiceUpdate(
   view: StoreView,
   service: Service,
   { frame, template }: AcceptedSpec,
-  { expectedVersion, atMs, by, editsSpec = false }: PlannedUpdate,
+  { expectedVersion, atMs, by, mayScale = false }: PlannedUpdate,
 ): PlannedChange {
   if (serviceName(frame) !== serviceName(service.frame)) {
     throw new UnimplementedError("renaming services is not supported");
@@ -147,7 +147,7 @@ export function planServiceUpdate(
     },
   );
   const isUnchanged = compareRevisions(current, next) === "none";
-  const mayBeScaling = isAutoscaled(frame) && editsSpec && isUnchanged;
+  const mayBeScaling = isAutoscaled(frame) && mayScale && isUnchanged;
   const isScaledByHand = mayBeScaling && changesOnlyReplicas(frame, service.frame);
   if (isScaledByHand) checkManualScale(frame);
   return {

@@ -121,6 +121,30 @@ export function stoppedScalingWarnings({ frame }: Service): string[] {
   return ["it has no replicas, and does not scale with its load until you scale it up."];
 }
 
+/** The number that the load last needed would otherwise stay unnoticed. */
+export function endedScalingWarnings({ frame }: Service, before: Service | undefined): string[] {
+  if (before === undefined || autoscaleSettings(frame) !== undefined) return [];
+  const former = autoscaleSettings(before.frame);
+  const replicas = replicaCount(frame);
+  if (former === undefined || replicas !== replicaCount(before.frame) || replicas <= former.min)
+    return [];
+  return [
+    `it no longer scales with its load, and keeps its ${replicas} replicas. For fewer, set deploy.replicas, or run \`skep service scale ${serviceName(frame)}=${former.min}\`.`,
+  ];
+}
+
+/** @param frame as the file has it, with a number of replicas only if the file sets one */
+export function outOfBoundsWarnings(frame: ServiceFrame): string[] {
+  const settings = autoscaleSettings(frame);
+  const asked = frame.Mode?.Replicated?.Replicas;
+  if (settings === undefined || asked === undefined || asked === 0) return [];
+  const { max, min } = settings;
+  if (asked >= min && asked <= max) return [];
+  return [
+    `${serviceName(frame)}: it scales with its load from ${min} to ${max} replicas, so it does not get the ${asked} that its file asks for. Change ${asked > max ? "max" : "min"} in x-autoscale, or remove the number.`,
+  ];
+}
+
 interface ScaleRequest {
   /** Undefined if the request has no number. */
   readonly askedReplicas?: number | undefined;

@@ -14,13 +14,14 @@ import { routerImage } from "../../../routes/core/router-image.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { volumeWarnings } from "../../../volumes/core/placement/volume-warnings.js";
 import { addressJobWarnings } from "../checks/check-address-job.js";
-import { stoppedScalingWarnings } from "../checks/check-autoscaling.js";
+import { endedScalingWarnings, stoppedScalingWarnings } from "../checks/check-autoscaling.js";
 import { portsOfSkepd } from "../checks/check-endpoint.js";
 import { primaryWarnings } from "../checks/check-primary.js";
 import { readinessWarnings } from "../checks/check-readiness.js";
 import { scheduleWarnings } from "../checks/check-schedule.js";
 import { minimumWarnings } from "../min-available.js";
 import { policyWarnings } from "./policy-warnings.js";
+import { volumeOptionWarnings } from "./volume-option-warnings.js";
 
 /** @param view with the service as it was just created or updated */
 export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service): string[] {
@@ -28,11 +29,13 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
   const template = service && view.revision(id, service.revision)?.template;
   if (service === undefined || template === undefined) return [];
   const own = [
+    ...volumeOptionWarnings(view, service, before),
     ...ignoredLabels(service, template),
     ...templateWarnings(template),
     ...portWarnings(view, service),
     ...minimumWarnings(service),
     ...stoppedScalingWarnings(service),
+    ...endedScalingWarnings(service, before),
     ...canaryWarnings(view, service),
     ...canaryHeaderWarnings(view, service),
     ...readinessWarnings(view, service, template),

@@ -1,5 +1,4 @@
 /** Settings of a service that are accepted, but can lose or split the content of its volumes. */
-import type { Mount } from "../../../../shared/docker-api/mount.js";
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
 import { canarySettings } from "../../../../shared/model/canary.js";
@@ -7,8 +6,6 @@ import { matchesNode, parseConstraints } from "../../../../shared/model/constrai
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
-import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import {
@@ -18,12 +15,8 @@ import {
   volumesAreReplicated,
   writableVolumes,
 } from "../../../../shared/model/volumes/local-volumes.js";
-import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { volumesNamed } from "../lookup/read-volumes.js";
 import { replicatedKey } from "../model/distributed.js";
-import { mountedName } from "../model/mounts.js";
-import { currentNode } from "../model/volume-state.js";
 import { volumePlace } from "./volume-node.js";
 import { volumePeers } from "./volume-peers.js";
 
@@ -48,7 +41,6 @@ export function volumeWarnings(view: StoreView, id: ServiceId): string[] {
         ]),
     ...(apart.length === 0 ? replicaWarnings(view, service, template) : []),
     ...canaryWarnings(service, template),
-    ...optionWarnings(view, service, template),
   ];
   return [...own.map((text) => `${name}: ${text}`), ...apart];
 }
@@ -79,38 +71,6 @@ function canaryWarnings({ frame }: Service, template: TaskSpec): string[] {
   if (saved.length === 0 || canarySettings(frame).count === 0) return [];
   return [
     `a promoted canary may start without the content of ${quoted(saved)}, which stays on its host. If the content matters, update without canaries.`,
-  ];
-}
-
-/** The engine mounts an existing volume as it is, whatever the mount asks for. */
-function optionWarnings(view: StoreView, service: Service, template: TaskSpec): string[] {
-  return (template.ContainerSpec?.Mounts ?? []).flatMap(({ Source = "", Type, VolumeOptions }) => {
-    if (Type !== "volume" || VolumeOptions === undefined) return [];
-    const name = mountedName(Source, { service, slot: 1 }, undefined) ?? "";
-    const changed = new Set(
-      volumesNamed(view, name)
-        .filter((volume) => currentNode(view, volume)?.description?.VolumeDetails !== undefined)
-        .flatMap((volume) => changedOptions(volume, VolumeOptions)),
-    );
-    if (changed.size === 0) return [];
-    return `volume "${name}" exists already, and keeps its former ${[...changed].join(" and ")}. To apply the change, use a volume with another name, and copy the content.`;
-  });
-}
-
-function changedOptions(
-  { options }: Volume,
-  { DriverConfig, Labels = {} }: NonNullable<Mount["VolumeOptions"]>,
-): string[] {
-  const { Name = "", Options = {} } = DriverConfig ?? {};
-  const hasOtherOptions =
-    DriverConfig !== undefined && canonicalText(Options) !== canonicalText(options.driver);
-  const hasOtherLabels = Object.entries(Labels).some(
-    ([key, value]) => key !== STACK_LABEL && !value.includes("{{") && options.labels[key] !== value,
-  );
-  return [
-    ...(Name === "" || Name === "local" ? [] : ["driver"]),
-    ...(hasOtherOptions ? ["driver options"] : []),
-    ...(hasOtherLabels ? ["labels"] : []),
   ];
 }
 
