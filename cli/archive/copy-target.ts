@@ -7,7 +7,7 @@ export interface CopySource {
   /** The path, without `/.` at its end. */
   readonly path: string;
   readonly kind: "directory" | "other";
-  /** `contents`: the path ended with `/.` */
+  /** The value is `contents` if the path ended with `/.`. */
   readonly copied: "contents" | "itself";
 }
 

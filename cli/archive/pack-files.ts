@@ -9,7 +9,10 @@ import { BadValueError } from "../errors.js";
 const READ_BYTES = 256 * 1024;
 
 interface PackOptions {
-  /** By the name in the archive. `descend` leaves out the entry itself, but not what a folder contains. */
+  /**
+   * Chooses entries by their name in the archive. `descend` leaves out a folder's own entry, but
+   * not its contents.
+   */
   readonly select?: (name: string) => "pack" | "skip" | "descend";
   readonly owner?: Pick<TarEntry, "gid" | "uid">;
   /** Keeps only what Git does: no times, and of a mode whether the owner may execute. */
@@ -17,7 +20,7 @@ interface PackOptions {
 }
 
 /**
- * @param name of the file or folder in the archive
+ * @param name the name of the file or folder in the archive
  * @param links `follow`: a link at `path` itself is replaced by what it refers to
  */
 export async function* packFiles(

@@ -5,14 +5,14 @@ import { type ExtendedHeader, TarReader } from "../../shared/tar/tar-reader.js";
 
 export interface ArchivedFile {
   readonly entry: TarEntry;
-  /** Skipped if it is not read before the next entry. */
+  /** Content that is not read before the next entry is skipped. */
   readonly content: AsyncIterable<Uint8Array>;
 }
 
 /** A header, or some of the content that follows it. */
 type Part = ExtendedHeader | Uint8Array;
 
-/** @throws InvalidArgumentError the archive is damaged or incomplete */
+/** @throws InvalidArgumentError if the archive is damaged or incomplete */
 export async function* readArchive(
   archive: AsyncIterable<Buffer>,
   warn: (message: string) => void,

@@ -46,7 +46,8 @@ export async function unpackFiles(
       ? link(await placeOf(entry.target), path)
       : symlink(entry.target, path));
   }
-  // Last, because writing into a folder changes its time, and may need its permissions.
+  // Folders get their mode and time last, because writing into a folder changes its time, and may
+  // need other permissions.
   for (const { entry, path } of folders.toReversed()) {
     await chmod(path, entry.mode);
     await utimes(path, entry.mtime, entry.mtime);

@@ -79,7 +79,8 @@ export class Fleet extends Progress implements Disposable {
   /** Reads the cluster from the first of these managers that answers. @throws ClusterError */
   readCluster(managers: readonly Host[]): Promise<ClusterState> {
     return this.onManager(managers, async (client) => {
-      const [swarm, nodes] = [await get(client, "GET /swarm"), await get(client, "GET /nodes")];
+      const swarm = await get(client, "GET /swarm");
+      const nodes = await get(client, "GET /nodes");
       return { id: swarm.ID, labels: swarm.Spec.Labels ?? {}, nodes, swarm };
     });
   }

@@ -184,8 +184,12 @@ export const GRANT_ACCESS = `usermod --append --groups skep "$SUDO_USER"`;
 const INSTALLED = [
   ...Object.keys(PROGRAMS).map((name) => `usr/bin/${name}`),
   ...Object.values(COMPLETIONS),
-  ...["usr/lib/systemd/system/skepd.*", "usr/share/doc/skep", "etc/skep", "var/lib/skep"],
-  ...["run/skep", "usr/lib/skep"],
+  "usr/lib/systemd/system/skepd.*",
+  "usr/share/doc/skep",
+  "etc/skep",
+  "var/lib/skep",
+  "run/skep",
+  "usr/lib/skep",
   "usr/lib/systemd/system/run-skep_tasks.mount",
   "run/skep_tasks",
 ];

@@ -1,4 +1,6 @@
 /** What `cluster check` takes from the cluster's own list of problems. */
+import { X509Certificate } from "node:crypto";
+
 import type { ShownClientCertificate } from "../../shared/docker-api/client-certificate.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
 import { isSilenced } from "../../shared/model/status-text.js";
@@ -6,7 +8,6 @@ import { printable } from "../../shared/printable-text.js";
 import { unless } from "../optional-answer.js";
 import { type Certificate, certificateProblems, nodeProblem } from "./core/cluster-health.js";
 import { type Fleet, get } from "./fleet.js";
-import { readCertificate } from "./read-certificate.js";
 import type { FoundCluster } from "./running-cluster.js";
 
 /**
@@ -92,4 +93,15 @@ async function certificatesOf(
         untilMs: Date.parse(ExpiresAt),
       })),
   ];
+}
+
+/** Reads the validity of a certificate. @returns the certificate, or an empty list if `pem` is empty */
+export function readCertificate(
+  kind: Certificate["kind"],
+  name: string,
+  pem: string,
+): Certificate[] {
+  if (pem === "") return [];
+  const { validFrom, validTo } = new X509Certificate(pem);
+  return [{ kind, name, fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) }];
 }

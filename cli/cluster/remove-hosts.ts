@@ -48,7 +48,8 @@ export async function removeHosts(fleet: Fleet, options: RemoveOptions): Promise
     fleet.context,
     asked.map(({ ssh }) => ssh.client),
   );
-  const nodes = rest === "nothing" ? [] : leaving.flatMap(({ node }) => node ?? []);
+  const nodes =
+    rest === "nothing" ? [] : leaving.map(({ node }) => node).filter((node) => node !== undefined);
   const drain = new Drain(fleet, managers, nodes, { ...options, isPlanOptional: true });
   const plan = nodes.length === 0 ? NO_PLAN : await drain.plan();
   const checkVolumes = async (planned: DrainPlan): Promise<string[]> =>

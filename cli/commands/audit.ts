@@ -59,7 +59,8 @@ export const auditCommand = defineCommand({
     const { format, object, since, until, user } = flags;
     const limitMs = (name: string, value: string | undefined, absent: number): number =>
       value === undefined ? absent : Number(unixTime(name, value, clock.wallMs())) * SECOND_MS;
-    const [fromMs, toMs] = [limitMs("since", since, 0), limitMs("until", until, Infinity)];
+    const fromMs = limitMs("since", since, 0);
+    const toMs = limitMs("until", until, Infinity);
     const all = await client.request("GET /skep/v1/audit");
     const rows = all.filter((entry) => {
       const atMs = Date.parse(entry.Time);

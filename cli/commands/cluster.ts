@@ -11,7 +11,7 @@ import { messageOf } from "../cluster/progress.js";
 import { rebootHosts } from "../cluster/reboot/reboot-hosts.js";
 import { removeHosts } from "../cluster/remove-hosts.js";
 import { setUp } from "../cluster/set-up.js";
-import type { AskPassword } from "../cluster/ssh-host.js";
+import { SUDO_FLAGS, sudoPasswords } from "../cluster/sudo-passwords.js";
 import { upgradeHosts } from "../cluster/upgrade-hosts.js";
 import {
   ANY_ARGUMENTS,
@@ -37,15 +37,6 @@ import { namesOf, words } from "../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, single, text } from "../flags/flag.js";
 import { parseUint, toggle } from "../flags/numbers.js";
 import { warnIfOverridden } from "./context.js";
-
-/** After the previous host's password has been tried, the user may type this many for a host. */
-const PASSWORD_PROMPTS = 2;
-
-const SUDO_FLAGS = {
-  "sudo-password-file": text(
-    "Read the password for sudo from this file (- for the standard input), instead of asking for it",
-  ),
-} satisfies FlagSet;
 
 const PLAN_FLAGS = {
   ...SUDO_FLAGS,
@@ -129,7 +120,7 @@ const removeCommand = defineCommand({
   async run(context, { args, flags }) {
     const known = currentContext(context);
     using fleet = new Fleet(context);
-    await fleet.open(addressesOf(known), passwords(context, flags));
+    await fleet.open(addressesOf(known), sudoPasswords(context, flags));
     await removeHosts(fleet, {
       known,
       references: args,
@@ -159,7 +150,7 @@ const rebootCommand = defineCommand({
     if (flags.run?.trim() === "") throw new UsageError("the command of --run is empty");
     const known = currentContext(context);
     using fleet = new Fleet(context);
-    await fleet.open(addressesOf(known), passwords(context, flags));
+    await fleet.open(addressesOf(known), sudoPasswords(context, flags));
     await rebootHosts(fleet, {
       ...drainOptions(flags),
       known,
@@ -188,7 +179,10 @@ const upgradeCommand = defineCommand({
   async run(context, { args, flags }) {
     const known = args.length === 0 ? currentContext(context) : undefined;
     using fleet = new Fleet(context);
-    await fleet.open(known ? addressesOf(known) : args.map(sshAddress), passwords(context, flags));
+    await fleet.open(
+      known ? addressesOf(known) : args.map(sshAddress),
+      sudoPasswords(context, flags),
+    );
     await using installer = installerFor(fleet, flags);
     const others = await upgradeHosts(fleet, {
       installer,
@@ -214,7 +208,10 @@ const checkCommand = defineCommand({
   async run(context, { args, flags }) {
     const known = args.length === 0 ? currentContext(context) : undefined;
     using fleet = new Fleet(context);
-    await fleet.open(known ? addressesOf(known) : args.map(sshAddress), passwords(context, flags));
+    await fleet.open(
+      known ? addressesOf(known) : args.map(sshAddress),
+      sudoPasswords(context, flags),
+    );
     await checkCluster(fleet, installerFor(fleet, {}), known?.clusterId);
   },
 });
@@ -252,8 +249,10 @@ async function setUpHosts(
 ): Promise<Context | undefined> {
   const named = args.map(sshAddress);
   using fleet = new Fleet(context);
-  await fleet.open([...(known ? addressesOf(known) : []), ...named], passwords(context, flags));
-  refuseFor(named.flatMap((address) => fleet.unreachable.get(address) ?? []));
+  await fleet.open([...(known ? addressesOf(known) : []), ...named], sudoPasswords(context, flags));
+  refuseFor(
+    named.map((address) => fleet.unreachable.get(address)).filter((found) => found !== undefined),
+  );
   // A host is often added because another one is lost.
   for (const reason of fleet.unreachable.values())
     printLine(context.stderr, `WARNING: ${reason}; its ports are not tested`);
@@ -315,22 +314,6 @@ async function accept(
   if (flags.plan === true) return false;
   if (plan.length > 0 && shouldConfirm(context, flags)) await confirm(context, "Go on?");
   return true;
-}
-
-/** Hosts usually share a password, so the last one that the user has typed is tried first. */
-function passwords(context: CommandContext, flags: FlagValues<typeof SUDO_FLAGS>): AskPassword {
-  const file = flags["sudo-password-file"];
-  let password = file === undefined ? undefined : (context.readText(file).split(/\r?\n/)[0] ?? "");
-  let typedFor = "";
-  return async (label, attempt) => {
-    if (attempt === 1 && password !== undefined) return password;
-    if (file !== undefined || !context.input.isTerminal || attempt > 1 + PASSWORD_PROMPTS)
-      return undefined;
-    if (typedFor === label) printLine(context.stderr, `${label} has refused that password.`);
-    typedFor = label;
-    password = await context.ask(`Password for sudo on ${label}`, "hidden");
-    return password;
-  };
 }
 
 /** @throws UsageError */

@@ -52,7 +52,8 @@ export const cpCommand = defineCommand({
     "follow-link": toggle("Always follow symbol link in SRC_PATH", { short: "L" }),
   },
   async run(context, { flags, args: [from = "", to = ""] }) {
-    const [source, destination] = [parseRemote(from), parseRemote(to)];
+    const source = parseRemote(from);
+    const destination = parseRemote(to);
     const options: CopyOptions = {
       links: flags["follow-link"] === true ? "follow" : "keep",
       owners: flags.archive === true ? "keep" : "default",

@@ -8,7 +8,7 @@ import { toggle } from "../flags/numbers.js";
 import { unless } from "../optional-answer.js";
 import type { BuiltStack } from "../stack/deploy.js";
 import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
-import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { PROJECT_FLAGS } from "../stack/file-flags.js";
 
 export const deployCommand = defineCommand({
   name: "deploy",

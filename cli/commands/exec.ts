@@ -16,7 +16,7 @@ import {
   wantsTerminal,
   withOwnStatus,
 } from "../operations/attach.js";
-import type { ProjectFlags } from "../stack/project-flags.js";
+import type { ProjectFlags } from "../stack/file-flags.js";
 import { containerReference, projectTasks, REPLICA_FLAGS } from "./task-reference.js";
 
 export const execCommand = defineCommand({

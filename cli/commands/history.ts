@@ -3,7 +3,7 @@ import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
-import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { PROJECT_FLAGS } from "../stack/file-flags.js";
 import { findReleases, releaseNumber } from "../stack/releases/find-releases.js";
 import { historyView, releasePage } from "../stack/releases/history-view.js";
 

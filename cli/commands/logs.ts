@@ -18,7 +18,7 @@ import {
   findNamed,
   requireNamed,
 } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { PROJECT_FLAGS } from "../stack/file-flags.js";
 import { scopedName } from "../stack/specs/stack-names.js";
 import {
   findForgotten,

@@ -14,7 +14,7 @@ import { createNameResolver, IDS_AS_NAMES } from "../output/name-resolver.js";
 import { shortTaskName } from "../output/short-task-name.js";
 import { printTasks, TASK_LIST_FLAGS } from "../output/task-list.js";
 import { deployedStack, selectNamed } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { PROJECT_FLAGS } from "../stack/file-flags.js";
 import { resolveSelf } from "./node/self.js";
 
 export const psCommand = defineCommand({

@@ -13,7 +13,7 @@ import { PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { toggle } from "../flags/numbers.js";
 import { applyUpdate, inspectService, WAIT_FLAGS } from "../operations/apply-update.js";
 import { deployedStack, selectNamed } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { PROJECT_FLAGS } from "../stack/file-flags.js";
 import { type DeployedService, rollOut } from "../stack/roll-out.js";
 import { startedTasks } from "./task-reference.js";
 

@@ -3,7 +3,7 @@ import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { UsageError } from "../errors.js";
 import { SHOW_VALUES_FLAG } from "../flags/show-values.js";
 import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
-import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { PROJECT_FLAGS } from "../stack/file-flags.js";
 import { findReleases, releaseNumber } from "../stack/releases/find-releases.js";
 import { ALLOW_OUTDATED_FLAG } from "./volume/outdated-flag.js";
 

@@ -1,5 +1,9 @@
 /** `skep router`: the proxies that serve the routes, and their settings. */
-import type { AddressJobStatus, RouterStatus } from "../../shared/docker-api/routes.js";
+import type {
+  AddressJobStatus,
+  FloatingAddressStatus,
+  RouterStatus,
+} from "../../shared/docker-api/routes.js";
 import { utcTime } from "../../shared/model/schedule-text.js";
 import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
@@ -10,7 +14,6 @@ import { unless } from "../optional-answer.js";
 import { compareNaturally } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";
-import { FLOATING_VIEW } from "./router/floating-view.js";
 import { updateCommand } from "./router/update.js";
 
 const INDENT_SPACES = 4;
@@ -28,6 +31,16 @@ const VIEW: ListView<RouterStatus> = {
     },
   },
   columns: ["ID", "Hostname", "State", "Health", "Addresses", "Problem"],
+};
+
+const FLOATING_VIEW: ListView<FloatingAddressStatus> = {
+  fields: {},
+  columns: [
+    { header: "FLOATING ADDRESS", of: ({ Address }) => Address },
+    { header: "HOLDER", of: ({ Holders }) => Holders.map(({ Hostname }) => Hostname).join(",") },
+    { header: "STATE", of: ({ State }) => State },
+    { header: "PROBLEMS", of: ({ Problems }) => Problems.join("; ") },
+  ],
 };
 
 const JOB_VIEW: ListView<AddressJobStatus> = {

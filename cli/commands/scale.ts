@@ -14,7 +14,7 @@ import { toggle } from "../flags/numbers.js";
 import { WAIT_FLAGS } from "../operations/apply-update.js";
 import { DEPLOY_FLAGS, timeoutMsOf } from "../stack/deploy-flags.js";
 import { type DeployedStack, deployedStack, requireNamed } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS, type ProjectFlags } from "../stack/project-flags.js";
+import { PROJECT_FLAGS, type ProjectFlags } from "../stack/file-flags.js";
 import { type DeployedService, rollOut } from "../stack/roll-out.js";
 import { parseReplicas, parseScaling, scaleService } from "./service/scale.js";
 

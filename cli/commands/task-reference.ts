@@ -9,7 +9,7 @@ import type { FlagSet, FlagValues } from "../flags/flag.js";
 import { uint } from "../flags/numbers.js";
 import { unless } from "../optional-answer.js";
 import { deployedStack, selectNamed } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS } from "../stack/project-flags.js";
+import { PROJECT_FLAGS } from "../stack/file-flags.js";
 import { impliedStack } from "../stack/short-names.js";
 import { scopedName } from "../stack/specs/stack-names.js";
 import { ofStack } from "../stack/stack-objects.js";

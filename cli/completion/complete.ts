@@ -13,7 +13,7 @@ export interface Candidate {
 
 export interface Completion {
   readonly candidates: readonly Candidate[];
-  /** `files`: use the shell's file completion; `no-space`: the same word continues. */
+  /** With `files`, the shell completes file names. With `no-space`, the same word continues. */
   readonly directive: "space" | "no-space" | "files";
 }
 
@@ -22,14 +22,14 @@ export interface CompletionContext {
   readonly globalFlags: FlagSet;
   /** Resolves to an empty list if the daemon does not respond: a completion must not fail. */
   namesOf(object: NamedObject): Promise<readonly string[]>;
-  /** Empty outside a project. */
+  /** Resolves to an empty list outside a project. */
   projectServices(): Promise<readonly string[]>;
   readonly readText: (path: string) => string;
 }
 
 const NO_COMPLETION: Completion = { candidates: [], directive: "space" };
 
-/** @param words after `skep`; the last one is being typed and may be empty */
+/** @param words the words after `skep`. The last word is being typed, and may be empty. */
 export async function complete(
   words: readonly string[],
   context: CompletionContext,

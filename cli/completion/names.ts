@@ -23,7 +23,7 @@ export async function namesFromDaemon(
   });
   try {
     const names = await fetchNames(client, object, timeout.signal);
-    // Others would end a line of the answer, or control the terminal that shows it.
+    // A name with control characters would end a line of the answer, or control the terminal.
     return names.filter((name) => name === printable(name));
   } catch (error) {
     if (error instanceof ClusterError) return [];
@@ -67,7 +67,7 @@ async function fetchNames(
       const copies = await client.request("GET /skep/v1/volumes", { signal, query: { all: true } });
       const names = copies
         .filter(({ Role }) => Role !== "scratch")
-        .flatMap((one) => (object === "copy" ? shortCopyId(one) : [one.Name, one.Key ?? ""]));
+        .flatMap((copy) => (object === "copy" ? [shortCopyId(copy)] : [copy.Name, copy.Key ?? ""]));
       return [...new Set(names)].filter((name) => name !== "");
     }
     case "backup": {
@@ -98,6 +98,6 @@ async function fetchNames(
 function nodeNames(nodes: readonly Node[]): string[] {
   const hostnames = nodes.map(({ Description: description }) => description.Hostname ?? "");
   return nodes.map(({ ID: id, Description: { Hostname: name = "" } }) =>
-    name !== "" && hostnames.filter((one) => one === name).length === 1 ? name : id,
+    name !== "" && hostnames.filter((other) => other === name).length === 1 ? name : id,
   );
 }

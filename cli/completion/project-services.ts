@@ -7,14 +7,19 @@ import { entryOf } from "../stack/core/yaml-tree.js";
 import { readProject } from "../stack/read-project.js";
 import { namesFromDaemon } from "./names.js";
 
-/** The file needs no connection, and also has the services of inactive profiles. */
+/**
+ * Reads the names from the Compose file unless a stack is named. That needs no connection, and also
+ * finds the services of inactive profiles.
+ */
 export async function projectServices(
   context: CommandContext,
   { file, stack }: { readonly file: string | undefined; readonly stack: string | undefined },
 ): Promise<readonly string[]> {
   if (stack !== undefined) {
     const names = await namesFromDaemon(context.client, context.clock, "service");
-    return names.flatMap((name) => (shortName(stack, name) === name ? [] : shortName(stack, name)));
+    return names
+      .filter((name) => shortName(stack, name) !== name)
+      .map((name) => shortName(stack, name));
   }
   if (file === "-") return [];
   const silent = { ...context, stderr: { write: (): void => undefined } };

@@ -30,7 +30,7 @@ export class DashboardProxy implements Disposable {
 
   /**
    * @param connect opens a connection to the API
-   * @throws Error the port is in use
+   * @throws Error if the port is in use
    */
   static async listen(connect: () => Duplex, port = 0): Promise<DashboardProxy> {
     const proxy = new DashboardProxy(connect);
@@ -39,7 +39,7 @@ export class DashboardProxy implements Disposable {
   }
 
   private constructor(connect: () => Duplex) {
-    // Kept open, because over SSH each connection to an earlier release is a login.
+    // Connections are kept open, because over SSH each connection to an earlier release is a login.
     this.#agent = Object.assign(new Agent({ keepAlive: true }), {
       createConnection: () => {
         const connection = connect();
@@ -93,7 +93,9 @@ export class DashboardProxy implements Disposable {
       if (response.headersSent) response.destroy();
       else sendError(response, unreachable(error));
     });
-    response.once("close", () => response.writableFinished || forwarded.destroy());
+    response.once("close", () => {
+      if (!response.writableFinished) forwarded.destroy();
+    });
     request.pipe(forwarded);
   }
 

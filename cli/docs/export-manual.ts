@@ -13,7 +13,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EROFS: "the file system is read-only",
 };
 
-/** @throws BadValueError the directory has files, or cannot be written */
+/** @throws BadValueError if the directory has files, or cannot be written */
 export function exportManual({ pictures, texts }: ManualFiles, directory: string): void {
   const write = (path: string, content: string | Buffer, mode: number): void => {
     mkdirSync(dirname(join(directory, path)), { recursive: true });

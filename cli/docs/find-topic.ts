@@ -5,7 +5,7 @@ import { parseBlocks, type Section, sectionsOf } from "../../shared/manual/secti
 import { nearest } from "../../shared/model/similar-word.js";
 import { UsageError } from "../errors.js";
 
-/** So many fit on a screen. */
+/** This many suggestions fit on a screen. */
 const SUGGESTIONS_MAX = 15;
 
 export interface FoundTopic {
@@ -57,8 +57,8 @@ function findSection(page: Page, wanted: string): Section {
   if (sections.length === 0) throw new UsageError(`the page ${page.topic} has no sections`);
   const exact = sections.find(({ name }) => name === wanted);
   if (exact !== undefined) return exact;
-  const choicesOf = (some: readonly Section[]): Choice[] =>
-    some.map((section) => sectionChoice(page, section));
+  const choicesOf = (listed: readonly Section[]): Choice[] =>
+    listed.map((section) => sectionChoice(page, section));
   const containing = sections.filter(({ name }) => name.includes(wanted));
   const [first] = containing;
   if (first !== undefined && containing.length === 1) return first;

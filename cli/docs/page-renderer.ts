@@ -35,7 +35,7 @@ export class PageRenderer {
     this.#appearance = appearance;
   }
 
-  /** @param blocks of the page, or of one of its sections */
+  /** @param blocks the blocks of the page, or of one of its sections */
   render(blocks: readonly MarkedToken[]): string {
     return separated(this.#blocks(blocks, this.#appearance.width))
       .map((line) => `${line.replaceAll(NO_BREAK_SPACE, " ").trimEnd()}\n`)
@@ -60,7 +60,7 @@ export class PageRenderer {
     if (block.type === "blockquote")
       return separated(this.#blocks(block.tokens, width - 2)).map((line) => `| ${line}`);
     if (block.type === "hr") return ["-".repeat(width)];
-    // Empty lines and comments remain.
+    // The remaining kinds of blocks, empty lines and comments, print nothing.
     return [];
   }
 

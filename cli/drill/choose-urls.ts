@@ -8,7 +8,7 @@ import { listRoutes } from "../operations/routes.js";
 import type { DrillUrl } from "./core/drill-results.js";
 import { type Probe, urlProbe } from "./probe-url.js";
 
-/** @throws UsageError a URL that the user has named fails already */
+/** @throws UsageError if a URL that the user has named already fails */
 export async function chooseUrls(
   { client, stderr }: CommandContext,
   services: readonly Service[],
@@ -22,13 +22,13 @@ export async function chooseUrls(
     const service = services.find(({ ID }) => ID === route?.ServiceID);
     const known = { url, ...(service && { stack: service.Spec.Labels?.[STACK_LABEL] ?? "" }) };
     if (given === undefined && url.includes("*"))
-      return { ...known, obstacle: "it has a wildcard" };
+      return { ...known, skipReason: "it has a wildcard" };
     const failure = await probe(url);
     if (failure === undefined) return known;
     const problem = printable(`${url} fails before the drill: ${failure}`);
     if (given !== undefined) throw new UsageError(problem);
     printLine(stderr, `WARNING: ${problem}. It is not probed.`);
-    return { ...known, obstacle: `it failed before the drill: ${failure}` };
+    return { ...known, skipReason: `it failed before the drill: ${failure}` };
   };
   const all = new Set(given ?? Routes.map(({ URL }) => URL));
   return { probe, urls: await Promise.all([...all].map(check)) };

@@ -19,6 +19,9 @@ import type { Probe } from "./probe-url.js";
 /** Each URL gets 10 requests a second, and all of them together 50 at most. */
 const PROBE_EVERY_MS = { each: 100, any: 20 };
 const LOOK_EVERY_MS = 100;
+
+/** A timer may fire a little early, so each wait is this much longer. */
+const TIMER_MARGIN_MS = 2;
 /** With more services than this, all tasks are read, so that the request's path stays short. */
 const FILTERED_SERVICES_MAX = 100;
 
@@ -112,10 +115,11 @@ export class DrillObserver {
     }
   }
 
-  /** Ticks keep their rate however long the work between them takes. A timer may be a little early. */
+  /** Ticks keep their rate, however long the work between them takes. */
   #nextTick(periodMs: number, signal: AbortSignal): Promise<void> {
     const { clock } = this.#subject;
-    return pause(clock, periodMs - ((clock.nowMs() - this.#fromMs) % periodMs) + 2, signal);
+    const untilTickMs = periodMs - ((clock.nowMs() - this.#fromMs) % periodMs);
+    return pause(clock, untilTickMs + TIMER_MARGIN_MS, signal);
   }
 
   /** A manager answers this only with a leader and its quorum. */
@@ -161,7 +165,7 @@ export class DrillObserver {
       const hasRun = Status.State === "running" || Status.State === "complete";
       const name = withoutId(Name);
       if (!hasRun || former.has(ID) || NodeID === node.ID || this.#replacements.has(name)) continue;
-      const host = nodes.find((one) => one.ID === NodeID)?.Description.Hostname ?? "";
+      const host = nodes.find((candidate) => candidate.ID === NodeID)?.Description.Hostname ?? "";
       this.#replacements.set(name, { host, atMs });
       print(`${name} runs on ${host}`);
     }

@@ -37,12 +37,12 @@ import { block, remedyLines, stackName } from "./verdict-text.js";
 const DEFAULT_DURATION_NS = 30 * SECOND_NS;
 /** A host that has failed several times must stay connected for up to a minute before it is ready. */
 const RETURN_LIMIT_MS = 2 * MINUTE_MS;
-/** The time after the return, to show the usual state. */
+/** The measurement goes on this long after the host's return, to show the usual state. */
 const CALM_MS = 2 * SECOND_MS;
 const WAIT_STEP_MS = 100;
 
 export interface LiveFlags {
-  /** In nanoseconds. */
+  /** The duration of the isolation, in nanoseconds. */
   readonly duration?: number;
   readonly format?: string;
   readonly "ignore-min-available"?: boolean;
@@ -54,7 +54,7 @@ export interface LiveFlags {
   readonly yes?: boolean;
 }
 
-/** @throws PartialFailureError a finding fails the drill */
+/** @throws PartialFailureError if a finding fails the drill */
 export async function runLiveDrill(
   context: CommandContext,
   reference: string,
@@ -64,10 +64,10 @@ export async function runLiveDrill(
   const node = await client.request("GET /nodes/:id", { id: reference });
   const [loss] = await predictLosses(client, { node: node.ID });
   assert(loss !== undefined, "one node has one loss");
-  const { duration: Duration = DEFAULT_DURATION_NS, "keep-port": KeepPorts = [] } = flags;
+  const { duration: durationNs = DEFAULT_DURATION_NS, "keep-port": keptPorts = [] } = flags;
   const body: IsolationRequest = {
-    Duration,
-    KeepPorts,
+    Duration: durationNs,
+    KeepPorts: keptPorts,
     ...(flags["ignore-min-available"] && { IgnoreMinAvailable: true }),
   };
   await client.request("POST /skep/v1/nodes/:id/isolate/plan", { id: reference, body });
@@ -78,23 +78,25 @@ export async function runLiveDrill(
     const services = await client.request("GET /services");
     const probes = await chooseUrls(context, services, flags.url);
     const jobIds = new Set(
-      services.flatMap(({ ID, Spec }) => (isJob(Spec) || isScheduled(Spec) ? ID : [])),
+      services.filter(({ Spec }) => isJob(Spec) || isScheduled(Spec)).map(({ ID }) => ID),
     );
     // With JSON, the standard output has nothing else.
-    const telling = flags.format === "json" ? { ...context, stdout: context.stderr } : context;
-    telling.stdout.write(`${lossPage(loss, { wallMs: clock.wallMs(), verbose: flags.verbose })}\n`);
-    await confirmDrill(telling, loss.Name, body, probedUrls(probes.urls), flags);
+    const textContext = flags.format === "json" ? { ...context, stdout: context.stderr } : context;
+    textContext.stdout.write(
+      `${lossPage(loss, { wallMs: clock.wallMs(), verbose: flags.verbose })}\n`,
+    );
+    await confirmDrill(textContext, loss.Name, body, probedUrls(probes.urls), flags);
     const date = new Date(clock.wallMs()).toISOString().slice(0, 16).replace("T", " ");
     const subject = { ...probes, client: observing, clock, jobIds, loss, node, nodes };
     // The audit log shows the name from the path.
-    const record = await isolate(telling, subject, { id: reference, body });
-    const setting = `${loss.Name} was isolated for ${Duration / SECOND_NS} s on ${date} UTC.`;
-    const verdicts = report(telling, record, setting, path);
+    const record = await isolate(textContext, subject, { id: reference, body });
+    const setting = `${loss.Name} was isolated for ${durationNs / SECOND_NS} s on ${date} UTC.`;
+    const verdicts = report(textContext, record, setting, path);
     const result = { Name: loss.Name, ...verdicts, Report: path, Prediction: loss };
     if (flags.format === "json") printLine(stdout, JSON.stringify(result, undefined, 4));
     interrupted.throwIfAborted();
-    const failures = verdicts.Findings.filter((one) =>
-      flags.strict ? one.Verdict !== "survives" : failsDrill(one),
+    const failures = verdicts.Findings.filter((finding) =>
+      flags.strict ? finding.Verdict !== "survives" : failsDrill(finding),
     );
     if (failures.length > 0)
       throw new PartialFailureError(failures.map(findingText).map(printable));
@@ -109,7 +111,9 @@ function report(
   setting: string,
   path: string,
 ): Verdicts {
-  const [verdicts, tables, { host }] = [judgeRun(record), drillTables(record), record.isolation];
+  const verdicts = judgeRun(record);
+  const tables = drillTables(record);
+  const { host } = record.isolation;
   const { Findings, Stacks } = verdicts;
   const lists = [
     {
@@ -119,7 +123,7 @@ function report(
     { heading: "Remedies:", items: remedyLines(Findings) },
     {
       heading: "Stacks:",
-      items: Stacks.map((one) => `${stackName(one.Name)}: ${verdictText(one)}`),
+      items: Stacks.map((stack) => `${stackName(stack.Name)}: ${verdictText(stack)}`),
     },
   ].filter(({ items }) => items.length > 0);
   for (const table of tables) stdout.write(`\n${renderTable(table)}`);
@@ -130,7 +134,7 @@ function report(
   return verdicts;
 }
 
-/** After Ctrl-C it returns the measurements until then. */
+/** Isolates the node and measures the effects. After Ctrl-C, it returns the measurements so far. */
 async function isolate(
   { interrupted, stdout }: CommandContext,
   subject: Omit<DrillSubject, "print">,
@@ -173,8 +177,8 @@ async function isolate(
 }
 
 /**
- * A client that still reaches the cluster while the node is isolated.
- * @throws UsageError there is none
+ * Returns a client that still reaches the cluster while the node is isolated.
+ * @throws UsageError if there is no such client
  */
 async function otherManager(
   { choice, client, env, interrupted: signal }: CommandContext,
@@ -221,7 +225,7 @@ async function confirmDrill(
   await confirm({ ask }, "Go on?");
 }
 
-/** It is checked first, so that no drill is in vain. */
+/** Checks that the report can be written, so that no drill is carried out in vain. */
 function reportPath(file: string): string {
   const path = resolve(file);
   try {

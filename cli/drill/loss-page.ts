@@ -13,7 +13,7 @@ import { waitingLines } from "../output/plan-page.js";
 import { renderTable } from "../output/table.js";
 import { block, paragraphs, remedyBlock, stackName } from "./verdict-text.js";
 
-/** `--format json` has all of them. */
+/** The text shows this many moves. `--format json` has all of them. */
 const MOVES_SHOWN = 20;
 
 export interface PageOptions {
@@ -30,7 +30,7 @@ export function predictionPage(losses: readonly JudgedLoss[], options: PageOptio
       : someOf(stack.Losses),
     verdictText(stack),
   ]);
-  const failed = losses.flatMap(({ Name, Survives }) => (Survives ? [] : Name));
+  const failed = losses.filter(({ Survives }) => !Survives).map(({ Name }) => Name);
   const failure = failed.length === 0 ? "" : ` The drill fails for ${someOf(failed)}.`;
   return paragraphs([
     ...losses.map((loss) => lossPage(loss, options)),
@@ -57,8 +57,8 @@ function mainDetails(loss: JudgedLoss): string[] {
     (task) => `${task.Name} ${describeOutcome(task)}`,
   );
   const lacksRoom = Findings.some(({ Cause }) => Cause === "placement" || Cause === "not-replaced");
-  const unused = Volumes.flatMap((volume) => (volume.Tasks.length === 0 ? volume.Name : []));
-  const lost = Routes.flatMap(({ Outcome, URL }) => (Outcome === "lost" ? URL : []));
+  const unused = Volumes.filter((volume) => volume.Tasks.length === 0).map(({ Name }) => Name);
+  const lost = Routes.filter(({ Outcome }) => Outcome === "lost").map(({ URL }) => URL);
   return [
     ...(lacksRoom ? waitsOf(loss) : []),
     ...(moves.length > 0 ? [someOf(moves)] : []),

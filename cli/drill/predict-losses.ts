@@ -6,7 +6,7 @@ import type { Client } from "../daemon/client.js";
 import { DaemonResponseError, UsageError } from "../errors.js";
 import { compareNaturally } from "../output/human.js";
 
-/** @returns them in the order of their names, as are their services and tasks */
+/** @returns the losses, sorted by name, as are their services and tasks */
 export async function predictLosses(client: Client, query: Query): Promise<JudgedLoss[]> {
   const losses = await client
     .request("GET /skep/v1/drill", { query })
@@ -22,7 +22,10 @@ export async function predictLosses(client: Client, query: Query): Promise<Judge
     .sort(byName);
 }
 
-/** What a manager of an earlier release says of survival may be wrong either way. */
+/**
+ * A manager of an earlier release sends no verdicts. Its `Survives` may be wrong either way, so the
+ * loss counts as unchecked.
+ */
 function withVerdicts(loss: Loss): JudgedLoss {
   const { Findings, Stacks, Verdict } = loss;
   if (Findings && Stacks && Verdict) return { ...loss, Findings, Stacks, Verdict };
@@ -34,7 +37,10 @@ function withVerdicts(loss: Loss): JudgedLoss {
   return { ...loss, ...verdictsOf([finding], []) };
 }
 
-/** A missing node has the same status as a missing route. */
+/**
+ * Explains that a manager has no drills. It checks the daemon's code, because a missing node has
+ * the same HTTP status as a missing route.
+ */
 export function earlierRelease(manager: string): (error: unknown) => never {
   return (error) => {
     if (error instanceof DaemonResponseError && error.daemonCode === "unknown-route")

@@ -7,7 +7,10 @@ export function stackName(name: string): string {
   return name === "" ? "(no stack)" : name;
 }
 
-/** Each remedy once, with its subjects. That of a dependent only refers to another. */
+/**
+ * Lists each remedy once, with its subjects. The remedy for a dependent service is left out,
+ * because it only refers to another remedy.
+ */
 export function remedyLines(findings: readonly Finding[]): string[] {
   const subjects = new Map<string, Set<string>>();
   for (const { Cause, Remedy, Subject } of findings.toSorted(worstFirst)) {
@@ -23,7 +26,9 @@ export function remedyBlock(findings: readonly Finding[]): string {
 }
 
 export function block(heading: string, lines: readonly string[]): string {
-  return [heading, ...lines.map((line) => `  ${line}`)].map((l) => `${printable(l)}\n`).join("");
+  return [heading, ...lines.map((line) => `  ${line}`)]
+    .map((line) => `${printable(line)}\n`)
+    .join("");
 }
 
 export function paragraphs(texts: readonly string[]): string {

@@ -62,7 +62,9 @@ export function withOptions(task: TaskSpec, changes: ContainerOptions): TaskSpec
   const { gpus, tmpfs } = changes;
   const { ContainerSpec: container = {} } = task;
   const count = Number(gpus);
-  const mounts = (tmpfs ?? []).flatMap((entry) => tmpfsMount(entry) ?? []);
+  const mounts = (tmpfs ?? [])
+    .map((entry) => tmpfsMount(entry))
+    .filter((mount) => mount !== undefined);
   const labels = withOptionLabels(container.Labels, {
     ...changes,
     gpus: gpusLabel(gpus),

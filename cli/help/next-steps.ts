@@ -3,7 +3,7 @@
  * and the advice follows on a line of its own. Skep's own errors contain their advice.
  */
 
-/** Each with a command `ls`. */
+/** The kinds of objects that have a command `ls`. */
 const KIND = "(service|node|network|secret|config|volume|image|webhook|stack)";
 const LIST = "Run 'skep $1 ls' to see which exist.";
 

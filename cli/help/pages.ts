@@ -80,10 +80,14 @@ function widestName(entries: readonly Entry[]): number {
 }
 
 function flagList(flags: FlagSet, width: number): string {
-  const former = Object.entries(flags).flatMap(([name, flag]) => {
-    const summary = `Former name of --${name}: ${flag.summary}`;
-    return flag.formerName === undefined ? [] : [[flag.formerName, { ...flag, summary }] as const];
-  });
+  const former: [string, Flag<unknown>][] = [];
+  for (const [name, flag] of Object.entries(flags)) {
+    if (flag.formerName === undefined) continue;
+    former.push([
+      flag.formerName,
+      { ...flag, summary: `Former name of --${name}: ${flag.summary}` },
+    ]);
+  }
   const rows = [...Object.entries(flags), ...former]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, flag]) => ({ left: leftColumn(name, flag), summary: flag.summary }));

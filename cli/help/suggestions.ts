@@ -40,7 +40,7 @@ const FOREIGN_VERBS: ReadonlyMap<string, readonly string[]> = new Map([
   ["status", ["ps", "check", "ls"]],
 ]);
 
-/** @param path of the program or of a group @param known the commands below it */
+/** @param path the path of the program or of a group @param known the commands below that path */
 export function unknownCommand(
   path: string,
   word: string,

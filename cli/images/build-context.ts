@@ -46,7 +46,9 @@ export function copiedEnvFiles(
   sources: readonly string[],
 ): string[] {
   const named = sources.map(cleanPath);
-  const patterns = named.flatMap((source) => pathPattern(source || "*") ?? []);
+  const patterns = named
+    .map((source) => pathPattern(source || "*"))
+    .filter((pattern) => pattern !== undefined);
   const below = (folder: string): string[] =>
     entriesOf(resolve(context, folder)).flatMap((entry) => {
       const { name } = entry;
@@ -82,7 +84,8 @@ export function copiedDespiteIgnoreFile(
   const patterns = sources
     .map((source) => cleanPath(source) || "*")
     .filter((source) => /[*?[]/.test(source) || !replaced.ignores(source))
-    .flatMap((source) => pathPattern(source) ?? []);
+    .map((source) => pathPattern(source))
+    .filter((pattern) => pattern !== undefined);
   const below = (folder: string): string[] =>
     entriesOf(resolve(context, folder)).flatMap((entry) => {
       const path = posix.join(folder, entry.name);

@@ -112,7 +112,8 @@ async function compressed(path: string): Promise<{ path: string; compression: st
 }
 
 async function blobAt(path: string): Promise<Blob> {
-  const [hash, file] = [createHash("sha256"), createReadStream(path)];
+  const hash = createHash("sha256");
+  const file = createReadStream(path);
   await pipeline(file, hash);
   return { digest: `sha256:${hash.digest("hex")}`, size: file.bytesRead };
 }

@@ -15,10 +15,10 @@ export function withoutChosenSubnets(network: NetworkCreateRequest): NetworkCrea
   const isIpv6 = ({ Subnet: subnet = "" }: IPAMConfig): boolean => subnet.includes(":");
   const left = all.filter(isIpv6);
   if (left.length === all.length) return network;
-  const Config = left.length === 0 ? undefined : left;
+  const config = left.length === 0 ? undefined : left;
   return omitUndefined({
     ...network,
-    IPAM: undefinedIfEmpty({ ...ipam, Config }),
+    IPAM: undefinedIfEmpty({ ...ipam, Config: config }),
     Labels: { ...network.Labels, [SUBNETS_LABEL]: JSON.stringify(all) },
   });
 }

@@ -81,11 +81,12 @@ export async function readCluster(client: Client): Promise<ClusterObjects> {
   };
 }
 
-/** Networks of each host, which exist always. */
+/** Every host has these networks. */
 const PREDEFINED: readonly string[] = ["host", "none", "bridge"];
 
 function compare(a = "", b = ""): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
 }
 
 function namesById(files: readonly (Secret | Config)[]): Map<string, string> {
@@ -106,7 +107,7 @@ async function networkNames(
     try {
       names.set(id, (await client.request("GET /networks/:id", { id })).Name);
     } catch (error) {
-      // A network that was removed while a service still names it.
+      // The network has been removed, although a service still names it.
       if (!(error instanceof DaemonResponseError)) throw error;
     }
   }

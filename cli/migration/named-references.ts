@@ -44,7 +44,9 @@ export function withNamedReferences(spec: ServiceSpec, names: ObjectNames): Serv
   });
 }
 
-/** Docker shows them for a job, but refuses to create one with them. */
+/**
+ * Docker shows the update and rollback settings of a job, but refuses to create a job with them.
+ */
 function withoutUpdates({
   UpdateConfig: _update,
   RollbackConfig: _rollback,
@@ -58,7 +60,10 @@ function namedNetworks(
   { networks }: ObjectNames,
 ): NetworkAttachmentConfig[] {
   return attachments
-    .map((one) => ({ ...one, Target: networks.get(one.Target ?? "") ?? one.Target ?? "" }))
+    .map((network) => ({
+      ...network,
+      Target: networks.get(network.Target ?? "") ?? network.Target ?? "",
+    }))
     .toSorted((a, b) => (a.Target < b.Target ? -1 : 1));
 }
 
@@ -94,7 +99,7 @@ function namedCredentials(
   return { CredentialSpec: { ...credentials, Config: configs.get(id) ?? id } };
 }
 
-/** Ids by name. The daemon finds networks by their names itself. */
+/** The ids of objects, by name. Networks need none, because the daemon finds them by name. */
 export interface ObjectIds {
   readonly secrets: ReadonlyMap<string, string>;
   readonly configs: ReadonlyMap<string, string>;
@@ -111,13 +116,13 @@ export function withIds(spec: ServiceSpec, { secrets, configs }: ObjectIds): Ser
       ...task,
       ContainerSpec: omitUndefined({
         ...container,
-        Secrets: container.Secrets?.map((one) => ({
-          ...one,
-          SecretID: secrets.get(one.SecretName ?? "") ?? "",
+        Secrets: container.Secrets?.map((secret) => ({
+          ...secret,
+          SecretID: secrets.get(secret.SecretName ?? "") ?? "",
         })),
-        Configs: container.Configs?.map((one) => ({
-          ...one,
-          ConfigID: configs.get(one.ConfigName ?? "") ?? "",
+        Configs: container.Configs?.map((config) => ({
+          ...config,
+          ConfigID: configs.get(config.ConfigName ?? "") ?? "",
         })),
         Privileges:
           credentials?.Config === undefined

@@ -10,25 +10,22 @@ import {
 } from "../../shared/model/ip-address.js";
 import { omitUndefined, undefinedIfEmpty } from "../omit-undefined.js";
 
-/** Docker lists it among the options, but the cluster assigns it. */
+/** Docker lists this among the options of a network, but the cluster assigns it. */
 const ASSIGNED_OPTION = "com.docker.network.driver.overlay.vxlanid_list";
 
-/** Docker leaves out its default. */
+/** Docker's API omits the address pools if they are this default. */
 const DOCKER_POOLS = ["10.0.0.0/8"];
 
-export interface NetworkSurroundings {
+export interface NetworkCluster {
   readonly tasks: readonly Task[];
   readonly swarm: Pick<ClusterInfo, "DefaultAddrPool" | "SubnetSize"> | undefined;
 }
 
 /** Leaves out subnets that the cluster assigned: the other cluster assigns its own. */
-export function networkSettings(
-  network: Network,
-  surroundings: NetworkSurroundings,
-): NetworkCreateRequest {
+export function networkSettings(network: Network, cluster: NetworkCluster): NetworkCreateRequest {
   const { [ASSIGNED_OPTION]: _, ...options } = network.Options ?? {};
   const { Driver: driver = "default", Options: ipamOptions } = network.IPAM ?? {};
-  const subnets = chosenSubnets(network, surroundings);
+  const subnets = chosenSubnets(network, cluster);
   return omitUndefined({
     Name: network.Name,
     Driver: network.Driver,
@@ -49,7 +46,7 @@ export function networkSettings(
  * The list of networks shows assigned subnets like chosen ones. A task on the network has both; for
  * a network without tasks, subnets of the pool's size within the pool count as assigned.
  */
-function chosenSubnets(network: Network, { tasks, swarm }: NetworkSurroundings): IPAMConfig[] {
+function chosenSubnets(network: Network, { tasks, swarm }: NetworkCluster): IPAMConfig[] {
   const attached = tasks
     .flatMap(({ NetworksAttachments: attachments = [] }) => attachments)
     .find(({ Network: found }) => found?.ID === network.Id)?.Network;
@@ -67,7 +64,7 @@ function chosenSubnets(network: Network, { tasks, swarm }: NetworkSurroundings):
   );
 }
 
-/** The first address of the subnet. */
+/** Drops a gateway that is the first address of its subnet, which is the default. */
 function withoutDefaultGateway({ Gateway: gateway = "", ...config }: IPAMConfig): IPAMConfig {
   const range = parseRange(config.Subnet ?? "");
   const first = range && addressAt(range, 1n);
@@ -77,6 +74,7 @@ function withoutDefaultGateway({ Gateway: gateway = "", ...config }: IPAMConfig)
 }
 
 function isWithin(subnet: string, pool: string): boolean {
-  const [inner, outer] = [parseRange(subnet), parseRange(pool)];
+  const inner = parseRange(subnet);
+  const outer = parseRange(pool);
   return inner !== undefined && outer !== undefined && overlaps(inner, outer);
 }

@@ -5,9 +5,9 @@ import { routesOf } from "../../shared/model/route.js";
 export function routeFiles(specs: readonly ServiceSpec[]): Record<"configs" | "secrets", string[]> {
   const routes = specs.flatMap((spec) => routesOf(spec));
   return {
-    secrets: routes.flatMap(({ auth, tls }) =>
-      [auth ?? [], tls.kind === "own" ? tls.secret : []].flat(),
-    ),
-    configs: routes.flatMap(({ caddy }) => caddy ?? []),
+    secrets: routes
+      .flatMap(({ auth, tls }) => [auth, tls.kind === "own" ? tls.secret : undefined])
+      .filter((name) => name !== undefined),
+    configs: routes.map(({ caddy }) => caddy).filter((caddy) => caddy !== undefined),
   };
 }

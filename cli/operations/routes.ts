@@ -56,7 +56,11 @@ export async function warnOfChains(
   if (users.length === 0) return;
   const { Routes = [] } = (await unless("failed", client.request("GET /skep/v1/routes"))) ?? {};
   const own = Routes.filter(({ ServiceName }) => users.some(({ Name }) => Name === ServiceName));
-  for (const warning of new Set(own.flatMap(({ Certificate }) => Certificate.ChainWarning ?? [])))
+  for (const warning of new Set(
+    own
+      .map(({ Certificate }) => Certificate.ChainWarning)
+      .filter((chainWarning) => chainWarning !== undefined),
+  ))
     printLine(stderr, `WARNING: ${printable(warning)}`);
 }
 

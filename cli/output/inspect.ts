@@ -19,7 +19,7 @@ export interface Inspection<T> {
   readonly fetch: (reference: string) => Promise<JsonText<T>>;
   /** The object's type in `template/go-types.ts`, for templates. */
   readonly type: "any" | "Config" | "Network" | "Node" | "Secret" | "Service" | "Swarm";
-  /** Undefined if `--pretty` is not supported. */
+  /** An object without this function does not support `--pretty`. */
   readonly renderPage?: (answer: JsonText<T>) => Promise<string>;
 }
 
@@ -44,7 +44,7 @@ type Renderer<T> = (
   failures: string[],
 ) => string | Promise<string>;
 
-/** Created before the first request, so that an invalid template fails without one. */
+/** The renderer is created before the first request, so that an invalid template fails at once. */
 async function rendererFor<T>(
   { format, pretty }: FlagValues<typeof INSPECT_FLAGS>,
   inspection: Inspection<T>,
@@ -54,7 +54,8 @@ async function rendererFor<T>(
     throw new UsageError("--format is incompatible with human friendly format");
   }
   if ((pretty === true || format === "pretty") && renderPage !== undefined) {
-    return async (answers) => (await Promise.all(answers.map((one) => renderPage(one)))).join("");
+    return async (answers) =>
+      (await Promise.all(answers.map((answer) => renderPage(answer)))).join("");
   }
   if (format === undefined || format === "") return (answers) => asJson(answers, INDENT_SPACES);
   if (format === "json") return (answers) => asJson(answers, 0);
@@ -68,19 +69,17 @@ async function rendererFor<T>(
     return `${template.render(value, { model: GO_MAPS })}\n`;
   };
   return (answers, failures) => {
-    const lines = answers.flatMap((answer) => attempt(() => lineOf(answer), failures));
+    const lines: string[] = [];
+    for (const answer of answers) {
+      try {
+        lines.push(lineOf(answer));
+      } catch (error) {
+        if (!(error instanceof ClusterError)) throw error;
+        failures.push(error.message);
+      }
+    }
     return lines.length === 0 ? "\n" : lines.join("");
   };
-}
-
-function attempt(render: () => string, failures: string[]): string[] {
-  try {
-    return [render()];
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    failures.push(error.message);
-    return [];
-  }
 }
 
 function asJson(answers: readonly string[], indentSpaces: number): string {

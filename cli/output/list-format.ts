@@ -33,10 +33,9 @@ export async function printList<Row>(
 }
 
 function defaultTable<Row>(view: ListView<Row>, rows: readonly Row[]): string {
-  const columns = view.columns.flatMap((column) => {
-    const field = typeof column === "string" ? view.fields[column] : column;
-    return field === undefined ? [] : [field];
-  });
+  const columns = view.columns
+    .map((column) => (typeof column === "string" ? view.fields[column] : column))
+    .filter((field) => field !== undefined);
   return renderTable([
     columns.map(({ header }) => header),
     ...rows.map((row) => columns.map((column) => String(column.of(row)))),

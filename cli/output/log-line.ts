@@ -50,7 +50,7 @@ export class LogLineFormatter {
     const [nodeId = "", serviceId = "", taskId = ""] = CONTEXT_KEYS.map((key) =>
       attributes.get(key),
     );
-    // The manager warns about a node.
+    // A line without a task is a warning of the manager about a node.
     if (taskId === "") return "";
     const { names, stack } = this.#options;
     const earlierName =
@@ -72,7 +72,8 @@ export class LogLineFormatter {
 
   #taskSuffix(taskId: string, slot: string, node: string): string {
     const { slotWidth, taskIds } = this.#options;
-    const id = taskIds === "none" ? "" : `.${taskIds === "full" ? taskId : shortId(taskId)}`;
+    const shownId = taskIds === "full" ? taskId : shortId(taskId);
+    const id = taskIds === "none" ? "" : `.${shownId}`;
     return `.${slot}${id}@${node}${" ".repeat(Math.max(0, slotWidth - slot.length))}`;
   }
 }
@@ -82,7 +83,7 @@ function shownSlot({ isReplicatedJob, stack }: LogLineOptions, slot: number): nu
   return isReplicatedJob && stack === undefined ? Math.max(0, slot - 1) : slot;
 }
 
-/** 0, as of a global service, if the task was removed meanwhile. */
+/** Returns 0, as for a global service, if the task has been removed meanwhile. */
 async function slotOf({ client, stack }: LogLineOptions, taskId: string): Promise<number> {
   try {
     const task = await client.request("GET /tasks/:id", { id: taskId });
@@ -98,7 +99,7 @@ function decodePair(pair: string): [string, string] {
   return [decode(pair.slice(0, at)), decode(pair.slice(at + 1))];
 }
 
-/** Go's `QueryUnescape`. */
+/** Decodes like Go's `QueryUnescape`. */
 function decode(text: string): string {
   return decodeURIComponent(text.replaceAll("+", " "));
 }

@@ -6,19 +6,19 @@ import { printable } from "../../shared/printable-text.js";
 
 export type PageLine = string | undefined;
 
-/** `heading` includes its colon and padding. Undefined without a value. */
+/** Returns undefined if there is no value. `heading` includes its colon and padding. */
 export function line(heading: string, value: string | number | undefined): PageLine {
   return value === undefined || value === "" ? undefined : `${heading}${value}`;
 }
 
-/** A title with its lines; undefined without lines. */
+/** Returns a title with its lines, or undefined if there are no lines. */
 export function section(title: string, lines: readonly PageLine[]): PageLine {
-  const present = lines.filter((one) => one !== undefined);
+  const present = lines.filter((text) => text !== undefined);
   return present.length === 0 ? undefined : [title, ...present].join("\n");
 }
 
 export function page(lines: readonly PageLine[]): string {
-  return `${lines.filter((one) => one !== undefined).join("\n")}\n`;
+  return `${lines.filter((text) => text !== undefined).join("\n")}\n`;
 }
 
 /** ` - key=value`, sorted by key; the separator is omitted for an empty value. */

@@ -9,7 +9,7 @@ import type {
 import { page } from "./page.js";
 import { renderTable } from "./table.js";
 
-/** Narrower than Docker's tables, because these have many columns. */
+/** These tables are narrower than Docker's, because they have many columns. */
 export const COMPACT_TABLE = { cellWidthMin: 0, gap: 2 };
 const HEADINGS = ["WHEN", "TASK", "WHAT", "FROM", "TO", "WHY"];
 
@@ -34,7 +34,7 @@ function revisionText(present: number, revision: number): string {
     : `revision ${present} → ${revision}`;
 }
 
-/** Undefined without steps. */
+/** Returns the table of the steps, or undefined if there are none. */
 export function stepsText(steps: readonly PlannedStep[]): string | undefined {
   if (steps.length === 0) return undefined;
   const rows = steps.flatMap((step, i) => {
@@ -55,7 +55,7 @@ function whenOf(step: PlannedStep, before: PlannedStep | undefined): string {
 
 const NS_PER_TENTH = 1e8;
 
-/** Rounded up to a tenth of a second, so that the step is due at the shown time. */
+/** Rounds the wait up to a tenth of a second, so that the step is due at the shown time. */
 function waitText(ns: number): string {
   return goDuration(Math.ceil(ns / NS_PER_TENTH) * NS_PER_TENTH);
 }

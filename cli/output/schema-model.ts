@@ -40,9 +40,9 @@ function mark(shape: Shape, value: unknown, structs: WeakMap<object, Shape>): vo
     return;
   }
   if (shape.properties !== undefined) structs.set(value, shape);
-  const ofEvery = Object.values(shape.patternProperties ?? {})[0] ?? {};
+  const valueShape = Object.values(shape.patternProperties ?? {})[0] ?? {};
   for (const [name, held] of Object.entries(value)) {
-    mark(shape.properties?.[name] ?? ofEvery, held, structs);
+    mark(shape.properties?.[name] ?? valueShape, held, structs);
   }
 }
 

@@ -216,7 +216,7 @@ function resourcesSection(resources: ResourceRequirements | undefined): PageLine
       (limits?.Pids ?? 0) > 0 ? `  PIDs:\t\t${limits?.Pids ?? 0}` : undefined,
     ]),
   ]
-    .filter((one) => one !== undefined)
+    .filter((text) => text !== undefined)
     .join("\n");
 }
 

@@ -1,6 +1,6 @@
 /**
  * Renders tables with aligned columns and Docker's column widths. The last cell of a row is not
- * padded. A cell with several lines is shown in one.
+ * padded. The lines of a cell are joined into one line.
  */
 import { printable } from "../../shared/printable-text.js";
 

@@ -42,7 +42,7 @@ interface TaskRow {
 interface TaskListContext {
   readonly stdout: OutputStream;
   readonly names: NameResolver;
-  /** In place of the names that Docker gives tasks. */
+  /** Names the tasks. The default is the name that Docker gives them. */
   readonly nameTask?: typeof taskName;
   readonly wallMs: number;
 }
@@ -84,7 +84,8 @@ async function taskName(task: Task, names: NameResolver): Promise<string> {
 }
 
 function newestFirst(a: Task, b: Task): number {
-  return a.CreatedAt < b.CreatedAt ? 1 : a.CreatedAt > b.CreatedAt ? -1 : 0;
+  if (a.CreatedAt === b.CreatedAt) return 0;
+  return a.CreatedAt < b.CreatedAt ? 1 : -1;
 }
 
 interface TaskViewOptions {

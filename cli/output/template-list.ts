@@ -45,7 +45,8 @@ function rowAsJson(object: Readonly<Record<string, Printable>>): string {
 
 /**
  * Keys are sorted, as Go marshals maps.
- * @param texts `cells`: without line ends and tabs, which would make false rows and columns
+ * @param texts with `cells`, line ends and tabs are removed, because they would make false rows and
+ * columns
  */
 function objectOf<Row>(
   view: ListView<Row>,

@@ -15,13 +15,13 @@ import { formatRecord, hasSameFiles, type RecipeRecord } from "./recipe-record.j
 import {
   checkRequest,
   explainFileError,
+  type RecipeContext,
   type RecipeRequest,
-  type Surroundings,
 } from "./recipe-request.js";
 import { checkNotNewer, shippedRecord } from "./shipped-recipe.js";
 
 /** @throws UsageError, ComposeFileError, BadValueError */
-export async function addRecipe(context: Surroundings, request: RecipeRequest): Promise<void> {
+export async function addRecipe(context: RecipeContext, request: RecipeRequest): Promise<void> {
   checkRequest(request);
   const { choice, recipe, recipes } = request;
   const { name } = recipe;

@@ -1,4 +1,7 @@
-/** Before a deployment: refuses a recipe whose update is not complete, and says which fixes one lacks. */
+/**
+ * Checks the recipes of a project before a deployment. It refuses a recipe whose update is not
+ * complete, and says if a recipe lacks fixes.
+ */
 import {
   FailedPreconditionError,
   InvalidArgumentError,
@@ -7,7 +10,7 @@ import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { type CommandContext, printLine } from "../context.js";
 import { chosenFiles, type FileFlags } from "../stack/file-flags.js";
 import { shownPath } from "../stack/project-files.js";
-import type { RecipeChange } from "./recipe-change.js";
+import type { RecipeChange } from "./postgres-changes.js";
 import {
   checkResolved,
   copiesAmong,
@@ -34,13 +37,13 @@ export function checkRecipes(
   }
 }
 
-/** @returns what the user should know */
+/** @returns a notice for the user, if there is one */
 function checkCopy(folder: string, recipe: Recipe, command: string): string | undefined {
   let record: RecipeRecord | undefined;
   try {
     record = recordOf(folder, recipe);
   } catch (error) {
-    // The deployment does not need the record.
+    // A damaged record is only a notice, because the deployment does not need the record.
     if (error instanceof InvalidArgumentError) return error.message;
     throw error;
   }
@@ -49,9 +52,9 @@ function checkCopy(folder: string, recipe: Recipe, command: string): string | un
       `the update of ${shownPath(folder)} was interrupted: complete it with \`${command}\``,
     );
   if (record !== undefined) checkResolved(folder, record);
-  const { length } = missingChanges(folder, recipe, record).filter(({ kind }) => kind === "fix");
-  if (length === 0) return undefined;
-  const fixes = length === 1 ? "a fix" : `${length} fixes`;
+  const missingFixes = missingChanges(folder, recipe, record).filter(({ kind }) => kind === "fix");
+  if (missingFixes.length === 0) return undefined;
+  const fixes = missingFixes.length === 1 ? "a fix" : `${missingFixes.length} fixes`;
   return `The recipe in ${shownPath(folder)} lacks ${fixes}. \`${command}\` shows what is new, and merges it with your changes.`;
 }
 

@@ -6,11 +6,13 @@ import { shownPath } from "../stack/project-files.js";
 import { readForSearch, readIfExists, TEMPORARY_SUFFIX } from "./project-text.js";
 import { RECORD_NAME } from "./recipe-record.js";
 
-/** They are in a copy if it is the project's own folder. */
+/** A copy contains these names if its folder is the project's own folder. */
 const SKIPPED_NAMES = new Set([".git", "node_modules", RECORD_NAME]);
 
 export class CopyFiles {
-  /** Relative to the folder, with `/` between their parts. A link counts as a file. */
+  /**
+   * The paths are relative to the folder, with `/` between their parts. A link counts as a file.
+   */
   readonly paths: ReadonlySet<string>;
   readonly #folder: string;
 
@@ -23,7 +25,7 @@ export class CopyFiles {
     return shownPath(join(this.#folder, path));
   }
 
-  /** @throws InvalidArgumentError if it is no text */
+  /** @throws InvalidArgumentError if the file is not text */
   read(path: string): string | undefined {
     return readIfExists(join(this.#folder, path));
   }

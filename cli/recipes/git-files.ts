@@ -1,11 +1,11 @@
-/** Sees to it that a clone of a project gets a recipe's files, and gets them unchanged. */
+/** Ensures that a clone of a project gets a recipe's files, and gets them unchanged. */
 import { join, posix } from "node:path";
 
 import { printLine } from "../context.js";
 import { askProgram } from "../images/programs.js";
 import { shownPath } from "../stack/project-files.js";
 import { type RecipeFiles, type RecipeRecord, RECORD_NAME } from "./recipe-record.js";
-import type { Surroundings } from "./recipe-request.js";
+import type { RecipeContext } from "./recipe-request.js";
 
 const ATTRIBUTES = `# The scripts run on Linux, so a checkout on Windows must keep their line ends.
 * text=auto eol=lf
@@ -27,9 +27,12 @@ export function withGitFiles(files: RecipeFiles): RecipeFiles {
   };
 }
 
-/** It says nothing without Git, outside a repository, and of files that are tracked. */
+/**
+ * Warns of the recipe's files that Git ignores. There is no warning without Git, outside a
+ * repository, or for files that are tracked.
+ */
 export async function warnOfIgnoredFiles(
-  context: Surroundings,
+  context: RecipeContext,
   folder: string,
   { files }: RecipeRecord,
 ): Promise<void> {

@@ -2,7 +2,7 @@
 import { diff3Merge } from "node-diff3";
 
 export interface Versions {
-  /** What both others were made from. */
+  /** The version from which both other versions were made. */
   readonly base: string | undefined;
   readonly yours: string | undefined;
   readonly recipe: string | undefined;

@@ -16,16 +16,19 @@ export interface UpdatePlan extends UpdateSteps {
 
 /** One file in the base, in the copy and in the new recipe. */
 interface MatchedFile {
-  /** After the update. */
+  /** The file's path after the update. */
   readonly path: string;
-  /** Where the copy has it now. */
+  /** The file's present path in the copy, or undefined if the copy lacks it. */
   readonly found: string | undefined;
   readonly base?: string | undefined;
   readonly recipe?: string | undefined;
   readonly isMovedByRecipe?: boolean;
 }
 
-/** @throws FailedPreconditionError if a file would be lost, InvalidArgumentError if one is no text */
+/**
+ * @throws FailedPreconditionError if a file would be lost, InvalidArgumentError if a file is not
+ * text
+ */
 export function planUpdate(base: RecipeFiles, next: RecipeFiles, copy: CopyFiles): UpdatePlan {
   checkFolders([...Object.keys(base), ...Object.keys(next)], copy);
   const moves: FileMove[] = [];

@@ -1,5 +1,11 @@
 /** What is new in the recipe for PostgreSQL since release 0.4.0, in the words that its users read. */
-import type { RecipeChange } from "./recipe-change.js";
+
+export interface RecipeChange {
+  readonly id: string;
+  /** `skep deploy` mentions only the fixes that a project lacks. */
+  readonly kind: "fix" | "feature";
+  readonly summary: string;
+}
 
 /** Projects store the ids, so an id is never changed or removed once it is released. */
 export const POSTGRES_CHANGES: readonly RecipeChange[] = [

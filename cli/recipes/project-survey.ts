@@ -16,7 +16,7 @@ interface Survey {
   readonly file: string;
   readonly folder: string;
   readonly isIncluded: boolean;
-  /** Such as `service db`. */
+  /** The recipe's names that the project already uses, such as `service db`. */
   readonly taken: readonly string[];
 }
 
@@ -34,7 +34,8 @@ export function surveyProject(
   const problems = new Problems();
   const found = findFiles(choice, new ProjectFiles((path) => context.readText(path), problems));
   const { folder, paths } = found;
-  const [original, copy] = [join(recipes, entry), join(folder, entry)];
+  const original = join(recipes, entry);
+  const copy = join(folder, entry);
   const readText = (path: string) => context.readText(resolve(path) === copy ? original : path);
   const files = new ProjectFiles(readText, problems);
   const own = paths.length === 0 ? [] : namesIn(load(found, files, problems));
@@ -60,8 +61,8 @@ export function findCopies(
   try {
     if (found.paths.length > 0) load(found, files, problems);
   } catch (error) {
-    const isOfFiles = error instanceof ComposeFileError || error instanceof BadValueError;
-    if (!isOfFiles || copiesAmong(files.composePaths, recipe).length === 0) throw error;
+    const isFileError = error instanceof ComposeFileError || error instanceof BadValueError;
+    if (!isFileError || copiesAmong(files.composePaths, recipe).length === 0) throw error;
   }
   const usualFile = join(found.folder, recipe.name, "compose.yaml");
   return copiesAmong([...files.composePaths, usualFile], recipe);

@@ -20,7 +20,10 @@ import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { decodeText, encodingOf } from "../../shared/text-file.js";
 import { shownPath } from "../stack/project-files.js";
 
-/** Of a file that is being written. A repetition replaces the one that an interruption has left. */
+/**
+ * Marks a file that is being written. A repeated command replaces such a file if an interruption
+ * has left it.
+ */
 export const TEMPORARY_SUFFIX = ".skep-new";
 
 /** A recipe's files have a few KiB, whereas a dump in their directory may not fit into the memory. */
@@ -30,7 +33,7 @@ const BYTE_ORDER_MARK = "\uFEFF";
 
 /**
  * @returns the text without a byte-order mark, in which each line ends with `\n`
- * @throws InvalidArgumentError if it is no text
+ * @throws InvalidArgumentError if the file is not text
  */
 export function readIfExists(path: string): string | undefined {
   if (!existsSync(path)) return undefined;
@@ -39,7 +42,10 @@ export function readIfExists(path: string): string | undefined {
   return text === "" || text.endsWith("\n") ? text : `${text}\n`;
 }
 
-/** Good enough to search for ASCII. It is empty for whatever cannot be a file of a recipe. */
+/**
+ * Reads a file well enough to search it for ASCII text. The result is empty for anything that
+ * cannot be a file of a recipe.
+ */
 export function readForSearch(path: string): string {
   try {
     const stats = statSync(path);
@@ -52,7 +58,10 @@ export function readForSearch(path: string): string {
   }
 }
 
-/** The bytes for `text` in the form of the file. Linux runs a script only in UTF-8 with plain line ends. */
+/**
+ * Encodes `text` with the encoding and the line ends of the existing file. A script always gets
+ * UTF-8 and plain line ends, because Linux runs it only in that form.
+ */
 export function inFormOf(path: string, text: string): Buffer {
   if (text.startsWith("#!") || !existsSync(path)) return Buffer.from(text);
   const bytes = readFileSync(path);

@@ -59,7 +59,10 @@ export function checkResolved(folder: string, { conflicts = [], files }: RecipeR
     throw new FailedPreconditionError(`${places.join(", ")}: ${UNRESOLVED_CONFLICT}`);
 }
 
-/** With the flags by which the user has chosen the project. */
+/**
+ * Builds the command that updates a recipe, with the flags by which the user has chosen the
+ * project.
+ */
 export function updateCommand(
   { name }: Recipe,
   { envFiles = [], files = [], folder }: FileChoice,

@@ -14,10 +14,10 @@ import { BadValueError } from "../errors.js";
 
 export const RECORD_NAME = "skep-recipe.yaml";
 
-/** A thousand times the size of a recipe. */
+/** This is a thousand times the size of a recipe. */
 const UNPACKED_BYTES_MAX = 64 * MIB;
 
-/** Relative to the copy and within it, with `/` between its parts. */
+/** A path within the copy and relative to it, with `/` between its parts. */
 const Path = Type.String({ pattern: "^(?!/|(.*[/\\\\])?\\.\\.([/\\\\]|$)).+$" });
 
 const Move = Type.Object({ from: Path, to: Path });
@@ -44,7 +44,7 @@ const Content = Type.Object({
   files: Type.Record(Path, Type.String(), { additionalProperties: false }),
   /** The files in which the last update has left markers. */
   conflicts: Type.Optional(Type.Array(Path)),
-  /** Present from the first write of an update until its last. */
+  /** The remaining steps of an update, which are stored from its first write until its last. */
   unfinished: Type.Optional(Steps),
 });
 
@@ -52,7 +52,7 @@ export type FileMove = Static<typeof Move>;
 export type FileEdit = Static<typeof Edit>;
 export type UpdateSteps = Static<typeof Steps>;
 export type RecipeRecord = Omit<Static<typeof Header>, "content"> & Static<typeof Content>;
-/** Texts by their paths. */
+/** The texts of a recipe's files, by their paths. */
 export type RecipeFiles = Readonly<RecipeRecord["files"]>;
 
 /** The content is packed, because a search and replace in the project must not change the base too. */

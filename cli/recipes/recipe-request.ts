@@ -12,7 +12,7 @@ export interface RecipeRequest {
   readonly recipes: string;
 }
 
-export type Surroundings = Pick<
+export type RecipeContext = Pick<
   CommandContext,
   "env" | "interrupted" | "readText" | "stderr" | "stdout"
 >;
@@ -23,7 +23,9 @@ export function checkRequest({ choice }: RecipeRequest): void {
     throw new UsageError("the standard input cannot be changed: name a Compose file");
 }
 
-/** @returns the error to throw, in which a failed system call is no longer a bug */
+/**
+ * Turns the error of a system call into an error for the user, and returns other errors unchanged.
+ */
 export function explainFileError(summary: string, error: unknown): unknown {
   if (!(error instanceof Error && "syscall" in error)) return error;
   return new BadValueError(`${summary}: ${error.message}`, { cause: error });

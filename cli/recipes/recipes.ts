@@ -1,14 +1,16 @@
 /** What `skep add` knows about each recipe. Their files are in `deploy/recipes/`. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+
 import { docsCommand } from "../../shared/model/docs-command.js";
 import { UsageError } from "../errors.js";
-import { POSTGRES_CHANGES } from "./postgres-changes.js";
-import { isPostgresCopy, isPostgresOfFirstRelease } from "./postgres-copies.js";
-import type { RecipeChange } from "./recipe-change.js";
+import { POSTGRES_CHANGES, type RecipeChange } from "./postgres-changes.js";
+import { readForSearch } from "./project-text.js";
 
 export interface Recipe {
   readonly name: string;
   readonly usage: string;
-  /** For a project that has one of the recipe's names. */
+  /** The advice for a project that already uses one of the recipe's names. */
   readonly ifTaken: string;
   readonly changes: readonly RecipeChange[];
   /** Recognizes a copy that has no record. */
@@ -46,4 +48,19 @@ export function recipeNamed(name: string): Recipe {
   if (recipe !== undefined) return recipe;
   const names = RECIPES.map((known) => known.name);
   throw new UsageError(`there is no recipe "${name}": choose ${names.join(", ")}`);
+}
+
+/** Recognizes a copy by its content, because release 0.4.0 wrote no record. */
+function isPostgresCopy(folder: string): boolean {
+  return readForSearch(join(folder, "patroni.yaml")).includes("db-fence");
+}
+
+/**
+ * `git restore .` after an update brings the files of 0.4.0 back, but leaves the untracked record and
+ * `programs/`. The Dockerfile then shows which scripts are in use.
+ */
+function isPostgresOfFirstRelease(folder: string, recordPath: string): boolean {
+  if (!existsSync(join(folder, "programs"))) return !existsSync(recordPath);
+  const dockerfile = readForSearch(join(folder, "Dockerfile"));
+  return dockerfile.includes("COPY bin/") && !dockerfile.includes("programs/");
 }

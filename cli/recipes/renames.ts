@@ -4,10 +4,10 @@ import { posix } from "node:path";
 import { linesOf } from "./merge-text.js";
 import type { RecipeFiles } from "./recipe-record.js";
 
-/** The share of common lines from which a file counts as renamed. Git also asks for half. */
+/** A file counts as renamed if it shares this part of its lines. Git also asks for half. */
 const SIMILARITY_MIN = 0.5;
 
-/** @returns the new paths by the former ones */
+/** @returns the new paths by the former paths */
 export function renamedByRecipe(base: RecipeFiles, next: RecipeFiles): Map<string, string> {
   const added = new Set(Object.keys(next).filter((path) => !(path in base)));
   const renames = new Map<string, string>();

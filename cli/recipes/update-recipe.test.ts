@@ -16,7 +16,7 @@ import { ProjectFolder } from "../../test/project-folder.js";
 import { add, filesOf, POSTGRES, update } from "../../test/recipe-project.js";
 import { CapturedStream } from "../../test/setup/run-skep.js";
 import { checkRecipes } from "./check-recipes.js";
-import type { RecipeChange } from "./recipe-change.js";
+import type { RecipeChange } from "./postgres-changes.js";
 import { formatRecord, parseRecord, RECORD_NAME } from "./recipe-record.js";
 
 const START = "#!/bin/sh\nset -e\nprepare\nwait\nserve\n";

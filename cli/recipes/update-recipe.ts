@@ -13,14 +13,14 @@ import { hasSameFiles, type RecipeRecord } from "./recipe-record.js";
 import {
   checkRequest,
   explainFileError,
+  type RecipeContext,
   type RecipeRequest,
-  type Surroundings,
 } from "./recipe-request.js";
 import { checkNotNewer, firstRecord, shippedRecord } from "./shipped-recipe.js";
 import { changeLines, fileLines } from "./update-report.js";
 
 /** @throws FailedPreconditionError while a conflict is not resolved, UsageError, ComposeFileError, BadValueError */
-export async function updateRecipe(context: Surroundings, request: RecipeRequest): Promise<void> {
+export async function updateRecipe(context: RecipeContext, request: RecipeRequest): Promise<void> {
   checkRequest(request);
   const { choice, recipe, recipes } = request;
   const folders = findCopies(context, choice, recipe);
@@ -39,7 +39,7 @@ export async function updateRecipe(context: Surroundings, request: RecipeRequest
 }
 
 async function updateCopy(
-  context: Surroundings,
+  context: RecipeContext,
   { recipe, recipes }: RecipeRequest,
   folder: string,
   shipped: RecipeRecord,

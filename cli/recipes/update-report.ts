@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 
 import type { UpdatePlan } from "./plan-update.js";
-import type { RecipeChange } from "./recipe-change.js";
+import type { RecipeChange } from "./postgres-changes.js";
 import type { FileEdit, FileMove } from "./recipe-record.js";
 
 type Shown = (path: string) => string;

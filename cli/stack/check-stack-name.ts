@@ -25,7 +25,9 @@ export async function checkStackName(
   if (!serviceKeys.some((key) => name === key || name.endsWith(`_${key}`))) return;
   const query = { filters: filterQuery({ label: [STACK_LABEL] }) };
   const specs = (await client.request("GET /services", { query })).map(({ Spec }) => Spec);
-  const stacks = new Set(specs.flatMap(({ Labels }) => Labels?.[STACK_LABEL] ?? []));
+  const stacks = new Set(
+    specs.map(({ Labels }) => Labels?.[STACK_LABEL]).filter((found) => found !== undefined),
+  );
   if (stacks.has(name)) return;
   const names = new Set(specs.map(({ Name }) => Name));
   if (!serviceKeys.includes(name) && !names.has(name)) return;

@@ -2,10 +2,9 @@
 import type { CommandContext } from "../context.js";
 import { UsageError } from "../errors.js";
 import { ComposeFileError, Problems } from "./core/problems.js";
-import { chosenFiles } from "./file-flags.js";
+import { chosenFiles, type ProjectFlags } from "./file-flags.js";
 import { findFiles } from "./find-files.js";
 import { ProjectFiles } from "./project-files.js";
-import type { ProjectFlags } from "./project-flags.js";
 import { PROJECT_NAME, projectName } from "./project-name.js";
 
 type Folder = Pick<CommandContext, "env" | "readText">;

@@ -3,7 +3,7 @@ import type { Service } from "../../shared/docker-api/service-spec.js";
 import { shortName } from "../../shared/model/stack.js";
 import type { CommandContext } from "../context.js";
 import { UsageError } from "../errors.js";
-import type { ProjectFlags } from "./project-flags.js";
+import type { ProjectFlags } from "./file-flags.js";
 import { scopedName } from "./specs/stack-names.js";
 import { ofStack, oneOffsOf } from "./stack-objects.js";
 

@@ -1,5 +1,6 @@
-/** The flags that select a stack's Compose files. */
+/** The flags that select a project and its Compose files. */
 import type { Environment } from "../daemon/endpoint.js";
+import { namesOf } from "../flags/completion-sources.js";
 import { csvFields } from "../flags/csv.js";
 import { type Flag, type FlagSet, type FlagValues, list, text } from "../flags/flag.js";
 import type { FileChoice } from "./find-files.js";
@@ -33,3 +34,16 @@ export function chosenFiles(flags: FileFlags, env: Environment): FileChoice {
   const { "compose-file": files, "env-file": envFiles, "project-directory": folder } = flags;
   return { files, envFiles, folder, env };
 }
+
+/** The flags of commands that act on the deployed stack of a project. */
+export const PROJECT_FLAGS = {
+  "compose-file": FILE_FLAGS["compose-file"],
+  "env-file": FILE_FLAGS["env-file"],
+  "project-directory": FILE_FLAGS["project-directory"],
+  "project-name": text("Name of the stack (default: that of the project in this directory)", {
+    short: "p",
+    completion: namesOf("stack"),
+  }),
+} satisfies FlagSet;
+
+export type ProjectFlags = FlagValues<typeof PROJECT_FLAGS>;

@@ -3,9 +3,9 @@ import { shortName } from "../../shared/model/stack.js";
 import { changedKeys } from "../../shared/plan-text/service-changes.js";
 import { type CommandContext, NO_OUTPUT, printLine } from "../context.js";
 import { unless } from "../optional-answer.js";
+import type { ProjectFlags } from "./file-flags.js";
 import { lastSource, readLocalStack } from "./local-stack.js";
 import { planStack } from "./plan-stack.js";
-import type { ProjectFlags } from "./project-flags.js";
 
 const KEYS_SHOWN = 5;
 const TASK_FIELDS = /^TaskTemplate\./;

@@ -9,7 +9,6 @@ import { parseStoreReference } from "../../shared/model/stored-image.js";
 import { localVolumes } from "../../shared/model/volumes/local-volumes.js";
 import { withoutConsequences } from "../../shared/plan-text/compose-differences.js";
 import { fileOf } from "../../shared/plan-text/service-changes.js";
-import { modeOf } from "./mode-change.js";
 
 const IMAGE = "TaskTemplate.ContainerSpec.Image";
 
@@ -56,7 +55,8 @@ function subjectOf(difference: Difference): string {
 }
 
 /**
- * Describes a step that changes the mode, which the manager plans as a removal and a new service.
+ * Describes a step that changes the mode. The mode of a service is fixed, as in Docker, so the
+ * manager plans a removal and a new service.
  */
 export function withModeChange(
   step: ServiceStep,
@@ -76,4 +76,10 @@ export function withModeChange(
     Differences: differences,
     Interruption: effects.join("; "),
   };
+}
+
+function modeOf({ Mode: mode = {} }: ServiceSpec): string {
+  if (mode.GlobalJob) return "global-job";
+  if (mode.ReplicatedJob) return "replicated-job";
+  return mode.Global ? "global" : "replicated";
 }

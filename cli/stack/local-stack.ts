@@ -9,9 +9,9 @@ import { omitUndefined } from "../omit-undefined.js";
 import { unless } from "../optional-answer.js";
 import { planBuilds } from "./builds/plan-builds.js";
 import { findCurrentStack } from "./current-stack.js";
+import type { ProjectFlags } from "./file-flags.js";
 import type { Project } from "./project.js";
 import { STDIN } from "./project-files.js";
-import type { ProjectFlags } from "./project-flags.js";
 import { readProject } from "./read-project.js";
 import { type StackSpec, stackSpec } from "./specs/stack-spec.js";
 

@@ -121,11 +121,9 @@ class TreeReader {
   /** @param key the position of the key, which is clearer than that of a value below it */
   read(node: Node, key?: Position): YamlNode {
     const at = key ?? this.positionOf(node.range?.[0] ?? 0);
-    const [valuesBefore, charactersBefore, anchorsBefore] = [
-      this.#values,
-      this.#characters,
-      this.#anchors.size,
-    ];
+    const valuesBefore = this.#values;
+    const charactersBefore = this.#characters;
+    const anchorsBefore = this.#anchors.size;
     this.#count({ values: 1, characters: isScalar(node) ? String(node.value).length : 0 }, at);
     if (isAlias(node)) return this.#expanded(node.source, at);
     this.#depth += 1;

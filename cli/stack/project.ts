@@ -2,12 +2,11 @@
 import { resolve } from "node:path";
 
 import { UsageError } from "../errors.js";
-import { withAppliedKeys } from "./core/applied-keys.js";
 import { warnOfDifferences } from "./core/differences.js";
 import type { Variables } from "./core/interpolate.js";
 import { Problems } from "./core/problems.js";
 import { checkImages, enabledServices, profilesOf } from "./core/services.js";
-import type { Dialect } from "./core/shape.js";
+import { type Dialect, withAppliedKeys } from "./core/shape.js";
 import { entryOf, type MapNode, textOf } from "./core/yaml-tree.js";
 import { type FileChoice, findFiles } from "./find-files.js";
 import { FileLoader } from "./load-files.js";

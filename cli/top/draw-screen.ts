@@ -11,7 +11,7 @@ export interface ScreenSize {
 
 export interface ScreenLine {
   readonly text: string;
-  /** `bar`: in reverse colours. */
+  /** The style `bar` has reversed colours. */
   readonly style: "bar" | "plain";
 }
 
@@ -23,9 +23,9 @@ interface Column<Row> {
   readonly of: (row: Row) => string;
 }
 
-/** Fits into a terminal of 80 columns. */
+/** This line fits into a terminal of 80 columns. */
 const KEYS = "n:nodes s:services t:tasks  sort c:CPU m:mem r:restarts a:name  /:filter q:quit";
-/** Summary, headings and keys. */
+/** The summary, the headings and the keys take one row each. */
 const FRAME_ROWS = 3;
 const GAP = "  ";
 
@@ -55,13 +55,19 @@ const NODE_COLUMNS: readonly Column<NodeRow>[] = [
 const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
   { header: "SERVICE", of: ({ name }) => name },
   { header: "RUNNING", align: "right", of: ({ running, tasks }) => `${running}/${tasks}` },
-  ...[CPU, MEMORY, RESTARTS, PROBLEM],
+  CPU,
+  MEMORY,
+  RESTARTS,
+  PROBLEM,
 ];
 const TASK_COLUMNS: readonly Column<TaskRow>[] = [
   { header: "TASK", of: ({ name }) => printable(name) },
   { header: "NODE", of: ({ node }) => printable(node) },
   { header: "STATE", of: ({ state }) => state },
-  ...[CPU, MEMORY, RESTARTS, PROBLEM],
+  CPU,
+  MEMORY,
+  RESTARTS,
+  PROBLEM,
 ];
 
 export function drawScreen(rows: UsageRows, state: ScreenState, size: ScreenSize): ScreenLine[] {
@@ -94,7 +100,7 @@ function summaryOf({ nodes, tasks }: UsageRows, { filter, view }: ScreenState): 
   return parts.join(", ");
 }
 
-/** Headings first. */
+/** Returns the lines of the table, with the headings first. */
 function tableOf(rows: UsageRows, state: ScreenState): readonly string[] {
   switch (state.view) {
     case "nodes":
@@ -129,10 +135,11 @@ function layOut<Row extends AnyRow>(
   );
 }
 
-/** The largest first, then by name. */
+/** Sorts by the chosen value, largest first, and then by name. */
 function compareRows(a: AnyRow, b: AnyRow, sort: SortOrder): number {
-  const [first, second] = [sortValue(a, sort), sortValue(b, sort)];
-  return second - first || a.name.localeCompare(b.name, "en", { numeric: true });
+  return (
+    sortValue(b, sort) - sortValue(a, sort) || a.name.localeCompare(b.name, "en", { numeric: true })
+  );
 }
 
 function sortValue(row: AnyRow, sort: SortOrder): number {

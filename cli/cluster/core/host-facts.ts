@@ -63,7 +63,9 @@ export function parseFacts(
   const text = (name: string): string => new RegExp(`^${name}=(.*)$`, "m").exec(output)?.[1] ?? "";
   const has = (name: string): boolean => text(name) === "yes";
   const minorOf = (version: string): number => Number(/\d\.(\d+)/.exec(version)?.[1] ?? 0);
-  const [docker, skep, timeMs] = [text("docker"), text("skep"), Number(text("time")) * SECOND_MS];
+  const docker = text("docker");
+  const skep = text("skep");
+  const timeMs = Number(text("time")) * SECOND_MS;
   return {
     label,
     hostname: text("hostname"),

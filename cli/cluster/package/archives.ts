@@ -36,12 +36,14 @@ export async function tarArchive(
   paths.delete(".");
   const common = { uid: 0, gid: 0, mtime: time, mode: 0o755, size: 0, target: "" };
   const blocks = [...paths].sort().flatMap((name) => {
-    const [file, path] = [files.get(name), `./${name}`];
+    const file = files.get(name);
+    const path = `./${name}`;
     if (file === undefined) return encodeHeader({ ...common, kind: "directory", path: `${path}/` });
     if (file.kind === "link")
       return encodeHeader({ ...common, ...file, kind: "symbolic-link", path, mode: 0o777 });
     const content = typeof file.content === "string" ? Buffer.from(file.content) : file.content;
-    const [size, mode] = [content.length, file.kind === "program" ? 0o755 : 0o644];
+    const size = content.length;
+    const mode = file.kind === "program" ? 0o755 : 0o644;
     return [encodeHeader({ ...common, kind: "file", path, size, mode }), content, padding(size)];
   });
   const tar = Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)]);

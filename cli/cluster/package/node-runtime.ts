@@ -160,7 +160,8 @@ async function unpack(archive: Buffer): Promise<NodeRuntime> {
     throw new FailedPreconditionError("the archive of Node.js is no .tar.gz", { cause });
   });
   reader.write(tar);
-  const [program, license] = [files.get("bin/node"), files.get("LICENSE")];
+  const program = files.get("bin/node");
+  const license = files.get("LICENSE");
   if (program === undefined || license === undefined)
     throw new FailedPreconditionError("the archive of Node.js lacks bin/node or LICENSE");
   return { program: Buffer.concat(program), license: Buffer.concat(license), version };

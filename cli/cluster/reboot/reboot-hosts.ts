@@ -84,7 +84,8 @@ export async function rebootHosts(fleet: Fleet, options: RebootOptions): Promise
       { isLocking },
     ),
     ...services
-      .flatMap((service) => serviceProblem([service]) ?? [])
+      .map((service) => serviceProblem([service]))
+      .filter((problem) => problem !== undefined)
       .map((problem) => `WARNING: ${problem} already, and the reboot waits for no more than these`),
   ];
   if (!(await options.accept(lines))) return;

@@ -40,7 +40,8 @@ export const listCommand = defineCommand({
       await follow(context, CLUSTER_BACKUP, begun, "quiet");
     }
     const { Repository, Volumes } = await listBackups(client);
-    const [wallMs, options] = [clock.wallMs(), { format, ids: "with-columns" } as const];
+    const wallMs = clock.wallMs();
+    const options = { format, ids: "with-columns" } as const;
     const status = findStatus({ Volumes }, volume ?? "");
     if (volume === undefined) await printList(stdout, volumesAt(wallMs), Volumes, options);
     else if (status === undefined)

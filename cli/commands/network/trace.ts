@@ -94,7 +94,9 @@ async function networksOf(client: Client, task: Task): Promise<readonly TracedNe
     "missing",
     client.request("GET /services/:id", { id: task.ServiceID ?? "" }),
   );
-  const ids = (task.NetworksAttachments ?? []).flatMap(({ Network }) => Network?.ID ?? []);
+  const ids = (task.NetworksAttachments ?? [])
+    .map(({ Network }) => Network?.ID)
+    .filter((id) => id !== undefined);
   const shown = ids.map((id) =>
     client.request("GET /networks/:id", { id, query: { verbose: true } }),
   );

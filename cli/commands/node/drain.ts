@@ -59,7 +59,8 @@ async function drainWithPlan(
   const { client } = context;
   const nodes: Node[] = [];
   for (const id of references) nodes.push(await client.request("GET /nodes/:id", { id }));
-  const [progress, label] = [new Progress(context), nodes.map(nameOf).join(", ")];
+  const progress = new Progress(context);
+  const label = nodes.map(nameOf).join(", ");
   const drain = new Drain(progress, new Managers(context, [client]), nodes, drainOptions(flags));
   const plan = await drain.plan();
   progress.print(`Plan for ${label}:`, ...describeDrain(plan));

@@ -15,7 +15,7 @@ const WAIT_MINUTES = 10;
 
 interface Outcome {
   readonly name: string;
-  /** Undefined once the certificate is there. */
+  /** The problem is undefined once the certificate has been issued. */
   readonly problem: string | undefined;
   readonly isPending: boolean;
 }

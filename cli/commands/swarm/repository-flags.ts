@@ -24,7 +24,8 @@ export function readRepositoryFlags(
   flags: FlagValues<typeof REPOSITORY_FLAGS>,
 ): RepositoryRequest {
   const read = (path: string | undefined): string | undefined => path && context.readText(path);
-  const [passwordFile, envFile] = [flags["password-file"], flags["env-file"]];
+  const passwordFile = flags["password-file"];
+  const envFile = flags["env-file"];
   return omitUndefined({
     Password: passwordFile === undefined ? undefined : readPassword(context, passwordFile),
     Env: envFile === undefined ? undefined : readVariables(context, envFile),

@@ -13,13 +13,13 @@ import type { Incident, Recording } from "../../report/core/recording.js";
 
 export interface DrillUrl {
   readonly url: string;
-  /** Absent if it is no route. */
+  /** The stack of the URL's route. It is absent if the URL is not a route. */
   readonly stack?: string;
-  /** Why it is not probed. */
-  readonly obstacle?: string;
+  /** Why the URL is not probed. */
+  readonly skipReason?: string;
 }
 
-/** The tasks of the isolated host do not count. */
+/** The state of a service at one moment, without the tasks of the isolated host. */
 export interface ServiceState {
   readonly atMs: number;
   readonly ready: number;
@@ -40,13 +40,13 @@ export interface DrillRecord {
   readonly loss: JudgedLoss;
   /** The services whose tasks may end by themselves. */
   readonly jobIds: ReadonlySet<string>;
-  /** By the id of each service of the node, oldest first. */
+  /** The states of each service that has a task on the node, by its id and oldest first. */
   readonly states: ReadonlyMap<string, readonly ServiceState[]>;
-  /** By the name of the task: where and when it was first seen running on another node. */
+  /** Where and when each task, by its name, was first seen running on another node. */
   readonly replacements: ReadonlyMap<string, Replacement>;
   /** When the node was first seen down. */
   readonly downAtMs: number | undefined;
-  /** When it was first seen ready after the isolation. */
+  /** When the node was first seen ready after the isolation. */
   readonly returnedAtMs: number | undefined;
 }
 
@@ -60,7 +60,7 @@ export function drillTables(record: DrillRecord): readonly Table[] {
 }
 
 export function probedUrls(urls: readonly DrillUrl[]): string[] {
-  return urls.flatMap(({ obstacle, url }) => (obstacle === undefined ? url : []));
+  return urls.filter(({ skipReason }) => skipReason === undefined).map(({ url }) => url);
 }
 
 function figuresOf(record: DrillRecord): readonly Figure[] {
@@ -110,7 +110,7 @@ function isExpected({ Outcome }: LostTask): boolean {
   return Outcome !== "ends" && Outcome !== "recovers";
 }
 
-/** Infinity if it was not replaced while the node was isolated. */
+/** Returns Infinity if the task was not replaced while the node was isolated. */
 export function replacedInMs({ isolation, replacements }: DrillRecord, { Name }: LostTask): number {
   const { atMs = Infinity } = replacements.get(Name) ?? {};
   return atMs <= isolation.untilMs ? atMs - isolation.atMs : Infinity;

@@ -39,7 +39,7 @@ function judge({
     Tasks: [{ Name: "db.1", From: "a1", Outcome: outcome }],
   } as JudgedLoss;
   const requests = urls
-    .filter(({ obstacle }) => obstacle === undefined)
+    .filter(({ skipReason }) => skipReason === undefined)
     .flatMap(({ url: target }) =>
       SECONDS.map((s) => ({
         target,
@@ -70,7 +70,11 @@ function judge({
   });
 }
 
-const DROPPED = { url: "https://api.test", stack: "shop", obstacle: "it failed before the drill" };
+const DROPPED = {
+  url: "https://api.test",
+  stack: "shop",
+  skipReason: "it failed before the drill",
+};
 const MEMBER = { outcome: "stays", minimum: 2 } as const;
 const RECOVERY = { Verdict: "returns", Cause: "recovery", After: 9e10, LostWrites: 6e10 } as const;
 const electing = (next?: string) => (s: number) => (s < 0 ? "db.1" : s < 7 ? undefined : next);

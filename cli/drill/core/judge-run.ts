@@ -17,7 +17,10 @@ import {
   type ServiceState,
 } from "./drill-results.js";
 
-/** One answer could be luck, where only some requests reach the isolated host. */
+/**
+ * This many last requests must succeed. One answer could be luck if only some requests reach the
+ * isolated host.
+ */
 const LAST_REQUESTS = 5;
 /** Running tasks and answered requests do not disprove these predictions. */
 const UNMEASURED: readonly Finding["Cause"][] = [
@@ -40,16 +43,13 @@ export function judgeRun(record: DrillRecord): Verdicts {
   }
   const findings = [
     ...judgeNode(record, stacks),
-    ...urls.map((one) => ({
-      Subject: one.url,
-      Stacks: stacksOf(record, one),
-      ...judgeUrl(record, one),
+    ...urls.map((url) => ({
+      Subject: url.url,
+      Stacks: stacksOf(record, url),
+      ...judgeUrl(record, url),
     })),
     ...unprobed(record, stacks),
-    ...loss.Services.flatMap((service) => {
-      const seen = judgeService(record, service);
-      return seen ? { Subject: service.Name, Stacks: [service.Stack ?? []].flat(), ...seen } : [];
-    }),
+    ...judgeServices(record),
     ...loss.Findings.filter(
       ({ Cause, Verdict }) =>
         UNMEASURED.includes(Cause) || (Cause === "volume" && Verdict !== "stays-down"),
@@ -58,24 +58,43 @@ export function judgeRun(record: DrillRecord): Verdicts {
   return verdictsOf(findings, stacks);
 }
 
-function judgeNode(
-  { downAtMs, isolation, returnedAtMs }: DrillRecord,
-  Stacks: string[],
-): Finding[] {
-  const Subject = isolation.host;
+function judgeServices(record: DrillRecord): Finding[] {
   const findings: Finding[] = [];
-  if (downAtMs === undefined) {
-    const reason = "the managers did not mark it as down";
-    findings.push({ Subject, Stacks, ...unchecked("node", reason, "use a longer --duration") });
-  }
-  if (returnedAtMs === undefined) {
-    const remedy = "see `skep node ls`, and the log of its skepd";
-    findings.push({ Subject, Stacks: [], ...staysDown("node", "it is not ready again", remedy) });
+  for (const service of record.loss.Services) {
+    const seen = judgeService(record, service);
+    if (seen === undefined) continue;
+    const stacks = service.Stack === undefined ? [] : [service.Stack];
+    findings.push({ Subject: service.Name, Stacks: stacks, ...seen });
   }
   return findings;
 }
 
-function judgeUrl({ isolation, run }: DrillRecord, { obstacle, url }: DrillUrl): Observation {
+function judgeNode(
+  { downAtMs, isolation, returnedAtMs }: DrillRecord,
+  stacks: string[],
+): Finding[] {
+  const host = isolation.host;
+  const findings: Finding[] = [];
+  if (downAtMs === undefined) {
+    const reason = "the managers did not mark it as down";
+    findings.push({
+      Subject: host,
+      Stacks: stacks,
+      ...unchecked("node", reason, "use a longer --duration"),
+    });
+  }
+  if (returnedAtMs === undefined) {
+    const remedy = "see `skep node ls`, and the log of its skepd";
+    findings.push({
+      Subject: host,
+      Stacks: [],
+      ...staysDown("node", "it is not ready again", remedy),
+    });
+  }
+  return findings;
+}
+
+function judgeUrl({ isolation, run }: DrillRecord, { skipReason, url }: DrillUrl): Observation {
   const all = run.requests
     .filter(({ target }) => target === url)
     .sort((a, b) => a.sentAtMs - b.sentAtMs);
@@ -83,7 +102,7 @@ function judgeUrl({ isolation, run }: DrillRecord, { obstacle, url }: DrillUrl):
     ({ endedAtMs }) => endedAtMs >= isolation.atMs && endedAtMs < isolation.untilMs,
   );
   if (during.length === 0) {
-    const reason = `it was not probed, because ${obstacle ?? "there are too many URLs"}`;
+    const reason = `it was not probed, because ${skipReason ?? "there are too many URLs"}`;
     return unchecked("requests", reason, "name a URL that answers on this machine with --url");
   }
   const failed = all.filter(({ isAnswered }) => !isAnswered);
@@ -93,17 +112,21 @@ function judgeUrl({ isolation, run }: DrillRecord, { obstacle, url }: DrillUrl):
       Cause: "requests",
       Reason: `all ${all.length} requests were answered`,
     };
-  const Remedy = `apply the remedies of its services, and lead its name only to hosts that are up (${docsCommand("routes when-a-host-is-lost")})`;
+  const remedy = `apply the remedies of its services, and lead its name only to hosts that are up (${docsCommand("routes when-a-host-is-lost")})`;
   const last = during.toSorted((a, b) => a.endedAtMs - b.endedAtMs).slice(-LAST_REQUESTS);
   if (!last.every(({ isAnswered }) => isAnswered))
-    return staysDown("requests", "it still failed at the end of the isolation", Remedy);
-  // The host's return may cause failures of its own.
-  const outages = [true, false].map((isEarly) => {
-    const own = failed.filter(({ sentAtMs }) => sentAtMs < isolation.untilMs === isEarly);
-    return (own.at(-1)?.endedAtMs ?? 0) - (own[0]?.sentAtMs ?? 0);
-  });
-  const Reason = `${failed.length} of ${all.length} requests failed`;
-  return { ...returnsAfter(Math.max(...outages)), Cause: "requests", Reason, Remedy };
+    return staysDown("requests", "it still failed at the end of the isolation", remedy);
+  // The host's return may cause failures of its own, which count as a second outage.
+  const inIsolation = failed.filter(({ sentAtMs }) => sentAtMs < isolation.untilMs);
+  const afterReturn = failed.filter(({ sentAtMs }) => sentAtMs >= isolation.untilMs);
+  const outageMs = (requests: typeof failed): number =>
+    (requests.at(-1)?.endedAtMs ?? 0) - (requests[0]?.sentAtMs ?? 0);
+  return {
+    ...returnsAfter(Math.max(outageMs(inIsolation), outageMs(afterReturn))),
+    Cause: "requests",
+    Reason: `${failed.length} of ${all.length} requests failed`,
+    Remedy: remedy,
+  };
 }
 
 /** A URL that is no route may belong to any stack that has lost a task. */
@@ -112,7 +135,9 @@ function stacksOf(record: DrillRecord, { stack }: DrillUrl): string[] {
 }
 
 function affectedStacks({ loss }: DrillRecord): string[] {
-  return [...new Set(loss.Services.flatMap(({ Stack }) => Stack ?? []))];
+  return [
+    ...new Set(loss.Services.map(({ Stack }) => Stack).filter((stack) => stack !== undefined)),
+  ];
 }
 
 function unprobed(record: DrillRecord, stacks: string[]): Finding[] {
@@ -140,10 +165,11 @@ function judgeService(
     return undefined;
   const explain = `see \`skep service ps ${Name}\` and \`skep logs ${Name}\``;
   const predicted = loss.Findings.find(({ Subject }) => Subject === Name);
-  const Remedy = (predicted?.Cause === "dependency" ? undefined : predicted?.Remedy) ?? explain;
+  const remedy = (predicted?.Cause === "dependency" ? undefined : predicted?.Remedy) ?? explain;
   const all = states.get(ID) ?? [];
   const during = all.filter(({ atMs }) => atMs >= isolation.atMs && atMs < isolation.untilMs);
-  const [last, needed] = [during.at(-1), MinAvailable ?? 1];
+  const last = during.at(-1);
+  const needed = MinAvailable ?? 1;
   if (last === undefined)
     return unchecked("node", "no manager has reported its tasks", "use a longer --duration");
   const count = `it had ${last.ready} ready at the end of the isolation`;
@@ -152,12 +178,12 @@ function judgeService(
   );
   const absence = `${someOf(missing.map((task) => task.Name))} did not run on another node`;
   if (record.jobIds.has(ID))
-    return missing.length === 0 ? undefined : staysDown("not-replaced", absence, Remedy);
+    return missing.length === 0 ? undefined : staysDown("not-replaced", absence, remedy);
   if (last.ready < needed)
     return staysDown(
       "minimum",
       missing.length > 0 ? absence : `${count}, and needs ${needed}`,
-      Remedy,
+      remedy,
     );
   const former = all[0]?.primary;
   if (former !== undefined && last.primary === undefined)
@@ -165,14 +191,14 @@ function judgeService(
   const afterMs = (isAway: (state: ServiceState) => boolean): number =>
     (during[during.findLastIndex(isAway) + 1] ?? last).atMs - isolation.atMs;
   if (missing.some(({ Outcome }) => (MinAvailable ? Outcome === "moves" : Outcome !== "stays")))
-    return unchecked("not-replaced", `${count}, but ${absence}`, Remedy);
+    return unchecked("not-replaced", `${count}, but ${absence}`, remedy);
   if (during.some(({ ready }) => ready < needed)) {
-    const Reason = `it had ${needed === 1 ? "no ready task" : `fewer than ${needed} ready tasks`} until then`;
+    const reason = `it had ${needed === 1 ? "no ready task" : `fewer than ${needed} ready tasks`} until then`;
     return {
       ...returnsAfter(afterMs(({ ready }) => ready < needed)),
       Cause: "restart",
-      Reason,
-      Remedy,
+      Reason: reason,
+      Remedy: remedy,
     };
   }
   if (last.primary !== undefined && last.primary !== former) {

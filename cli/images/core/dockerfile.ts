@@ -66,9 +66,11 @@ function stagesOf(dockerfile: string, args: DockerfileSettings["args"]): Stage[]
   const globals = new Map(Object.entries(args));
   let variables = globals;
   for (const [first, ...words] of instructionsOf(dockerfile)) {
-    const [keyword, stage] = [first?.text.toUpperCase(), stages.at(-1)];
+    const keyword = first?.text.toUpperCase();
+    const stage = stages.at(-1);
     const flagCount = words.findIndex(({ text }) => !text.startsWith("--"));
-    const [flags, operands] = [words.slice(0, flagCount), words.slice(flagCount)];
+    const flags = words.slice(0, flagCount);
+    const operands = words.slice(flagCount);
     if (keyword === "ARG")
       for (const { text } of operands) {
         const [name = "", value] = text.split(/=(.*)/);
@@ -120,7 +122,9 @@ function* instructionsOf(dockerfile: string): Iterable<Word[]> {
     for (const { 0: text, index } of content.matchAll(/(?:"[^"]*"|'[^']*'|\S)+/g))
       words.push({ text, start: lineStart + index, end: lineStart + index + text.length });
     if (continues) continue;
-    delimiters = words.flatMap(({ text }) => /^\d*<<-?["']?([\w.-]+)["']?$/.exec(text)?.[1] ?? []);
+    delimiters = words
+      .map(({ text }) => /^\d*<<-?["']?([\w.-]+)["']?$/.exec(text)?.[1])
+      .filter((found) => found !== undefined);
     yield words;
     words = [];
   }

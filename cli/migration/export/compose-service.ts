@@ -23,7 +23,7 @@ import type { ObjectKeys, StackKeys } from "./object-keys.js";
 const READABLE_BY_ALL = 0o444;
 const STOP_GRACE_PERIOD_NS = 10 * SECOND_NS;
 
-/** @param spec complete, and with names instead of ids */
+/** @param spec a complete spec, with names instead of ids */
 export function composeService(name: string, spec: ServiceSpec, keys: StackKeys): ComposeSection {
   const { TaskTemplate: task = {}, EndpointSpec: endpoint = {} } = spec;
   const { ContainerSpec: container = {}, LogDriver: logging } = task;
@@ -54,8 +54,8 @@ function composeContainer(container: ContainerSpec, keys: StackKeys): ComposeSec
     composeFile(name, file, keys.secrets),
   );
   // A config without a file is the one that holds the credential spec.
-  const configs = container.Configs?.flatMap(({ ConfigName: name = "", File: file }) =>
-    file === undefined ? [] : [composeFile(name, file, keys.configs)],
+  const configs = container.Configs?.filter(({ File: file }) => file !== undefined).map(
+    ({ ConfigName: name = "", File: file = {} }) => composeFile(name, file, keys.configs),
   );
   const ulimits = container.Ulimits ?? [];
   const keysByField = {
@@ -88,7 +88,9 @@ function composeContainer(container: ContainerSpec, keys: StackKeys): ComposeSec
     Ulimits: { ulimits: undefinedIfEmpty(Object.fromEntries(ulimits.map(composeUlimit))) },
     OomScoreAdj: { oom_score_adj: container.OomScoreAdj === 0 ? undefined : container.OomScoreAdj },
     Privileges: { credential_spec: credentialSpec },
-    Mounts: { volumes: filled(container.Mounts?.map((one) => composeVolume(one, keys.volumes))) },
+    Mounts: {
+      volumes: filled(container.Mounts?.map((mount) => composeVolume(mount, keys.volumes))),
+    },
     Secrets: { secrets: filled(secrets) },
     Configs: { configs: filled(configs) },
     Groups: {}, // `docker stack` has no key for them

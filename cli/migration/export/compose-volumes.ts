@@ -11,9 +11,10 @@ export function composeVolume(mount: Mount, volumes: ObjectKeys): ComposeSection
   const { Type: type = "volume", Source: source = "", VolumeOptions, TmpfsOptions } = mount;
   const { Propagation: propagation } = mount.BindOptions ?? {};
   const isNamed = (type === "volume" || type === "cluster") && source !== "";
+  const sourceKey = isNamed ? volumes.keyOf(source) : source;
   return omitUndefined({
     type,
-    source: source === "" ? undefined : isNamed ? volumes.keyOf(source) : source,
+    source: source === "" ? undefined : sourceKey,
     target: mount.Target,
     read_only: mount.ReadOnly === true ? true : undefined,
     consistency: mount.Consistency === "default" ? undefined : mount.Consistency,
@@ -28,7 +29,10 @@ export function composeVolume(mount: Mount, volumes: ObjectKeys): ComposeSection
   });
 }
 
-/** Definitions by key. Of several mounts of a volume, the one with the most settings counts. */
+/**
+ * Returns the definitions by key. If a volume has several mounts, the first that is not external
+ * counts.
+ */
 export function composeVolumes(
   mounts: readonly Mount[],
   { volumes }: StackKeys,

@@ -17,9 +17,9 @@ import { CONFIG_FOLDER, stackFile } from "./stack-file.js";
 const SCRIPT = "prepare.sh";
 
 export interface ExportOptions {
-  /** Empty for everything. */
+  /** The stacks to export. An empty list exports everything. */
   readonly stacks: readonly string[];
-  /** `kept`: images with the digest that runs now, instead of the tag alone. */
+  /** With `kept`, images have the digest that runs now, instead of the tag alone. */
   readonly digests: "kept" | "removed";
 }
 
@@ -56,9 +56,9 @@ export function exportFiles(present: ClusterObjects, options: ExportOptions): Ex
     files.set(path, `${header(stack, lines)}${written.text}`);
     stacks.set(path, stack);
     for (const { Spec: spec } of written.configs) defined.add(spec.Name ?? "");
-    for (const one of written.external.networks) external.networks.add(one);
-    for (const one of written.external.secrets) external.secrets.add(one);
-    for (const one of written.external.configs) external.configs.add(one);
+    for (const network of written.external.networks) external.networks.add(network);
+    for (const secret of written.external.secrets) external.secrets.add(secret);
+    for (const config of written.external.configs) external.configs.add(config);
   }
   const configs = cluster.configs.filter(({ Spec: { Name: name = "" } }) =>
     external.configs.has(name),
@@ -94,7 +94,7 @@ function serviceGroups(
 ): Groups {
   const groups = new Map<string | undefined, ServiceSpec[]>();
   for (const { spec } of services) {
-    // It still runs in the Docker Swarm, where its replicas must not become 0.
+    // A waiting service still runs in the Docker Swarm, where its replicas must not become 0.
     if (isWaiting(spec)) continue;
     const stack = stackOf(spec);
     if (selected.length > 0 && (stack === undefined || !selected.includes(stack))) continue;

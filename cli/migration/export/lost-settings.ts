@@ -38,7 +38,10 @@ export function lostSettings(
   );
   const sources = { variables: new Map<string, string>(), readFile: () => new Uint8Array(1) };
   const read = new Map(
-    stackSpec(stack, project, sources).services.map((one) => [one.name, namedSpec(one)]),
+    stackSpec(stack, project, sources).services.map((service) => [
+      service.name,
+      namedSpec(service),
+    ]),
   );
   const found = services.map((spec): [string, string[]] => {
     const after = read.get(serviceKey(stack, spec.Name ?? ""));
@@ -51,13 +54,15 @@ export function lostSettings(
 /** Skep's own settings. Their labels are in the file, but Docker does not apply them. */
 function unapplied(spec: ServiceSpec): string[] {
   const { Labels = {}, TaskTemplate } = spec;
-  const others = SETTINGS.flatMap(({ default: initial, heading, id, label }) => {
+  const others: string[] = [];
+  for (const { default: initial, heading, id, label } of SETTINGS) {
     const { main, place, title, worksInDocker } = heading;
     const isSet = place === "service" && (Labels[label] ?? initial) !== initial;
-    if (!isSet || worksInDocker || label === ROUTE_LABEL) return [];
-    if (main === undefined) return label;
-    return id === main ? title.toLowerCase() : [];
-  });
+    if (!isSet || worksInDocker || label === ROUTE_LABEL) continue;
+    // A group with a main setting is named once, by its title.
+    if (main === undefined) others.push(label);
+    else if (id === main) others.push(title.toLowerCase());
+  }
   return [
     ...Object.keys(containerOptions(TaskTemplate?.ContainerSpec)).map(
       (name) => `container option ${name}`,
@@ -73,7 +78,7 @@ function unapplied(spec: ServiceSpec): string[] {
 /** The spec with the references that the daemon's ids would stand for. */
 function namedSpec({ spec, secrets, configs, credentials }: StackService): ServiceSpec {
   const { TaskTemplate: task = {} } = spec;
-  const ofCredentials = credentials?.Config;
+  const credentialsConfig = credentials?.Config;
   return {
     ...spec,
     TaskTemplate: {
@@ -84,14 +89,19 @@ function namedSpec({ spec, secrets, configs, credentials }: StackService): Servi
         Secrets: secrets.map(({ name, file }) => ({ File: file, SecretName: name })),
         Configs: [
           ...configs.map(({ name, file }) => ({ File: file, ConfigName: name })),
-          ...(ofCredentials === undefined ? [] : [{ ConfigName: ofCredentials, Runtime: {} }]),
+          ...(credentialsConfig === undefined
+            ? []
+            : [{ ConfigName: credentialsConfig, Runtime: {} }]),
         ],
       },
     },
   };
 }
 
-/** Without what `docker stack` sets itself, and what has a meaning only in one cluster. */
+/**
+ * Reduces a spec to the settings that can be compared. It drops what `docker stack` sets itself,
+ * and what has a meaning only in one cluster.
+ */
 export function ownSettings(stack: string, spec: ServiceSpec = {}): unknown {
   const { TaskTemplate: task = {} } = spec;
   const name = serviceKey(stack, spec.Name ?? "");
@@ -107,9 +117,9 @@ export function ownSettings(stack: string, spec: ServiceSpec = {}): unknown {
       ForceUpdate: 0,
       Networks: isDefault
         ? []
-        : networks.map((one) => ({
-            ...one,
-            Aliases: (one.Aliases ?? []).filter((alias) => alias !== name).toSorted(),
+        : networks.map((network) => ({
+            ...network,
+            Aliases: (network.Aliases ?? []).filter((alias) => alias !== name).toSorted(),
           })),
       ContainerSpec: {
         ...container,

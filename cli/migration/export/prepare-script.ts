@@ -23,7 +23,7 @@ export interface RequiredObjects {
   readonly nodes: readonly Node[];
 }
 
-/** Undefined if nothing is needed. */
+/** Returns undefined if nothing needs to be prepared. */
 export function prepareScript({
   networks,
   configs,
@@ -37,20 +37,27 @@ export function prepareScript({
     configs.map(({ Spec: spec }) =>
       unlessPresent("config", spec.Name ?? "", [
         ...fileFlags(spec),
-        ...[spec.Name ?? "", `${CONFIG_FOLDER}/${spec.Name ?? ""}`],
+        spec.Name ?? "",
+        `${CONFIG_FOLDER}/${spec.Name ?? ""}`,
       ]),
     ),
     secrets.map(({ Spec: spec }) =>
       unlessPresent("secret", spec.Name ?? "", [
         ...fileFlags(spec),
-        ...[spec.Name ?? "", `${SECRET_FOLDER}/${spec.Name ?? ""}`],
+        spec.Name ?? "",
+        `${SECRET_FOLDER}/${spec.Name ?? ""}`,
       ]),
     ),
-    nodes.flatMap(({ Spec: { Labels: labels = {} }, Description: { Hostname: host = "" } }) =>
-      Object.keys(labels).length === 0
-        ? []
-        : [command(["node", "update", ...pairs("--label-add", labels), host])],
-    ),
+    nodes
+      .filter(({ Spec }) => Object.keys(Spec.Labels ?? {}).length > 0)
+      .map(({ Description, Spec }) =>
+        command([
+          "node",
+          "update",
+          ...pairs("--label-add", Spec.Labels),
+          Description.Hostname ?? "",
+        ]),
+      ),
   ];
   if (sections.every((lines) => lines.length === 0)) return undefined;
   const hint = `# Secrets cannot be read: first put the value of each into a file below ${SECRET_FOLDER}/.`;
@@ -71,7 +78,8 @@ function unlessPresent(
 function networkFlags(network: NetworkCreateRequest): string[] {
   const { Driver: driver = "overlay", Internal, Attachable, EnableIPv6, IPAM: ipam = {} } = network;
   return [
-    ...["--driver", driver],
+    "--driver",
+    driver,
     ...(Attachable === true ? ["--attachable"] : []),
     ...(Internal === true ? ["--internal"] : []),
     ...(EnableIPv6 === true ? ["--ipv6"] : []),
@@ -106,7 +114,7 @@ function command(words: readonly string[]): string {
   return ["docker", ...words].map(quoted).join(" ");
 }
 
-/** Quoted where a shell would not read the word as it is written. */
+/** Quotes a word that a shell would not read as it is written. */
 function quoted(word: string): string {
   return /^[\w%+=:,./@-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

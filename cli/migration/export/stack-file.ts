@@ -16,13 +16,14 @@ import { composeService } from "./compose-service.js";
 import { type ComposeSection, composeVolumes } from "./compose-volumes.js";
 import { type StackKeys, stackKeys } from "./object-keys.js";
 
-/** Relative to the stack file. */
+/** The folder for the data of configs, relative to the stack file. */
 export const CONFIG_FOLDER = "configs";
 
 export interface StackFile {
   readonly text: string;
+  /** The names of the networks that the file defines. */
   readonly networks: readonly string[];
-  /** Names of those that the file defines, with their data. */
+  /** The configs that the file defines, with their data. */
   readonly configs: readonly Config[];
   /** What has to exist before the stack is deployed. */
   readonly external: ExternalObjects;
@@ -36,7 +37,7 @@ export interface ExternalObjects {
 
 type Objects = Pick<ClusterObjects, "networks" | "configs">;
 
-/** @param services with names instead of ids */
+/** @param services specs with names instead of ids */
 export function stackFile(
   stack: string,
   services: readonly ServiceSpec[],
@@ -104,7 +105,7 @@ function usedObjects(specs: readonly CompleteServiceSpec[]): ExternalObjects {
   };
 }
 
-/** The stack's name is not part of it, because `docker stack` adds that again. */
+/** Returns a service's name without the name of its stack, which `docker stack` adds again. */
 export function serviceKey(stack: string, name: string): string {
   const prefix = scopedName(stack, "");
   return name.startsWith(prefix) ? name.slice(prefix.length) : name;

@@ -20,7 +20,7 @@ export interface ImportOptions {
   readonly values: ReadonlyMap<string, Uint8Array>;
 }
 
-/** @returns what the daemon refused; everything else is done nevertheless */
+/** @returns the changes that the daemon has refused. The other changes are made anyway. */
 export async function applyImport(
   context: CommandContext,
   plan: ImportPlan,
@@ -72,7 +72,11 @@ function dataOf({ kind, name, file }: PlannedFile, values: ImportOptions["values
     : Buffer.from(values.get(name) ?? []).toString("base64");
 }
 
-/** Creates or updates a service. @param spec with names instead of ids @returns its id */
+/**
+ * Creates or updates a service.
+ * @param spec a spec with names instead of ids
+ * @returns the id of the service
+ */
 export async function deployService(
   context: CommandContext,
   spec: ServiceSpec,

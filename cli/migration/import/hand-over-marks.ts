@@ -61,7 +61,9 @@ export function beforeHandOver(spec: ServiceSpec): ServiceSpec {
     return { ...unmarked, Mode: { Replicated: { Replicas: Number(replicas) } } };
   }
   const { TaskTemplate: task = {} } = spec;
-  const constraints = (task.Placement?.Constraints ?? []).filter((one) => one !== NO_NODE_ANY_MORE);
+  const constraints = (task.Placement?.Constraints ?? []).filter(
+    (constraint) => constraint !== NO_NODE_ANY_MORE,
+  );
   return {
     ...unmarked,
     TaskTemplate: { ...task, Placement: { ...task.Placement, Constraints: constraints } },

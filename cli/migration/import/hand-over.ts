@@ -19,7 +19,7 @@ import type { SourceSwarm } from "./source-swarm.js";
 import { waitUntilStopped } from "./wait-until-stopped.js";
 
 export interface HandOverOptions {
-  /** Undefined: as each service needs it. */
+  /** If this is undefined, each service gets the order that it needs. */
   readonly order: HandOverOrder["order"] | undefined;
   readonly progress: "shown" | "quiet";
   readonly registryAuth: RegistryAuth;
@@ -75,7 +75,7 @@ function onHost(spec: ServiceSpec, host: string | undefined): ServiceSpec {
 }
 
 /**
- * All together, so that services which need each other find each other.
+ * Hands all services over together, so that services which need each other find each other.
  *
  * @throws PartialFailureError after the old tasks run again
  */
@@ -87,7 +87,9 @@ export async function handOver(
 ): Promise<void> {
   const running = services.filter(({ spec }) => !isJob(spec));
   const former = (order: HandOverOrder["order"]) =>
-    running.filter((one) => one.order === order).map(({ planned }) => planned.source.service);
+    running
+      .filter((service) => service.order === order)
+      .map(({ planned }) => planned.source.service);
   const stoppedFirst = former("stop-first");
   try {
     for (const service of stoppedFirst) await source.stop(service);

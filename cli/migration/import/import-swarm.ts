@@ -96,7 +96,10 @@ async function importFrom(
   else if (!moving) printNextStep(context, request.from, plan);
 }
 
-/** Undefined for everything. @throws UsageError if one does not exist */
+/**
+ * @returns the names of the requested services, or undefined if none are named
+ * @throws UsageError if a service or a stack does not exist
+ */
 function servicesOf(
   { services, stacks }: ImportRequest,
   source: ClusterObjects,
@@ -157,17 +160,21 @@ function withoutReferences(spec: ServiceSpec): ServiceSpec {
   const { Networks: _, ...task } = spec.TaskTemplate ?? {};
   const { Secrets: _secrets, Configs: _configs, ...container } = task.ContainerSpec ?? {};
   const { configs, secrets } = routeFiles([spec]);
-  const { [ROUTE_LABEL]: _routes, ...Labels } = spec.Labels ?? {};
+  const { [ROUTE_LABEL]: _routes, ...otherLabels } = spec.Labels ?? {};
   return {
     ...spec,
-    ...(configs.length + secrets.length > 0 && { Labels }),
+    ...(configs.length + secrets.length > 0 && { Labels: otherLabels }),
     TaskTemplate: { ...task, ...(task.ContainerSpec && { ContainerSpec: container }) },
   };
 }
 
 function planTable(plan: ImportPlan): string {
   const rows = [
-    ...[...plan.nodes, ...plan.networks, ...plan.secrets, ...plan.configs, ...plan.services],
+    ...plan.nodes,
+    ...plan.networks,
+    ...plan.secrets,
+    ...plan.configs,
+    ...plan.services,
   ].map(({ kind, name, action, details }) => [kind, name, SHOWN_ACTIONS[action], details]);
   return renderTable([["OBJECT", "NAME", "ACTION", "DETAILS"], ...rows]);
 }

@@ -19,8 +19,8 @@ import { type HostPorts, importedSpec, matchingNode } from "./imported-spec.js";
 
 export const ACTIONS = ["create", "update", "keep", "differs", "missing", "refused"] as const;
 /**
- * `differs`: exists with other settings, and stays as it is. `missing`: lacks something that the
- * user has to provide. `refused`: Skep does not have it.
+ * With `differs`, the object exists with other settings, and stays unchanged. With `missing`, it
+ * lacks something that the user has to provide. With `refused`, Skep does not support it.
  */
 export type Action = (typeof ACTIONS)[number];
 
@@ -71,7 +71,9 @@ export interface ImportInput {
   readonly values: ReadonlySet<string>;
   /** Why Skep would not accept a service, by name. */
   readonly refusals: ReadonlyMap<string, string>;
-  /** In the differences of services. By default they are hidden. */
+  /**
+   * Whether the differences of services show values that may be secret. By default they are hidden.
+   */
   readonly secretValues?: SecretValues;
 }
 

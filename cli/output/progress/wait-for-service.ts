@@ -21,7 +21,7 @@ export interface WaitOptions {
   /** The service's name as given by the user, for the hint to `skep service ps`. */
   readonly reference: string;
   readonly requestedChange: RequestedChange;
-  /** The service before the change; undefined for a new one. */
+  /** The service before the change, or undefined if it is new. */
   readonly before: Service | undefined;
   readonly progress: "shown" | "quiet";
 }

@@ -1,12 +1,15 @@
 /** Computes the figures of a report from the recordings of its runs. */
 import type { Incident, Recording, RequestOutcome } from "./recording.js";
 
-/** Undefined: it does not apply. Durations are in milliseconds, the longest of all incidents. */
+/**
+ * Computes a figure, or returns undefined if it does not apply. A duration is in milliseconds, and
+ * is the longest of all incidents.
+ */
 type Measure = (run: Recording) => number | undefined;
 
 export type Figure = readonly [title: string, unit: "count" | "time", measure: Measure];
 
-/** Its first row has the headings. */
+/** The first row of a table has the headings. */
 export type Table = readonly (readonly string[])[];
 
 /** A row of headings, then a row for each figure: a column for each system, two with several runs. */
@@ -19,12 +22,14 @@ export function figureTable(figures: readonly Figure[], runs: readonly Recording
       { heading: `worst of ${own.length}`, own, pick: maximum },
     ];
   });
-  const rows = figures.flatMap(([title, unit, measure]) => {
-    const values = columns.map(({ own, pick }) => pick(own.flatMap((run) => measure(run) ?? [])));
-    return values.every((value) => value === undefined)
-      ? []
-      : [[title, ...values.map((value) => formatFigure(value, unit))]];
-  });
+  const rows: string[][] = [];
+  for (const [title, unit, measure] of figures) {
+    const values = columns.map(({ own, pick }) =>
+      pick(own.map(measure).filter((value) => value !== undefined)),
+    );
+    if (values.some((value) => value !== undefined))
+      rows.push([title, ...values.map((value) => formatFigure(value, unit))]);
+  }
   return [["", ...columns.map(({ heading }) => heading)], ...rows];
 }
 
@@ -67,7 +72,10 @@ export function longest(
   measure: (run: Recording, fault: Incident) => number | undefined,
 ): number | undefined {
   return maximum(
-    run.incidents.filter(({ host }) => host !== "").flatMap((fault) => measure(run, fault) ?? []),
+    run.incidents
+      .filter(({ host }) => host !== "")
+      .map((fault) => measure(run, fault))
+      .filter((found) => found !== undefined),
   );
 }
 
@@ -77,6 +85,7 @@ function maximum(values: readonly number[]): number | undefined {
 
 function median(values: readonly number[]): number | undefined {
   const sorted = values.toSorted((a, b) => a - b);
-  const [lower, upper] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
+  const lower = sorted[Math.floor((sorted.length - 1) / 2)];
+  const upper = sorted[Math.floor(sorted.length / 2)];
   return lower === undefined || upper === undefined ? undefined : (lower + upper) / 2;
 }

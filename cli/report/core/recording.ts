@@ -1,11 +1,11 @@
 /** What was done and observed in one run of a demonstration or a drill. Times are of the wall clock. */
 
-/** `partition`: the host reaches its clients, and not the other hosts. */
+/** In a `partition`, the host reaches its clients, but not the other hosts. */
 export type Fault = "cut" | "kill" | "partition" | "pause";
 
 export interface Incident {
   readonly kind: Fault | "isolation" | "off" | "overload" | "update";
-  /** Empty if it concerns the whole cluster. */
+  /** The host is empty if the incident concerns the whole cluster. */
   readonly host: string;
   readonly wasLeader: boolean;
   readonly atMs: number;
@@ -16,7 +16,7 @@ export interface Incident {
 export interface RequestOutcome {
   /** The id of a task, or a URL. */
   readonly target: string;
-  /** Empty if it is not known. */
+  /** The host that has answered, or an empty string if that is not known. */
   readonly host: string;
   readonly sentAtMs: number;
   readonly endedAtMs: number;

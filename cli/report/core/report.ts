@@ -28,11 +28,12 @@ export function reportPage(
   const systems = [...new Set(runs.map(({ system }) => system))].map((name) =>
     runs.filter(({ system }) => system === name),
   );
-  // One scale for all, so that the timelines can be compared.
+  // All timelines have one scale, so that they can be compared.
   const spanMs = Math.max(...runs.map(({ fromMs, untilMs }) => untilMs - fromMs));
   const timelines = (systems[0] ?? []).map((_, index, { length }) => {
     const sections = systems
-      .flatMap((own) => own[index] ?? [])
+      .map((own) => own[index])
+      .filter((found) => found !== undefined)
       .map((run) => section(run, length > 1 ? `, run ${index + 1}` : "", spanMs));
     return `<div class="run">${sections.join("")}</div>`;
   });
@@ -56,8 +57,11 @@ function table(rows: Table): string {
 
 function section(run: Recording, suffix: string, spanMs: number): string {
   const seconds = (atMs: number): string => ((atMs - run.fromMs) / 1000).toFixed(1);
-  const incidents = run.incidents.map((one) =>
-    tag("li", `${seconds(one.atMs)} to ${seconds(one.untilMs)} s: ${describeIncident(one)}`),
+  const incidents = run.incidents.map((incident) =>
+    tag(
+      "li",
+      `${seconds(incident.atMs)} to ${seconds(incident.untilMs)} s: ${describeIncident(incident)}`,
+    ),
   );
   return `<section>${tag("h2", run.system + suffix)}${plot(run, spanMs)}<ul>${incidents.join("")}</ul></section>`;
 }

@@ -155,7 +155,11 @@ function planBuild(project: Project, key: string, service: ComposeService): Sett
     isReusable: build["x-reuse"] === true,
     contexts: Object.fromEntries(build.additional_contexts ?? []),
     request: {
-      ...{ context, dockerfile, inline, target: build.target, network: build.network },
+      context,
+      dockerfile,
+      inline,
+      target: build.target,
+      network: build.network,
       tags: [...(image === undefined ? [] : [image]), ...(build.tags ?? [])],
       args: Object.fromEntries(args),
       labels: Object.fromEntries(build.labels ?? []),

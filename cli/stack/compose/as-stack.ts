@@ -19,7 +19,7 @@ export function asStack(project: Project): Project {
     workTree: project.folder,
     // Compose can run an image that exists only on its host, and by default does not restart a
     // program.
-    localImages: services.flatMap(([, { image }]) => image ?? []),
+    localImages: services.map(([, { image }]) => image).filter((image) => image !== undefined),
     longRunning: services.map(([name]) => name),
     routedOrder: "start-first",
     warnings: [...project.warnings, ...problems.warnings],

@@ -110,7 +110,9 @@ function targetsOf({
   tmpfs = [],
   volumes = [],
 }: ComposeService): string[] {
-  const targets = [...configs, ...secrets, ...volumes].flatMap(({ target }) => target ?? []);
+  const targets = [...configs, ...secrets, ...volumes]
+    .map(({ target }) => target)
+    .filter((target) => target !== undefined);
   return [...targets, ...tmpfs.map((entry) => entry.replace(/:.*/, ""))].map((path) =>
     posix.resolve(path),
   );

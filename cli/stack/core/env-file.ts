@@ -14,7 +14,13 @@ import type { Position } from "./yaml-tree.js";
 
 const ESCAPE = /\\(?:([abfnrtv$"\\])|0([0-3][0-7]{2}))/g;
 const ESCAPES: Readonly<Record<string, string>> = {
-  ...{ a: "\x07", b: "\b", f: "\f", n: "\n", r: "\r", t: "\t", v: "\v" },
+  a: "\x07",
+  b: "\b",
+  f: "\f",
+  n: "\n",
+  r: "\r",
+  t: "\t",
+  v: "\v",
   $: "$$",
 };
 

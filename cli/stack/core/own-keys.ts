@@ -3,7 +3,7 @@ import { COMPOSE_SECTIONS } from "../../../shared/model/settings/setting.js";
 import { GROUPS } from "../../../shared/model/settings/settings.js";
 import { nearest } from "../../../shared/model/similar-word.js";
 
-const OWN_KEYS = GROUPS.flatMap(({ compose }) => compose ?? []);
+const OWN_KEYS = GROUPS.map(({ compose }) => compose).filter((compose) => compose !== undefined);
 
 /** @returns the path of the key that was probably meant, such as `volumes.NAME.x-backup` */
 export function intendedKey(key: string): string | undefined {

@@ -26,7 +26,9 @@ export function isEnabled(service: YamlNode, active: readonly string[]): boolean
 
 export function profilesOf(service: YamlNode | undefined): string[] {
   const own = entryOf(service, "profiles");
-  return own?.kind === "list" ? own.items.flatMap((item) => textOf(item) ?? []) : [];
+  return own?.kind === "list"
+    ? own.items.map((item) => textOf(item)).filter((text) => text !== undefined)
+    : [];
 }
 
 /** @param services the services of the model, which have `build` only in a dialect that builds */

@@ -18,7 +18,7 @@ import { keepRenewing } from "../../keep-renewing.js";
 import { isUnknownRoute, unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
 import { currentStack } from "../current-stack.js";
-import type { ProjectFlags } from "../project-flags.js";
+import type { ProjectFlags } from "../file-flags.js";
 
 /** After Ctrl-C or an error in a file, the user should not wait for a manager that is silent. */
 const BRIEF_END_MS = 3 * SECOND_MS;

@@ -81,7 +81,8 @@ function collisionsWith(items: readonly YamlNode[]): (item: YamlNode) => YamlNod
 
 /** The cluster publishes a port for one target, either on all addresses or on some. */
 function collide(first: YamlNode, second: YamlNode): boolean {
-  const [a, b] = [port.valueOf(first), port.valueOf(second)];
+  const a = port.valueOf(first);
+  const b = port.valueOf(second);
   if (a.target !== b.target) return true;
   const isOnAllAddresses = [a, b].some(({ host_ip = "" }) => ["", "0.0.0.0"].includes(host_ip));
   return isOnAllAddresses && keyOf(first) !== keyOf(second);

@@ -10,7 +10,7 @@ export interface ScreenState {
   readonly sort: SortOrder;
   /** Rows without this text are hidden. */
   readonly filter: string;
-  /** `filter`: keys are added to the filter. */
+  /** In the mode `filter`, typed keys are added to the filter. */
   readonly mode: "filter" | "keys" | "quit";
   /** The first row that is shown. */
   readonly offset: number;

@@ -16,7 +16,7 @@ export interface NodeRow {
   readonly memoryBytes?: number;
   readonly memoryTotalBytes?: number;
   readonly restarts: number;
-  /** Why it takes no tasks, or reports nothing. */
+  /** Why the node takes no tasks, or reports nothing. */
   readonly problem: string;
 }
 
@@ -129,8 +129,12 @@ function serviceRows(tasks: readonly TaskRow[]): readonly ServiceRow[] {
     else own.push(task);
   }
   return [...byService].map(([name, own]) => {
-    const cpus = own.flatMap(({ cpuPercent }) => cpuPercent ?? []);
-    const memories = own.flatMap(({ memoryBytes }) => memoryBytes ?? []);
+    const cpus = own
+      .map(({ cpuPercent }) => cpuPercent)
+      .filter((cpuPercent) => cpuPercent !== undefined);
+    const memories = own
+      .map(({ memoryBytes }) => memoryBytes)
+      .filter((memoryBytes) => memoryBytes !== undefined);
     return {
       name,
       running: own.filter(({ state }) => state === "running").length,

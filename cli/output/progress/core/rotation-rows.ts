@@ -3,7 +3,7 @@ import type { Node } from "../../../../shared/docker-api/node-spec.js";
 import type { ClusterInfo } from "../../../../shared/docker-api/swarm-spec.js";
 import type { ProgressRow } from "../../../../shared/rollout/core/rows.js";
 
-/** Named in the display; more are counted. */
+/** The display names this many nodes, and counts the others. */
 const NAMES_MAX = 3;
 
 export interface RotationProgress {
