@@ -11,6 +11,7 @@ import { NodeReplacer } from "./consensus/node-replacement/node-replacer.js";
 import type { DeploymentOptions } from "./deployments/deployments.js";
 import { releaseLoops } from "./deployments/release-loops.js";
 import { drainKeeper } from "./drains/drains.js";
+import { RecordMigrator } from "./earlier-releases/record-migrator.js";
 import type { ImageStore } from "./images/image-store.js";
 import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
@@ -20,7 +21,6 @@ import { runCommand } from "./node-access/tunnels/container-commands.js";
 import { RoomReader } from "./node-access/tunnels/node-rooms.js";
 import { MonitorCaller } from "./outside-monitor/monitor-caller.js";
 import { ProblemKeeper, type ProblemKeeperOptions } from "./problems/problem-keeper.js";
-import { RecordMigrator } from "./records/record-migrator.js";
 import { AddressJobKeeper } from "./routes/address-jobs/address-job-keeper.js";
 import { CertificateKeeper } from "./routes/certificates/certificate-keeper.js";
 import {

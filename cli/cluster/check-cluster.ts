@@ -9,9 +9,10 @@ import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.j
 import { nodeOf } from "./core/plan-set-up.js";
 import { type Fleet, get, type Host } from "./fleet.js";
 import type { Installer } from "./installer.js";
-import { listedProblems, NOTHING_LISTED, readCertificate } from "./listed-problems.js";
+import { listedProblems, NOTHING_LISTED } from "./listed-problems.js";
 import { nonMemberAdvice } from "./named-hosts.js";
 import { messageOf } from "./progress.js";
+import { readCertificate } from "./read-certificate.js";
 import {
   canBeProbed,
   findCluster,

@@ -3,10 +3,10 @@ import type { OperationSummary } from "../../shared/docker-api/operation.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { type Command, defineCommand, NO_ARGUMENTS, ONE_ARGUMENT } from "../command.js";
 import { printLine } from "../context.js";
+import { explainMissingRoute } from "../earlier-releases/missing-routes.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { toggle } from "../flags/numbers.js";
 import { followOperation, readOperation, resultOf } from "../operations/follow-operation.js";
-import { explainOldManager } from "../optional-answer.js";
 import { humanDuration } from "../output/human.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
 import type { ListView } from "../output/table.js";
@@ -50,7 +50,7 @@ const listCommand = defineCommand({
     const query = { all: flags.all };
     const operations = await client
       .request("GET /skep/v1/operations", { query })
-      .catch(explainOldManager);
+      .catch(explainMissingRoute("problems and operations"));
     const rows = operations.map((operation) => ({
       ...operation,
       ageMs: clock.wallMs() - Date.parse(operation.StartedAt),
@@ -68,7 +68,7 @@ const attachCommand = defineCommand({
   flags: {},
   async run(context, { args: [reference = ""] }) {
     const { attachOperation } = await import("../stack/releases/attach-operation.js");
-    await attachOperation(context, reference).catch(explainOldManager);
+    await attachOperation(context, reference).catch(explainMissingRoute("problems and operations"));
   },
 });
 
@@ -82,7 +82,7 @@ const cancelCommand = defineCommand({
   async run(context, { args, flags }) {
     const { client, stdout } = context;
     const { ID, Kind, State, Subject } = await readOperation(client, args[0] ?? "").catch(
-      explainOldManager,
+      explainMissingRoute("problems and operations"),
     );
     if (State !== "running")
       throw new FailedPreconditionError(`the ${Kind} of ${Subject} has already ended: ${State}`);

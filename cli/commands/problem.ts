@@ -11,13 +11,13 @@ import {
 } from "../command.js";
 import { printLine } from "../context.js";
 import { type Client, parseResponse } from "../daemon/client.js";
+import { explainMissingRoute } from "../earlier-releases/missing-routes.js";
 import { BadValueError, UsageError } from "../errors.js";
 import { parseDuration } from "../flags/amounts.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { single } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
 import { daysAsHours } from "../flags/unix-time.js";
-import { explainOldManager } from "../optional-answer.js";
 import { humanDuration, shortId } from "../output/human.js";
 import { INSPECT_FLAGS, printInspected } from "../output/inspect.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
@@ -103,7 +103,9 @@ export const PROBLEM_COMMANDS: readonly Command[] = [
 ];
 
 async function listOpen(client: Client): Promise<readonly Problem[]> {
-  const { Open } = await client.request("GET /skep/v1/problems").catch(explainOldManager);
+  const { Open } = await client
+    .request("GET /skep/v1/problems")
+    .catch(explainMissingRoute("problems and operations"));
   return Open;
 }
 
@@ -118,7 +120,7 @@ async function listAll(client: Client): Promise<readonly Problem[]> {
 function silence(client: Client, id: string, durationNs: number): Promise<Problem> {
   return client
     .request("POST /skep/v1/problems/:id/silence", { id, body: { For: durationNs } })
-    .catch(explainOldManager);
+    .catch(explainMissingRoute("problems and operations"));
 }
 
 /** A subject's name stands for its open problem, or else for the one that has closed last. */

@@ -22,6 +22,7 @@ import { anyManager } from "../daemon/any-manager.js";
 import { Client, type RequestOptions } from "../daemon/client.js";
 import { chosenContext, overridingAddress } from "../daemon/contexts.js";
 import { NO_RETRY } from "../daemon/failover.js";
+import { explainMissingRoute } from "../earlier-releases/missing-routes.js";
 import { PartialFailureError, UsageError } from "../errors.js";
 import { renderTable } from "../output/table.js";
 import type { Incident } from "../report/core/recording.js";
@@ -31,7 +32,7 @@ import { type DrillRecord, drillTables, probedUrls } from "./core/drill-results.
 import { judgeRun } from "./core/judge-run.js";
 import { DrillObserver, type DrillSubject } from "./drill-observer.js";
 import { lossPage } from "./loss-page.js";
-import { earlierRelease, predictLosses } from "./predict-losses.js";
+import { predictLosses } from "./predict-losses.js";
 import { block, remedyLines, stackName } from "./verdict-text.js";
 
 const DEFAULT_DURATION_NS = 30 * SECOND_NS;
@@ -153,7 +154,7 @@ async function isolate(
   const play = async (): Promise<readonly [Incident, number]> => {
     await client
       .request("POST /skep/v1/nodes/:id/isolate", isolation)
-      .catch(earlierRelease("the leader"));
+      .catch(explainMissingRoute("live drills"));
     const atMs = clock.nowMs() + ISOLATION_DELAY_MS;
     const untilMs = atMs + isolation.body.Duration / NS_PER_MS;
     const wasLeader = node.ManagerStatus?.Leader === true;

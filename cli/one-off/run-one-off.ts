@@ -8,10 +8,11 @@ import type { OneOffRequest, OneOffStatus } from "../../shared/docker-api/one-of
 import { ONE_OFF_LEASE } from "../../shared/model/lease.js";
 import { nonZeroExit } from "../../shared/model/task.js";
 import { type CommandContext, printLine } from "../context.js";
-import { CommandLostError, CommandStatusError, UsageError } from "../errors.js";
+import { explainMissingRoute } from "../earlier-releases/missing-routes.js";
+import { CommandLostError, CommandStatusError } from "../errors.js";
 import { keepRenewing } from "../keep-renewing.js";
 import { connectStreams, MARKED_END, type Streams } from "../operations/attach.js";
-import { isUnknownRoute, unless } from "../optional-answer.js";
+import { unless } from "../optional-answer.js";
 import { Poller } from "../output/progress/poller.js";
 
 /** A shorter wait needs no explanation. */
@@ -71,16 +72,10 @@ export async function runOneOff(context: CommandContext, oneOff: OneOff): Promis
 
 async function create(context: CommandContext, { registryAuth, request }: OneOff): Promise<string> {
   const headers = registryAuth === undefined ? {} : { "x-registry-auth": registryAuth };
-  try {
-    const { ID } = await context.client.request("POST /skep/v1/one-offs", {
-      body: request,
-      headers,
-    });
-    return ID;
-  } catch (cause) {
-    if (!isUnknownRoute(cause)) throw cause;
-    throw new UsageError("`skep run` needs a newer release of Skep on every manager", { cause });
-  }
+  const { ID } = await context.client
+    .request("POST /skep/v1/one-offs", { body: request, headers })
+    .catch(explainMissingRoute("one-off tasks"));
+  return ID;
 }
 
 async function start(

@@ -2,6 +2,7 @@
 import { changedFiles, type UndoPolicy } from "../../shared/docker-api/deployment.js";
 import { moveWarnings } from "../../shared/plan-text/route-moves.js";
 import { type CommandContext, printLine } from "../context.js";
+import { explainMissingRoute } from "../earlier-releases/missing-routes.js";
 import { UsageError } from "../errors.js";
 import { secretValuesOf } from "../flags/show-values.js";
 import { commitOf } from "./builds/commits.js";
@@ -11,7 +12,7 @@ import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
 import { type PlannedDeployment, planStack, stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";
 import { followDeployment } from "./releases/follow-deployment.js";
-import { explainEarlierManager, Lease } from "./releases/lease.js";
+import { Lease } from "./releases/lease.js";
 import type { DeployReport } from "./releases/reports.js";
 import { stackSpec } from "./specs/stack-spec.js";
 import { type ReadStack, releaseSource } from "./wanted-release.js";
@@ -65,7 +66,7 @@ export async function deploy(
   };
   if (flags.plan === true) {
     context.stdout.write(
-      stackPlanPage(await plan().catch(explainEarlierManager), secretValuesOf(flags)),
+      stackPlanPage(await plan().catch(explainMissingRoute("deployments")), secretValuesOf(flags)),
     );
     return;
   }

@@ -9,6 +9,7 @@ import { BACKUP_HELPER_LABEL, HELPER_OPERATION_LABEL } from "../../shared/model/
 import { newId, type ServiceId } from "../../shared/model/ids.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import { VOLUMES_STAY_LABEL } from "../../shared/model/volumes/local-volumes.js";
+import { earlierHelperOperationId } from "../earlier-releases/core/backups.js";
 import { isOnDownNode } from "../orchestration/orchestrator/core/node-eligibility.js";
 import { hasStopped } from "../orchestration/orchestrator/core/slot.js";
 import { helperState, type TaskContainer } from "../own-services/core/helper-state.js";
@@ -48,14 +49,12 @@ const labelledServices = serviceSubset(({ frame }) => BACKUP_HELPER_LABEL in (fr
 /** A restored copy is not among them, because it no longer belongs to an operation. */
 export function allHelpers(view: StoreView): readonly Helper[] {
   const helpers: Helper[] = [];
-  for (const { frame, id } of labelledServices(view)) {
+  for (const service of labelledServices(view)) {
+    const { frame, id } = service;
     const key = frame.Labels?.[BACKUP_HELPER_LABEL];
-    const name = serviceName(frame);
-    // A helper of 0.3.0 counts as an operation of its own.
-    const operationId =
-      frame.Labels?.[HELPER_OPERATION_LABEL] ?? (name.startsWith("skep-backup-") ? id : undefined);
+    const operationId = frame.Labels?.[HELPER_OPERATION_LABEL] ?? earlierHelperOperationId(service);
     if (key === undefined || operationId === undefined) continue;
-    const purpose = name.endsWith("-restic") ? "restic" : "service";
+    const purpose = serviceName(frame).endsWith("-restic") ? "restic" : "service";
     helpers.push({ id, operationId, key, purpose });
   }
   return helpers;

@@ -12,11 +12,11 @@ import { waitFor } from "../../test/setup/wait-for.js";
 import { ADD_OLD_MANAGER, migrateRecords, UPGRADE_MANAGER } from "../../test/store/old-manager.js";
 import { sampleSecret } from "../../test/store/samples.js";
 import { change } from "../../test/store/writes.js";
+import { RecordMigrator } from "../earlier-releases/record-migrator.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { Transaction } from "../store/store-access.js";
 import { findRecord, listRecords } from "./core/read-records.js";
 import { privateText } from "./private-text.js";
-import { RecordMigrator } from "./record-migrator.js";
 import { createRecord, removeRecord, updateRecord } from "./write-records.js";
 
 const kind = "acme-order";

@@ -4,10 +4,10 @@ import { createHash } from "node:crypto";
 import type { SecretId } from "../../shared/model/ids.js";
 import { canonicalText } from "../../shared/model/stable-hash.js";
 import type { Facts, RecordKind, StoredRecord } from "../../shared/records/record.js";
-import { isReadableByManagers } from "../store/core/manager-formats.js";
+import { secretOfRecord } from "../earlier-releases/core/records-in-secrets.js";
+import { isReadableByManagers, RECORDS_FORMAT } from "../store/core/manager-formats.js";
 import type { Transaction } from "../store/store-access.js";
 import { findRecord } from "./core/read-records.js";
-import { RECORDS_FORMAT, secretOfRecord } from "./core/records-in-secrets.js";
 
 /** A `uid` is as long as the ids of all other objects. */
 const UID_LENGTH = 25;

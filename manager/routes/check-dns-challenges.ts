@@ -4,12 +4,11 @@ import type { SwarmSpec } from "../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError, PermissionDeniedError } from "../../shared/errors/cluster-error.js";
 import type { Route } from "../../shared/model/route.js";
 import { ROUTER_LABELS, routerSettings } from "../../shared/model/settings/table/router.js";
-import { RECORDS_FORMAT } from "../records/core/records-in-secrets.js";
+import type { StoreEvent } from "../store/core/change.js";
+import { checkReadableByManagers, RECORDS_FORMAT } from "../store/core/manager-formats.js";
+import type { StoreView } from "../store/core/view.js";
 import { readDnsCredentials } from "./certificates/dns/dns-credentials.js";
 import { claimedRoutes } from "./core/claimed-routes.js";
-import type { StoreEvent } from "../store/core/change.js";
-import { checkReadableByManagers } from "../store/core/manager-formats.js";
-import type { StoreView } from "../store/core/view.js";
 
 /** @param spec the cluster's next one @throws InvalidArgumentError, FailedPreconditionError */
 export function checkDnsSettings(view: StoreView, spec: SwarmSpec): void {

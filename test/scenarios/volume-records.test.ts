@@ -1,7 +1,7 @@
 /** Which copy of a volume is current, and where its tasks start, as hosts and services come and go. */
 import { describe, expect, test } from "vitest";
 
-import { RECORDS_FORMAT } from "../../manager/records/core/records-in-secrets.js";
+import { RECORDS_FORMAT } from "../../manager/store/core/manager-formats.js";
 import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
 import { policyOf, repositoryFacts } from "../../manager/volumes/core/lookup/read-volumes.js";
 import { groupOf } from "../../manager/volumes/core/lookup/volume-group.js";

@@ -9,9 +9,10 @@ import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js
 import { routerSettings } from "../../../shared/model/settings/table/router.js";
 import { isTerminal, type ObservedState } from "../../../shared/model/task-state.js";
 import { printLine } from "../../context.js";
+import { explainMissingRoute } from "../../earlier-releases/missing-routes.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { resultOf } from "../../operations/follow-operation.js";
-import { isUnknownRoute, unless } from "../../optional-answer.js";
+import { unless } from "../../optional-answer.js";
 import { missingTasks } from "../core/cluster-health.js";
 import type { Managers } from "../managers.js";
 import type { Progress, Wait } from "../progress.js";
@@ -75,16 +76,10 @@ export class Drain {
       Prefer: prefer,
       ...(volumes && { TakeVolumes: volumes }),
     };
-    try {
-      return await this.#managers.request("POST /skep/v1/drain/plan", { body });
-    } catch (cause) {
-      if (!isUnknownRoute(cause)) throw cause;
-      if (isPlanOptional === true && volumes === undefined) return NO_PLAN;
-      throw new FailedPreconditionError(
-        "this manager cannot plan a drain yet: run `skep cluster upgrade` first",
-        { cause },
-      );
-    }
+    const plan = this.#managers.request("POST /skep/v1/drain/plan", { body });
+    if (isPlanOptional === true && volumes === undefined)
+      return (await unless("unknown-route", plan)) ?? NO_PLAN;
+    return await plan.catch(explainMissingRoute("plans of drains"));
   }
 
   /** Waits until nothing in the plan prevents the drain. */
@@ -173,13 +168,7 @@ export class Drain {
     };
     const { ID } = await this.#managers
       .request("POST /skep/v1/drain", { body })
-      .catch((cause: unknown) => {
-        if (!isUnknownRoute(cause)) throw cause;
-        throw new FailedPreconditionError(
-          "these managers cannot take volumes along by themselves: run `skep cluster upgrade` first, or move each volume with `skep volume move --stop --to NODE VOLUME`",
-          { cause },
-        );
-      });
+      .catch(explainMissingRoute("drains with volumes"));
     // The operation's lines are drawn below the lines of the hosts.
     this.#progress.print();
     const ended = await this.#managers.follow(ID);

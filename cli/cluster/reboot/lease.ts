@@ -10,8 +10,9 @@ import type { RebootProgress, RebootStatus } from "../../../shared/docker-api/ma
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { leaseRemainingMs, observeLease, REBOOT_LEASE } from "../../../shared/model/lease.js";
 import type { CommandContext } from "../../context.js";
+import { explainMissingRoute } from "../../earlier-releases/missing-routes.js";
 import { keepRenewing } from "../../keep-renewing.js";
-import { isUnknownRoute, unless } from "../../optional-answer.js";
+import { unless } from "../../optional-answer.js";
 import type { Managers } from "../managers.js";
 import type { Progress } from "../progress.js";
 
@@ -23,13 +24,7 @@ export async function readIdleReboot(
   managers: Managers,
 ): Promise<RebootStatus> {
   const { clock, interrupted } = progress.context;
-  const first = await managers.request("GET /skep/v1/reboot").catch((cause: unknown) => {
-    if (!isUnknownRoute(cause)) throw cause;
-    throw new FailedPreconditionError(
-      "the managers have an earlier release: run `skep cluster upgrade` first",
-      { cause },
-    );
-  });
+  const first = await managers.request("GET /skep/v1/reboot").catch(explainMissingRoute("reboots"));
   if (!first.IsHeld) return first;
   const seconds = REBOOT_LEASE.durationMs / SECOND_MS;
   progress.print(`Checking for ${seconds} s that the earlier command has ended.`);

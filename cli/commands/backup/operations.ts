@@ -15,7 +15,7 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { toggle } from "../../flags/numbers.js";
-import { isUnknownRoute } from "../../optional-answer.js";
+import { unless } from "../../optional-answer.js";
 import { chosenTime, TIME_FLAGS } from "./chosen-time.js";
 import { DETACH_FLAG, findStatus, listBackups, printWarnings, report } from "./follow.js";
 import { forEachGroup, type Group, inGroups } from "./groups.js";
@@ -148,17 +148,15 @@ async function confirmRestore(
   groups: readonly Group[],
   choice: Query,
 ): Promise<string[]> {
-  const plans = await Promise.all(
+  const planning = Promise.all(
     groups.map(([id, ...others]) =>
       context.client.request("GET /skep/v1/backups/:id/restore/plan", {
         id,
         query: { ...choice, with: others },
       }),
     ),
-  ).catch((error: unknown) => {
-    if (isUnknownRoute(error)) return undefined;
-    throw error;
-  });
+  );
+  const plans = await unless("unknown-route", planning);
   const warnings = plans?.flatMap(({ Warnings }) => Warnings) ?? [];
   const names = (plans?.map(({ Volumes }) => Volumes) ?? groups).flat().join(", ");
   printWarnings(context, warnings);

@@ -5,10 +5,10 @@ import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client, RequestOptions } from "../../daemon/client.js";
+import { checkLeaderKnowsSchedules } from "../../earlier-releases/check-managers.js";
 import { collectVariables } from "../../flags/key-values.js";
 import { withServiceSettings } from "../../flags/settings.js";
 import { waitForAddressJobs } from "../../operations/address-jobs.js";
-import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
 import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";
 import {

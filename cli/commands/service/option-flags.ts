@@ -5,12 +5,12 @@ import {
   containerOptions,
   targetAndOptions,
 } from "../../../shared/model/container-options.js";
-import { managersObstacle } from "../../../shared/model/option-support.js";
 import { OPTION } from "../../../shared/model/settings/table/option.js";
 import { PRIMARY } from "../../../shared/model/settings/table/primary.js";
 import { READY } from "../../../shared/model/settings/table/ready.js";
 import type { CommandContext } from "../../context.js";
-import { BadValueError, UsageError } from "../../errors.js";
+import { checkManagersKnowOptions } from "../../earlier-releases/check-managers.js";
+import { BadValueError } from "../../errors.js";
 import {
   canonicalSecurityOption,
   checkOption,
@@ -100,7 +100,7 @@ export async function withOptionFlags(
   });
   const hasOptions = (template: TaskSpec): boolean =>
     Object.keys(containerOptions(template.ContainerSpec)).length > 0;
-  if (hasOptions(edited) && !hasOptions(task)) await checkManagers(context);
+  if (hasOptions(edited) && !hasOptions(task)) await checkManagersKnowOptions(context.client);
   const container = withSettingFlags(context, edited.ContainerSpec ?? {}, CHECK_SETTINGS, flags);
   return { ...edited, ContainerSpec: container };
 }
@@ -159,12 +159,4 @@ function withPlainMounts(task: TaskSpec, flags: OptionFlags): TaskSpec {
     .filter(({ Type, Target = "" }) => Type !== "tmpfs" || !removed.includes(Target))
     .map(({ selinux: _, ...mount }) => mount);
   return { ...task, ContainerSpec: { ...task.ContainerSpec, Mounts: plainMounts } };
-}
-
-/** A leader of an earlier release would accept the labels, and ignore them. */
-async function checkManagers({ client }: CommandContext): Promise<void> {
-  const nodes = await client.request("GET /nodes");
-  const managers = nodes.filter(({ ManagerStatus }) => ManagerStatus !== undefined);
-  const refusal = managersObstacle(managers.map(({ Description }) => Description));
-  if (refusal !== undefined) throw new UsageError(refusal);
 }

@@ -5,6 +5,7 @@ import { isAutoscaled } from "../../../shared/model/autoscaling.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
+import { checkLeaderKnowsSchedules } from "../../earlier-releases/check-managers.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { withServiceSettings } from "../../flags/settings.js";
@@ -15,7 +16,6 @@ import {
   type ServiceUpdate,
   updateRequest,
 } from "../../operations/apply-update.js";
-import { checkLeaderKnowsSchedules } from "../../operations/check-schedule.js";
 import { registryAuthFor } from "../../operations/registry-auth.js";
 import { pinImage, withDefaultTag } from "../../operations/resolve-image.js";
 import {

@@ -2,8 +2,8 @@
 import { checkedArchive } from "../../../shared/tar/volume-archive.js";
 import { defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
+import { requireCopies } from "../../earlier-releases/missing-routes.js";
 import { outputFile } from "../../file-streams.js";
-import { requireCopies } from "./require-copies.js";
 import { COPY_FLAG, NODE_FLAG, VOLUME_AND_FILE } from "./volume-arguments.js";
 
 export const backupCommand = defineCommand({

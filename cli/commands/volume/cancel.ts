@@ -1,8 +1,8 @@
 /** `skep volume cancel VOLUME`: ends the operation on a volume and its group. */
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
+import { requireCopies } from "../../earlier-releases/missing-routes.js";
 import { namesOf } from "../../flags/completion-sources.js";
-import { requireCopies } from "./require-copies.js";
 
 export const cancelCommand = defineCommand({
   name: "cancel",

@@ -1,8 +1,8 @@
 /** `skep volume inspect`: the record of a volume. */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
+import { requireCopies } from "../../earlier-releases/missing-routes.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";
-import { requireCopies } from "./require-copies.js";
 
 export const inspectCommand = defineCommand({
   name: "inspect",

@@ -1,13 +1,13 @@
 /** `skep volume move VOLUME --to NODE`. The cluster carries it out, also if the command ends. */
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
+import { requireCopies } from "../../earlier-releases/missing-routes.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, text } from "../../flags/flag.js";
 import { IGNORE_MINIMUM_FLAG } from "../../flags/min-available.js";
 import { toggle } from "../../flags/numbers.js";
 import { DETACH_FLAG, report } from "../backup/follow.js";
-import { requireCopies } from "./require-copies.js";
 import { NODE_FLAG } from "./volume-arguments.js";
 
 const FLAGS = {

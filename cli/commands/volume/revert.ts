@@ -4,11 +4,11 @@ import { printable } from "../../../shared/printable-text.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { confirm, shouldConfirm, YES_FLAG } from "../../confirm.js";
 import type { CommandContext } from "../../context.js";
+import { requireCopies } from "../../earlier-releases/missing-routes.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagValues } from "../../flags/flag.js";
-import { isUnknownRoute } from "../../optional-answer.js";
+import { unless } from "../../optional-answer.js";
 import { DETACH_FLAG, printWarnings, report } from "../backup/follow.js";
-import { requireCopies } from "./require-copies.js";
 import { COPY_FLAG, NODE_FLAG } from "./volume-arguments.js";
 
 const CHOICE = { ...COPY_FLAG, ...NODE_FLAG };
@@ -45,12 +45,13 @@ async function confirmRevert(
   name: string,
   { copy, node }: FlagValues<typeof CHOICE>,
 ): Promise<RevertPlan | undefined> {
-  const plan = await context.client
-    .request("GET /skep/v1/volumes/:id/revert/plan", { id: name, query: { copy, node } })
-    .catch((error: unknown) => {
-      if (isUnknownRoute(error)) return undefined;
-      throw error;
-    });
+  const plan = await unless(
+    "unknown-route",
+    context.client.request("GET /skep/v1/volumes/:id/revert/plan", {
+      id: name,
+      query: { copy, node },
+    }),
+  );
   printWarnings(context, plan?.Warnings ?? []);
   const effect = printable(describeRevert(name, plan));
   await confirm(context, `${effect} Continue?`, "nothing was reverted");

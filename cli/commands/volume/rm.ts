@@ -2,10 +2,10 @@
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { confirm, shouldConfirm, YES_FLAG } from "../../confirm.js";
 import { printLine } from "../../context.js";
+import { requireCopies } from "../../earlier-releases/missing-routes.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { forEachReference } from "../../operations/for-each.js";
-import { requireCopies } from "./require-copies.js";
 import { COPY_FLAG, NODE_FLAG } from "./volume-arguments.js";
 
 export const removeCommand = defineCommand({

@@ -3,6 +3,7 @@
  * a password or a part of a private key.
  */
 import { type Assignment, assignments, type EnvLines } from "../../../shared/core/env-lines.js";
+import { changedReading } from "../../earlier-releases/core/env-lines.js";
 import {
   InterpolationError,
   RequiredVariableError,
@@ -58,27 +59,6 @@ export function parseEnvFile(text: string, source: EnvFile): Variables {
 
 function refuse(at: Position, message: string): never {
   throw new ComposeFileError(located(at, message));
-}
-
-/**
- * Describes how Skep 0.3.0 read this line differently. That deserves a warning, because a password
- * that changes with an upgrade would lock a service out of its database.
- */
-function changedReading(
-  { text, value = "", quote = "" }: Assignment,
-  format: EnvFile["format"],
-): string | undefined {
-  if (format === "raw") return undefined;
-  const written = text.replace(/^[^=:]*[=:]?[ \t]*/, "");
-  if (format === "literal")
-    return written.trim() === quote + value + quote
-      ? undefined
-      : "ends before a comment, which Skep 0.3.0 kept (give the comment its own line, or put it within the quotes)";
-  if (/^\s/.test(written))
-    return "loses unusual white space at its start, which Skep 0.3.0 kept (write it in single quotes to keep it)";
-  if (quote === '"' && value.match(ESCAPE)?.some((escape) => /[abfv0]/.test(escape)))
-    return "has an escape that becomes another character, unlike in Skep 0.3.0 (write \\\\ to keep the backslash)";
-  return undefined;
 }
 
 function expanded(

@@ -13,9 +13,9 @@ import type {
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { DEPLOYMENT_LEASE } from "../../../shared/model/lease.js";
 import { type CommandContext, printLine } from "../../context.js";
-import { UsageError } from "../../errors.js";
+import { explainMissingRoute } from "../../earlier-releases/missing-routes.js";
 import { keepRenewing } from "../../keep-renewing.js";
-import { isUnknownRoute, unless } from "../../optional-answer.js";
+import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
 import { currentStack } from "../current-stack.js";
 import type { ProjectFlags } from "../file-flags.js";
@@ -62,7 +62,7 @@ export class Lease {
     } catch (error) {
       // A request whose answer is missing may have been granted.
       await unless("failed", this.end());
-      return explainEarlierManager(error);
+      return explainMissingRoute("deployments")(error);
     }
   }
 
@@ -129,13 +129,4 @@ async function endBriefly(
   } finally {
     timer.cancel();
   }
-}
-
-/** @throws the error, or the remedy if the manager lacks the routes of deployments */
-export function explainEarlierManager(error: unknown): never {
-  if (!isUnknownRoute(error)) throw error;
-  throw new UsageError(
-    "this manager has an earlier release of Skep, which cannot carry out deployments: run `skep cluster upgrade`, or use the `skep` of its release",
-    { cause: error },
-  );
 }

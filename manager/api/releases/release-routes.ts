@@ -5,14 +5,12 @@ import { OPERATIONS_FORMAT } from "../../../shared/docker-api/operation.js";
 import {
   DeploymentBegin,
   DeploymentEnd,
-  ObjectRestore,
   type Release,
   RollbackRequest,
 } from "../../../shared/docker-api/release.js";
-import { RouteSwitch } from "../../../shared/docker-api/routes.js";
 import { InvalidArgumentError, UnimplementedError } from "../../../shared/errors/cluster-error.js";
+import { planRollback } from "../../deployments/rollback/rollback-plan.js";
 import { findRecord } from "../../records/core/read-records.js";
-import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { chooseTarget } from "../../releases/core/history.js";
 import { releasesOf } from "../../releases/core/read-releases.js";
 import { stackContent } from "../../releases/core/stack-content.js";
@@ -20,27 +18,29 @@ import {
   beginDeployment,
   endDeployment,
   historyOf,
-  leaseOf,
   removeHistory,
   renewDeployment,
 } from "../../releases/deployments.js";
 import { checkRollbackGuard } from "../../releases/rollback-guard.js";
-import { switchRoutes } from "../../routes/route-owners.js";
-import { checkReadableByManagers, isReadableByManagers } from "../../store/core/manager-formats.js";
+import {
+  checkReadableByManagers,
+  isReadableByManagers,
+  RECORDS_FORMAT,
+} from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { disconnection, idempotent, pathId, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { dryRunner } from "./request-dry-runner.js";
 import { deployerOf, serveDeploymentStart } from "./deployment-routes.js";
-import { restoreChanges } from "../../deployments/rollback/restore-object.js";
-import { planRollback } from "../../deployments/rollback/rollback-plan.js";
+import { serveEarlierDeployments } from "./earlier-releases.js";
+import { dryRunner } from "./request-dry-runner.js";
 
 export function serveReleases(app: FastifyInstance, context: ApiContext): void {
   serveLeases(app, context);
   serveDeploymentStart(app, context);
+  serveEarlierDeployments(app, context);
   const runDry = dryRunner(context);
 
   serve(app, "GET /skep/v1/stacks/:id/releases", (request) =>
@@ -80,7 +80,6 @@ export function serveReleases(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-/** `routes` and `restore` are for clients of 0.4.0, which carry out their deployments themselves. */
 function serveLeases(app: FastifyInstance, context: ApiContext): void {
   serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/begin", async (request) => {
     const begin = readJson(request, DeploymentBegin);
@@ -96,21 +95,6 @@ function serveLeases(app: FastifyInstance, context: ApiContext): void {
 
   serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/renew", async (request) => {
     await writerFor(request, context).update((tx) => renewDeployment(tx, deployerOf(request)));
-  });
-
-  serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/routes", async (request) => {
-    const change = readJson(request, RouteSwitch);
-    await writerFor(request, context).update((tx) =>
-      switchRoutes(tx, leaseOf(tx.view, deployerOf(request)).key, change),
-    );
-  });
-
-  serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/restore", async (request) => {
-    const object = readJson(request, ObjectRestore);
-    await writerFor(request, context).update((tx) => {
-      for (const change of restoreChanges(tx, deployerOf(request), object, context.random))
-        tx.apply(change);
-    });
   });
 
   serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/end", async (request) => {

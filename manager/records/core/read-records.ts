@@ -1,8 +1,11 @@
 /** Finds records by kind and key, and in the store's events. */
 import type { RecordKind, StoredRecord } from "../../../shared/records/record.js";
+import {
+  recordInSecret,
+  recordsInSecrets,
+} from "../../earlier-releases/core/records-in-secrets.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { recordInSecret, recordsInSecrets } from "./records-in-secrets.js";
 
 export function findRecord<Kind extends RecordKind>(
   view: StoreView,

@@ -7,8 +7,7 @@ import { docsCommand } from "../../../shared/model/docs-command.js";
 import { DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE } from "../../../shared/model/router.js";
 import { chosenRouterImage } from "../../../shared/model/settings/table/router.js";
 import { findRecord } from "../../records/core/read-records.js";
-import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
-import { isReadableByManagers } from "../../store/core/manager-formats.js";
+import { isReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { routerService } from "./claimed-routes.js";
 

@@ -3,6 +3,9 @@ import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js
 import { type Node, nodeHostname, readableFormat, releaseOf } from "../../../shared/model/node.js";
 import type { StoreView } from "./view.js";
 
+/** The format of the state that has the table of records. */
+export const RECORDS_FORMAT = 9;
+
 export function isReadableByManagers(view: StoreView, format: number): boolean {
   return olderManagers(view, format).length === 0;
 }

@@ -10,9 +10,8 @@ import type { VolumeOperation } from "../../../shared/records/volume-operation.j
 import { checkEpoch } from "../../operations/core/read-operations.js";
 import { checkNotRefused, fail, within } from "../../operations/core/step.js";
 import { findRecord } from "../../records/core/read-records.js";
-import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
-import { isReadableByManagers } from "../../store/core/manager-formats.js";
+import { isReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
 import {
   allOperations,
   findDistributed,

@@ -10,9 +10,8 @@ import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type { Volume } from "../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
 import { fail } from "../../operations/core/step.js";
-import { RECORDS_FORMAT } from "../../records/core/records-in-secrets.js";
 import { epochOf } from "../../store/core/epoch.js";
-import { checkReadableByManagers } from "../../store/core/manager-formats.js";
+import { checkReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { describeOtherKeys } from "../../volumes/core/lookup/advice.js";
 import {

@@ -14,6 +14,7 @@ import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { Archive, BackupLog } from "../../../../shared/records/backups.js";
 import { findRestoredCopy, type RestoredCopy } from "../../../backups/core/restored-copy.js";
+import { earlierRunOn } from "../../../earlier-releases/core/backups.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { lastFailure } from "../../../volume-operations/core/backup-log/failures.js";
 import { firstVerificationOf } from "../../../volume-operations/core/backup-log/first-verification.js";
@@ -54,10 +55,8 @@ function isListed(view: StoreView, key: string): boolean {
   );
 }
 
-/** A leader of an earlier release keeps its operations in a table. */
 function runningOn(view: StoreView, key: string): Parameters<typeof showRunning>[0] | undefined {
-  const { run } = view.backup(key) ?? {};
-  return operationOf(view, key) ?? (run && { ...run, volumes: [key] });
+  return operationOf(view, key) ?? earlierRunOn(view, key);
 }
 
 function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {

@@ -4,13 +4,14 @@ import { recordChange } from "../../../records/core/read-records.js";
 import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
 import { certificateEvents } from "./certificate-events.js";
 import type { ClusterEvent, EventContext } from "./cluster-event.js";
+import { earlierBackupEvents } from "./earlier-releases.js";
 import { jobEvents } from "./job-events.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
 import { problemEvents } from "./problem-events.js";
 import { releaseEvents } from "./release-events.js";
 import { routeEvents } from "./route-events.js";
 import { taskEvents } from "./task-events.js";
-import { earlierBackupEvents, volumeEvents } from "./volume-events.js";
+import { volumeEvents } from "./volume-events.js";
 
 type Describe<Type extends ObjectType> = (
   change: Extract<StoreEvent, { readonly type: Type }>,

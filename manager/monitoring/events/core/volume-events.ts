@@ -1,11 +1,11 @@
 /** Events of volumes and their operations. Each follows from one change of a record. */
-import { type BackupRecord, isBackupOperation } from "../../../../shared/model/backup.js";
+import { isBackupOperation } from "../../../../shared/model/backup.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
 import type { VolumeCopy, VolumeFacts } from "../../../../shared/records/volume.js";
 import type { EndedOperation } from "../../../../shared/records/volume-operation.js";
 import type { RecordChange } from "../../../records/core/read-records.js";
 import { operationOf } from "../../../volumes/core/lookup/read-volumes.js";
-import type { Attributes, Change, ClusterEvent, EventContext } from "./cluster-event.js";
+import type { Attributes, ClusterEvent, EventContext } from "./cluster-event.js";
 
 type Operation = Partial<EndedOperation> & Pick<EndedOperation, "by" | "operation">;
 
@@ -44,24 +44,11 @@ export function volumeEvents(
   ];
 }
 
-/** A leader of an earlier release keeps its operations in a table. */
-export function earlierBackupEvents({
-  after,
-  before,
-}: Change<BackupRecord>): readonly ClusterEvent[] {
-  if (after === undefined) return [];
-  const { history, id, run, updatedAtMs } = after;
-  const started = run && run.id !== before?.run?.id ? [run] : [];
-  return [...newlyEnded(before?.history ?? [], history), ...started].map((operation) =>
-    operationEvent(id, operation, updatedAtMs),
-  );
-}
-
 function historyOf({ facts, kind }: StoredRecord): readonly EndedOperation[] {
   return kind === "volume" || kind === "repository" ? facts.backups.history : [];
 }
 
-function newlyEnded(
+export function newlyEnded(
   [known]: readonly EndedOperation[],
   [last]: readonly EndedOperation[],
 ): EndedOperation[] {
@@ -86,7 +73,7 @@ function newlyKept(
   );
 }
 
-function operationEvent(
+export function operationEvent(
   key: string,
   { by, message = "", operation, result }: Operation,
   atMs: number,

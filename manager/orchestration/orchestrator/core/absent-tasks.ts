@@ -11,9 +11,8 @@ import { isReady } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { AbsentTasks } from "../../../../shared/records/absent-tasks.js";
 import { findRecord } from "../../../records/core/read-records.js";
-import { RECORDS_FORMAT } from "../../../records/core/records-in-secrets.js";
 import type { Change } from "../../../store/core/change.js";
-import { isReadableByManagers } from "../../../store/core/manager-formats.js";
+import { isReadableByManagers, RECORDS_FORMAT } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "./action.js";
 

@@ -10,10 +10,10 @@ import { recordProblem } from "../../shared/records/record.js";
 import { ControlLoop } from "../loops/control-loop.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
 import type { Change } from "../store/core/change.js";
-import { isReadableByManagers } from "../store/core/manager-formats.js";
+import { isReadableByManagers, RECORDS_FORMAT } from "../store/core/manager-formats.js";
 import type { StoreView } from "../store/core/view.js";
 import type { StoreAccess } from "../store/store-access.js";
-import { RECORDS_FORMAT, recordsInSecrets } from "./core/records-in-secrets.js";
+import { recordsInSecrets } from "./core/records-in-secrets.js";
 
 /** The store searches all services for each secret that is removed, and chains take some kilobytes. */
 const RECORDS_PER_COMMAND = 20;

@@ -9,9 +9,6 @@ import { WEBHOOK_SECRET_PREFIX } from "../../../shared/model/webhook.js";
 import type { RecordKind, StoredRecord } from "../../../shared/records/record.js";
 import type { StoreView } from "../../store/core/view.js";
 
-/** The format of the state that has the table of records. */
-export const RECORDS_FORMAT = 9;
-
 const WEBHOOK_LABEL = `${WEBHOOK_SECRET_PREFIX}facts`;
 const ROUTER_LABEL = `${ROUTER_SECRET_PREFIX}facts`;
 

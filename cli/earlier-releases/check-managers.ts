@@ -1,8 +1,6 @@
-/**
- * Keeps a schedule from reaching a leader of an earlier release, which would take the schedule for
- * plain labels and run the job at once.
- */
+/** Keeps settings from reaching a leader of an earlier release, which would accept them as plain labels. */
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import { managersObstacle } from "../../shared/model/option-support.js";
 import {
   ADDRESS_JOB_FORMAT,
   isAddressJob,
@@ -10,9 +8,10 @@ import {
   SCHEDULE_LABELS,
 } from "../../shared/model/schedule.js";
 import type { Client } from "../daemon/client.js";
-import { PartialFailureError } from "../errors.js";
+import { PartialFailureError, UsageError } from "../errors.js";
 
 /**
+ * Such a leader would run a scheduled job at once.
  * Only the leader is checked. A leader that knows schedules checks the other managers itself.
  * @throws PartialFailureError
  */
@@ -25,4 +24,12 @@ export async function checkLeaderKnowsSchedules(client: Client, spec: ServiceSpe
   throw new PartialFailureError([
     `a schedule needs a newer release of Skep on every manager; update ${leader.Hostname ?? "the leader"} first`,
   ]);
+}
+
+/** Such a leader would ignore the options of containers. @throws UsageError */
+export async function checkManagersKnowOptions(client: Client): Promise<void> {
+  const nodes = await client.request("GET /nodes");
+  const managers = nodes.filter(({ ManagerStatus }) => ManagerStatus !== undefined);
+  const refusal = managersObstacle(managers.map(({ Description }) => Description));
+  if (refusal !== undefined) throw new UsageError(refusal);
 }
