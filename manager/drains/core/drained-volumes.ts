@@ -26,7 +26,8 @@ export interface DrainedVolumes {
   readonly moves: PlannedMove[];
   readonly members: MemberVolume[];
   readonly unconfirmed: UnconfirmedMember[];
-  readonly obstacles: string[];
+  /** Why volumes cannot be taken along, in one text for each group. */
+  readonly refusals: string[];
   /** The tasks that follow a move. */
   readonly carried: Set<TaskId>;
 }
@@ -40,7 +41,7 @@ export function drainedVolumes(
     moves: [],
     members: [],
     unconfirmed: [],
-    obstacles: [],
+    refusals: [],
     carried: new Set(),
   };
   // The nodes of another drain stay active until their own volumes have moved.
@@ -75,7 +76,7 @@ export function drainedVolumes(
     if (!isTaken || !isPresent || (isUsed && services.every(isGlobal))) continue;
     const target = isDown(home) ? "its node is down" : targetOf(view, group, others, Prefer);
     if (typeof target === "string") {
-      result.obstacles.push(
+      result.refusals.push(
         `the volume ${volume.key} cannot be taken along: ${target}\nWithout --take-volumes, all volumes stay.`,
       );
       continue;

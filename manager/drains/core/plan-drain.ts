@@ -40,8 +40,8 @@ export function nextDrainStep(input: DrainInput, facts: DrainFacts): DrainStep {
     input.view.node(id as NodeId) ?? fail(`the node ${id} has been removed`);
   const nodes = drain.Nodes.map(nodeOf);
   // Each move takes room, so the next one is planned only now.
-  const { moves, obstacles } = drainedVolumes(input.view, nodes, drain);
-  if (obstacles[0] !== undefined) return waitWhileBlocked(input, facts, obstacles[0]);
+  const { moves, refusals } = drainedVolumes(input.view, nodes, drain);
+  if (refusals[0] !== undefined) return waitWhileBlocked(input, facts, refusals[0]);
   if (moves[0] !== undefined) {
     const begun = beginMove(input, moves[0].Keys[0] ?? "", nodeOf(moves[0].ToID), "any");
     return typeof begun === "string" ? waitWhileBlocked(input, facts, begun) : begun;
@@ -76,7 +76,7 @@ function awaitMove(input: DrainInput, facts: DrainFacts, awaited: AwaitedMove): 
 
 function waitWhileBlocked(input: DrainInput, facts: DrainFacts, reason: string): DrainStep {
   const row = { Name: facts.operation.Subject, Text: `waiting: ${reason.split("\n")[0] ?? ""}` };
-  return showAndWait(facts, [row], limitedWait(input, facts, "obstacle", reason));
+  return showAndWait(facts, [row], limitedWait(input, facts, "blocked", reason));
 }
 
 function limitedWait(

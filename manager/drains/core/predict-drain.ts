@@ -43,11 +43,7 @@ export function* predictDrain(
   const services = [...new Set(leaving.flatMap(({ serviceId }) => before.service(serviceId) ?? []))]
     .filter(({ frame }) => !outlastsDrain(frame) && !isDnsChallenge(frame))
     .sort((a, b) => (serviceName(a.frame) < serviceName(b.frame) ? -1 : 1));
-  const { carried, members, moves, obstacles, unconfirmed } = drainedVolumes(
-    before,
-    nodes,
-    request,
-  );
+  const { carried, members, moves, refusals, unconfirmed } = drainedVolumes(before, nodes, request);
   const simulation = new SimulatedState(new Head(before), time);
   const { view: after } = simulation;
   const lasting = services
@@ -83,7 +79,7 @@ export function* predictDrain(
   const blocked = leaving.filter(
     ({ id, serviceId }) => lasting.includes(serviceId) && isActive(after.task(id)),
   );
-  const Obstacles = [...obstacles, ...blocked.map((task) => obstacleOf(after, task))];
+  const Obstacles = [...refusals, ...blocked.map((task) => obstacleOf(after, task))];
   return { Services, Moves: moves, Members: members, UnconfirmedMembers: unconfirmed, Obstacles };
 }
 

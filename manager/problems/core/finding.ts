@@ -61,7 +61,7 @@ export interface Finding {
 
 export interface RuleInput {
   readonly view: StoreView;
-  /** Wall clock. */
+  /** The wall clock. */
   readonly nowMs: number;
   /** The managers that the leader does not reach. */
   readonly absentManagers: ReadonlyMap<NodeId, "locked" | "unreachable">;

@@ -26,7 +26,7 @@ interface Directory {
 
 const POLL_FIRST_MS = 250;
 const POLL_LIMIT_MS = 5 * SECOND_MS;
-/** The orders that are searched for one whose URL was lost. */
+/** At most this many orders are searched for an order whose URL was lost. */
 const SEARCHED_MAX = 100;
 const COMMON_NAME_LENGTH_MAX = 64;
 
@@ -35,11 +35,11 @@ axios.defaults.adapter = transport.send;
 
 void json(process.stdin).then(async (input) => {
   const request = input as Request;
-  const reply = await take(request).catch((error: unknown) => explain(request, error as Error));
+  const reply = await takeStep(request).catch((error: unknown) => explain(request, error as Error));
   process.stdout.write(JSON.stringify(reply), () => process.exit());
 });
 
-async function take(request: Request): Promise<AcmeReply<AcmeStep>> {
+async function takeStep(request: Request): Promise<AcmeReply<AcmeStep>> {
   const { data } = await axios.get<string>(request.directory, { responseType: "text" });
   const directory = JSON.parse(data) as Directory | null;
   if (typeof directory?.newOrder !== "string") throw new Error("it is not an ACME directory");
@@ -89,7 +89,8 @@ async function order(
   { renewalInfo }: Directory,
   { host, isRepeated, replaces }: AcmeRequest<"order">,
 ): Promise<AcmeResults["order"]> {
-  // The search only saves an order. If the account is the cause of its failure, the order reports that.
+  // A failed search is ignored, because it only costs an order. If the account is the cause, the
+  // order reports that.
   const open = isRepeated ? await findOpenOrder(client, host).catch(() => undefined) : undefined;
   if (open !== undefined) return { url: open };
   const plain = { identifiers: [{ type: "dns", value: host }] };
@@ -98,7 +99,8 @@ async function order(
       const replacing = { ...plain, replaces };
       return { url: (await client.createOrder(replacing)).url };
     } catch (error) {
-      // An earlier order may have replaced it. Authorities differ in their errors for that.
+      // An earlier order may have replaced the certificate already, and authorities differ in their
+      // errors for that. The order is then placed without `replaces`.
       if (!(error instanceof AcmeRefusal) || error.response.headers.has("retry-after")) throw error;
     }
   }
@@ -176,7 +178,10 @@ async function askRenewal(
   return { answers: await Promise.all(request.ids.map(ask)) };
 }
 
-/** Every resource is read as an order is (RFC 8555, 6.3), of which the library needs only the URL. */
+/**
+ * Reads any resource. All are read in the same way (RFC 8555, 6.3), so the library's `getOrder`
+ * serves, which needs only the URL.
+ */
 async function read<T>(client: Client, url: string): Promise<T> {
   return (await client.getOrder({ url } as Order)) as T;
 }

@@ -67,7 +67,7 @@ export class SimulatedState {
     this.#scheduler?.retryBlocked();
   }
 
-  /** Ids in order of creation, distinct from random ones. */
+  /** The ids of simulated tasks sort in the order of their creation, and differ from random ids. */
   newTaskId(): TaskId {
     this.#tasksCreated += 1;
     return String(this.#tasksCreated).padStart(ID_LENGTH, "0") as TaskId;
@@ -154,5 +154,5 @@ export class SimulatedState {
   }
 }
 
-/** Same length as real ids. */
+/** The ids of simulated tasks are as long as real ids. */
 const ID_LENGTH = 25;

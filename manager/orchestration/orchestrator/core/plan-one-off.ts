@@ -1,6 +1,6 @@
 /**
- * Takes a one-off task from its creation to its removal. It is prepared, and starts when its client has
- * attached to it. Once placed it is never replaced, so the command runs at most once.
+ * Takes a one-off task from its creation to its removal. It is prepared, and starts when its client
+ * has attached to it. Once placed it is never replaced, so the command runs at most once.
  */
 import { HOUR_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import {
@@ -23,7 +23,10 @@ import type { ServiceContext } from "./service-context.js";
 const UNPLACED_MAX_MS = 5 * SECOND_MS;
 /** The logs and the exit status of a detached task can be read for this time. */
 const DETACHED_KEPT_MS = HOUR_MS;
-/** Neither the scheduler's refusal nor the placement of another service's task causes an event for this one. */
+/**
+ * A task without a node is checked at this interval, because neither the scheduler's refusal nor
+ * the placement of another service's task causes an event for it.
+ */
 const WAITING_PERIOD_MS = SECOND_MS;
 
 interface OneOffPlan {

@@ -1,9 +1,11 @@
 /**
- * Takes a slot through the stop of an operation on its volumes. The task gets a successor, which gets
- * its addresses. One command then gives that the task's place and shuts the task down, so the room is
- * never free, and a node that stops a task can also start it again.
+ * Stops a slot for an operation on its volumes. First the slot's task gets a successor, and the
+ * successor gets its addresses. One command then gives the successor the task's place and shuts the
+ * task down. So the room on the node is never free, and a node that stops a task can also start it
+ * again.
  *
- * The successor has the desired state `ready`. Once the hold is sealed, only the orchestrator starts it.
+ * The successor has the desired state `ready`. Once the hold is sealed, only the orchestrator
+ * starts it.
  */
 import { isPlaced, isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -14,12 +16,17 @@ import type { Action, NewTask } from "./action.js";
 import type { ServiceContext } from "./service-context.js";
 import { type Slot, slotKey } from "./slot.js";
 
-/** No update or rebalance changes such a slot. */
+/**
+ * Whether an operation on volumes has stopped the slot. No update or rebalance changes such a slot.
+ */
 export function isStopped({ active }: Slot, context: ServiceContext): boolean {
   return active.some((task) => context.holdOf(task) !== undefined);
 }
 
-/** Whether a slot that does not run is stopped for an operation on its volumes, or is starting after it. */
+/**
+ * Whether a slot that does not run is stopped for an operation on its volumes, or is starting after
+ * it.
+ */
 export function isInterrupted({ active, key }: Slot, { service, view }: ServiceContext): boolean {
   return active.some(
     ({ holdId, revision }) =>

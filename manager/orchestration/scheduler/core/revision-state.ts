@@ -102,6 +102,9 @@ export function withMemberVolumes(
   const anyMember = { service, slot: 1 };
   return {
     ...demand,
-    newVolumesOn: (node) => sources.flatMap((source) => mountedName(source, anyMember, node) ?? []),
+    newVolumesOn: (node) =>
+      sources
+        .map((source) => mountedName(source, anyMember, node))
+        .filter((name) => name !== undefined),
   };
 }

@@ -6,6 +6,10 @@ import { stableHash } from "../../../../shared/model/stable-hash.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
 
 const WARNING_MAX_MS = 14 * DAY_MS;
+/**
+ * The lifetime divided by this is left when the warning begins, unless that exceeds the maximum.
+ */
+const WARNING_DIVISOR = 6;
 
 /**
  * Each name has its own point in the authority's window. Without a window, a third of the lifetime
@@ -31,5 +35,5 @@ export function warningMs({
   notBeforeMs,
   notAfterMs,
 }: Record<"notBeforeMs" | "notAfterMs", number>): number {
-  return notAfterMs - Math.min(WARNING_MAX_MS, (notAfterMs - notBeforeMs) / 6);
+  return notAfterMs - Math.min(WARNING_MAX_MS, (notAfterMs - notBeforeMs) / WARNING_DIVISOR);
 }

@@ -1,6 +1,7 @@
 /**
- * Orders with a DNS challenge, which lego places with the cluster's account. lego gets only a request
- * to sign, so the certificate's key stays in the store. `AcmeOrders` decides when a name is due.
+ * Orders with a DNS challenge, which lego places with the cluster's account. lego gets only a
+ * request to sign, so the certificate's key stays in the store. `AcmeOrders` decides when a name is
+ * due.
  */
 import { createServerRequest } from "../../../../shared/certificate-request.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
@@ -45,7 +46,10 @@ export interface DnsOrdersOptions extends OrderOptions {
 
 type Order = StoredRecord<"dns-order">;
 
-/** Waits poll, because a busy cluster commits far more often than this. */
+/**
+ * Waiting orders poll instead of following the store, because a busy cluster commits far more often
+ * than this.
+ */
 export const DNS_POLL_MS = SECOND_MS;
 /** A report waits up to ten seconds for lego. */
 export const LEGO_COMMAND_LIMIT_MS = 30 * SECOND_MS;
@@ -57,7 +61,7 @@ export class DnsOrders {
     this.#options = options;
   }
 
-  /** It does nothing if other names have taken the turn meanwhile. */
+  /** Begins an order. It does nothing if other names have used up the allowed orders meanwhile. */
   async begin(host: string): Promise<AcmeFailure | undefined> {
     const { random, store } = this.#options;
     const { csrPem, keyPem } = await createServerRequest(host);

@@ -15,7 +15,10 @@ const PUBLIC_VARIABLE = /_(?:ALGORITHM|INTERVAL|NAMESERVER|REGION|TIMEOUT|TTL)$/
 /** A shorter part of a value would match ordinary words. */
 const VALUE_PART = /[\w+/~-]{8,}/g;
 
-/** @param variables those that lego got; undefined if they are no longer known, so that nothing can be quoted */
+/**
+ * @param variables those that lego got; undefined if they are no longer known, so that nothing can
+ * be quoted
+ */
 export function legoFailure(
   log: string,
   variables: ReadonlyMap<string, string> | undefined,
@@ -43,14 +46,18 @@ export function legoFailure(
   }
   if (/^Could not create client|^\w+ \S+ giving up after|^(?:Post|Head) "/.test(last))
     return { kind: "unavailable", problem: `lego cannot use the directory: ${quote(last)}` };
-  const [, unset] = /error presenting token: (.*)/.exec(last) ?? [];
-  if (unset !== undefined)
-    return { kind: "refused", problem: `lego cannot create the TXT record: ${quote(unset)}` };
-  const [, unseen] = /^(?:propagation: )?time limit exceeded: last error: (.*)/.exec(last) ?? [];
+  const [, providerError] = /error presenting token: (.*)/.exec(last) ?? [];
+  if (providerError !== undefined)
+    return {
+      kind: "refused",
+      problem: `lego cannot create the TXT record: ${quote(providerError)}`,
+    };
+  const [, lookupError] =
+    /^(?:propagation: )?time limit exceeded: last error: (.*)/.exec(last) ?? [];
   const problem =
-    unseen === undefined
+    lookupError === undefined
       ? `lego failed: ${quote(last)}`
-      : `lego does not find its TXT record: ${quote(unseen)}; with split DNS, set --acme-dns-resolver-add`;
+      : `lego does not find its TXT record: ${quote(lookupError)}; with split DNS, set --acme-dns-resolver-add`;
   return { kind: "refused", problem };
 }
 

@@ -7,11 +7,16 @@ import { findRecord, listRecords } from "../../../../records/core/read-records.j
 import type { StoreView } from "../../../../store/core/view.js";
 import type { NameState } from "../../core/attempts.js";
 
-/** Each is a container, and providers limit the rate of requests. */
+/**
+ * Few orders run at once, because each is a container, and providers limit the rate of requests.
+ */
 const ORDERS_AT_ONCE = 4;
-/** The authority's resolver may have cached the earlier value. lego has the same pause by default. */
+/**
+ * Two orders for the same TXT record are this far apart, because the authority's resolver may have
+ * cached the earlier value. lego has the same pause by default.
+ */
 const SAME_RECORD_PAUSE_MS = MINUTE_MS;
-/** Enough to pull the image. */
+/** This is enough time to pull lego's image. */
 const START_LIMIT_MS = 10 * MINUTE_MS;
 /** With some providers, lego waits an hour for the record. */
 const RUN_LIMIT_MS = 2 * HOUR_MS;
@@ -43,7 +48,10 @@ export type OrderPlan =
   | { readonly kind: "fail"; readonly problem: string }
   | { readonly kind: "ask"; readonly container: TaskContainer };
 
-/** A container that runs is asked even if the order is outdated: only lego can remove its TXT record. */
+/**
+ * A container that runs is asked even if the order is outdated: only lego can remove its TXT
+ * record.
+ */
 export function planOrder(
   view: StoreView,
   order: StoredRecord<"dns-order">,
