@@ -83,7 +83,7 @@ export class ClusterNode {
   readonly #running: Promise<void>[] = [];
   #settings: NodeSettings;
   #worker: Worker | undefined;
-  /** Set while it may still have tasks of this node. */
+  /** Set while the engine that was used before may still have tasks of this node. */
   #formerEngine: FormerEngine | undefined;
 
   /**
@@ -233,7 +233,8 @@ export class ClusterNode {
     this.#followAddresses();
     if (identity.isLocked) logger.warn({}, LOCKED);
     else if (identity.node.role === "manager") {
-      // Without its state, a manager waits until the others report its role: it may be demoted.
+      // A manager that has lost its state waits until the others report its role: it may have been
+      // demoted.
       const isManager = entry === "first" || (await this.#role.hasState());
       if (!isManager) logger.warn({}, MANAGER_WITHOUT_STATE);
       else this.#settings = await this.#role.start(this.#settings, founding);
@@ -325,7 +326,7 @@ export class ClusterNode {
     await Promise.allSettled(this.#running);
   }
 
-  /** Set by the user or, on a manager, detected. */
+  /** The host that the user has set or, on a manager, the one that was detected. */
   get #advertisedHost(): string | undefined {
     return this.#role.local?.address.host ?? this.#settings.addresses.advertise?.host;
   }

@@ -11,9 +11,14 @@ import { pause } from "./async/signals.js";
 import { frameHeader } from "./docker-api/stream-frame.js";
 import type { Clock } from "./ports/clock.js";
 
-/** Several times what Docker buffers for a command. */
+/**
+ * The relay reads ahead up to this size, which is several times what Docker buffers for a command.
+ */
 export const READ_AHEAD_BYTES = 16 * 2 ** 20;
-/** These two add up to well under Docker's two seconds, during which it may not answer. */
+/**
+ * The period of the checks and the limit for an answer add up to well under Docker's two seconds,
+ * during which the engine may not answer.
+ */
 const CHECK_PERIOD_MS = 250;
 const ANSWER_LIMIT_MS = 500;
 /** The engine reports the end of a command a moment after the end of its output. */

@@ -11,23 +11,25 @@ export function authorOf({ By }: Pick<Release, "By">): string {
   return printable(account ? `local (${account})` : (By?.User ?? ""));
 }
 
-/** `+cache` was added, and `-cache` removed. */
+/** Lists the services that a release has changed: `+cache` was added, and `-cache` removed. */
 export function changesOf(release: Release, previous: Release | undefined): string {
-  const { IsTooLarge, Number, Outcome, RollbackOf, Stack } = release;
+  const { IsTooLarge, Number: number, Outcome, RollbackOf, Stack } = release;
   if (RollbackOf !== undefined) {
     const rollback = `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
     const kept = release.Keeps?.map((name) => shortName(Stack, name));
     return kept === undefined ? rollback : `${rollback}, except for ${kept.join(", ")}`;
   }
-  if (Outcome === "running" || IsTooLarge || (previous === undefined && Number > 1)) return "";
+  if (Outcome === "running" || IsTooLarge || (previous === undefined && number > 1)) return "";
   const before = versionsOf(previous);
   const after = versionsOf(release);
+  const withSign = (name: string): string => {
+    if (!before.has(name)) return `+${shortName(Stack, name)}`;
+    if (!after.has(name)) return `-${shortName(Stack, name)}`;
+    return shortName(Stack, name);
+  };
   const names = [...new Set([...after.keys(), ...before.keys()])]
     .filter((name) => before.get(name) !== after.get(name))
-    .map(
-      (name) =>
-        `${before.has(name) ? "" : "+"}${after.has(name) ? "" : "-"}${shortName(Stack, name)}`,
-    );
+    .map(withSign);
   const more = names.length > SERVICES_SHOWN ? ` and ${names.length - SERVICES_SHOWN} more` : "";
   return `${names.slice(0, SERVICES_SHOWN).join(", ")}${more}`;
 }

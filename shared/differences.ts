@@ -24,7 +24,10 @@ export function differences(
   return describeDifferences(findDifferences(before, after), values);
 }
 
-/** Without its values, a variable that is removed and added again is one line: `~ Env[NAME]`. */
+/**
+ * Writes a line for each difference. If values are hidden, a variable that is removed and added
+ * again is one line: `~ Env[NAME]`.
+ */
 export function describeDifferences(all: readonly Difference[], values: SecretValues): string[] {
   const signs = new Map<string, string>();
   for (const difference of all) {
@@ -44,19 +47,21 @@ export function findDifferences(before: unknown, after: unknown): Difference[] {
   const old = leavesOf(before, entryText);
   const now = leavesOf(after, entryText);
   const all = [...new Map([...old, ...now])].sort(([a], [b]) => (a < b ? -1 : 1));
-  return all.flatMap(([key, { place }]) => {
-    const Before = old.get(key)?.value;
-    const After = now.get(key)?.value;
-    if (Before === After) return [];
-    return {
+  const found: Difference[] = [];
+  for (const [key, { place }] of all) {
+    const oldValue = old.get(key)?.value;
+    const newValue = now.get(key)?.value;
+    if (oldValue === newValue) continue;
+    found.push({
       ...place,
-      ...(Before !== undefined && { Before }),
-      ...(After !== undefined && { After }),
-    };
-  });
+      ...(oldValue !== undefined && { Before: oldValue }),
+      ...(newValue !== undefined && { After: newValue }),
+    });
+  }
+  return found;
 }
 
-/** With all values, as the API has it. */
+/** Writes the line for one difference, without hiding any value. */
 export function describeDifference({ After, Before, ...place }: Difference): string {
   if (Before === undefined) return `+ ${shown(place, After)}`;
   if (After === undefined) return `- ${shown(place, Before)}`;
@@ -104,7 +109,7 @@ function leavesOf(root: unknown, entryText: (entry: unknown) => string): Readonl
   return leaves;
 }
 
-/** Lists whose order matters. */
+/** Whether the list is a command line, whose order matters. */
 function isCommandLine(path: string): boolean {
   return /(^|\.)(Command|Args|Test)$/.test(path);
 }

@@ -27,7 +27,7 @@ export async function replaceFile(
   const folder = dirname(path);
   const temporary = `${path}.new`;
   let created: string | undefined;
-  // Exclusive, because a file that a crash left behind would keep its mode.
+  // The file is created exclusively, because a file that a crash left behind would keep its mode.
   const file = await open(temporary, "wx", FILE_MODE).catch(async () => {
     created = await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
     await rm(temporary, { force: true });

@@ -4,7 +4,7 @@
  */
 import type { Readable, Writable } from "node:stream";
 
-/** Of a batch, and of what may wait for a slow reader. */
+/** The size of a batch, and of the data that may wait for a slow reader. */
 const BATCH_BYTES = 256 * 1024;
 
 export function pipeInBatches(from: Readable, to: Writable): void {

@@ -33,6 +33,6 @@ export function encodingOf(bytes: Uint8Array, path: string): "utf-8" | "utf-16le
   if (isUtf8(bytes)) return "utf-8";
   // One character per byte: no line of UTF-8 depends on another.
   const lines = Buffer.from(bytes).toString("latin1").split(LINE_END);
-  const line = lines.findIndex((line) => !isUtf8(Buffer.from(line, "latin1"))) + 1;
+  const line = lines.findIndex((text) => !isUtf8(Buffer.from(text, "latin1"))) + 1;
   throw new InvalidArgumentError(`line ${line} of ${path} is not UTF-8: save the file as UTF-8`);
 }

@@ -16,8 +16,7 @@ import {
 import { InvalidArgumentError } from "./errors/cluster-error.js";
 import { nearest } from "./model/similar-word.js";
 import { decodeText } from "./text-file.js";
-import { missingQuotes } from "./yaml-hints.js";
-import { isNestedTooDeeply } from "./yaml-nesting.js";
+import { isNestedTooDeeply, missingQuotes } from "./yaml-problems.js";
 
 export interface Field {
   readonly key: string;
@@ -50,7 +49,7 @@ export function readFields(bytes: Uint8Array, path: string, known: readonly stri
   const [error] = document.errors;
   if (error !== undefined) {
     const line = lineAt(error.pos[0]);
-    // Copied from a web page, it looks like a normal one.
+    // A no-break space that was copied from a web page looks like a normal space.
     const isOdd = textAt(line).includes("\u00a0");
     const hint = isOdd ? " (replace the no-break space by a normal one)" : "";
     throw problem(path, line, missingQuotes(textAt(line)) ?? error.message + hint);
@@ -101,7 +100,7 @@ function isNull({ type, value }: Scalar): boolean {
 }
 
 function unknownKey(name: string, known: readonly string[]): string {
-  // As flags are typed on the command line, or written in other files.
+  // The user may have spelled the key like a flag, or like a key of another kind of file.
   const usual = name
     .replace(/^-+/, "")
     .replaceAll(/([a-z])([A-Z])/g, "$1-$2")

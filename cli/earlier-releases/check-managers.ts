@@ -1,6 +1,6 @@
 /** Keeps settings from reaching a leader of an earlier release, which would accept them as plain labels. */
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import { managersObstacle } from "../../shared/model/option-support.js";
+import { managersSupportProblem } from "../../shared/model/option-support.js";
 import {
   ADDRESS_JOB_FORMAT,
   isAddressJob,
@@ -30,6 +30,6 @@ export async function checkLeaderKnowsSchedules(client: Client, spec: ServiceSpe
 export async function checkManagersKnowOptions(client: Client): Promise<void> {
   const nodes = await client.request("GET /nodes");
   const managers = nodes.filter(({ ManagerStatus }) => ManagerStatus !== undefined);
-  const refusal = managersObstacle(managers.map(({ Description }) => Description));
+  const refusal = managersSupportProblem(managers.map(({ Description }) => Description));
   if (refusal !== undefined) throw new UsageError(refusal);
 }

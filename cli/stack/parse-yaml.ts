@@ -15,8 +15,7 @@ import {
   type YAMLMap,
 } from "yaml";
 
-import { missingQuotes } from "../../shared/yaml-hints.js";
-import { isNestedTooDeeply } from "../../shared/yaml-nesting.js";
+import { isNestedTooDeeply, missingQuotes } from "../../shared/yaml-problems.js";
 import { conflictLine, UNRESOLVED_CONFLICT } from "./core/conflict-markers.js";
 import { hasTags } from "./core/merge-tags.js";
 import { ComposeFileError, located, noBreakSpaceHint, Problems } from "./core/problems.js";

@@ -20,7 +20,7 @@ export interface InterfaceAddress {
   readonly internal: boolean;
   /** The address with its prefix length. */
   readonly cidr?: string;
-  /** It has the form of a floating address, so it may move to another host. */
+  /** The address has the form of a floating address, so it may move to another host. */
   readonly mayFloat?: boolean;
 }
 
@@ -51,7 +51,8 @@ export function parseAddress(
 const DEFAULT_METRICS_PORT = 9323;
 
 /**
- * Where metrics are served. Without an address, as in `9323` or `:9323`, only for this host.
+ * Where metrics are served. A port without an address, as in `9323` or `:9323`, is open only to
+ * this host.
  * @throws InvalidArgumentError
  */
 export function parseMetricsAddress(
@@ -142,8 +143,8 @@ export function splitPort(what: string, text: string): { host: string; port: num
 }
 
 /**
- * The address to advertise: that of the only external interface. Loopback and the devices of Docker
- * and Skep do not count; without any other interface it is 127.0.0.1.
+ * Chooses the address to advertise, which is the address of the only external interface. Loopback
+ * and the devices of Docker and Skep do not count; without any other interface it is 127.0.0.1.
  * @throws InvalidArgumentError where several addresses qualify. The docker CLI recognises this
  *   message and appends a hint.
  */

@@ -11,8 +11,8 @@ export function isApiName(text: string): boolean {
 }
 
 /**
- * The given names, and the addresses of this host but those of containers' networks. Sorted, so that
- * they only differ after a change.
+ * Returns the given names and the addresses of this host, except addresses on container networks.
+ * The list is sorted, so two results differ only after a real change.
  */
 export function apiNames(
   given: readonly string[],

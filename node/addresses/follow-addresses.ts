@@ -12,7 +12,7 @@ import type { InterfaceAddress } from "./addresses.js";
 /** A host gives itself such an address while DHCP does not answer. */
 const LINK_LOCAL = /^(?:169\.254\.|fe80:)/;
 
-/** Also records the origins of the addresses that it returns. */
+/** Adapts the stored addresses to the host's current interfaces, and records the origin of each. */
 export function followAddresses(
   stored: NodeAddresses,
   interfaces: readonly InterfaceAddress[],
@@ -84,7 +84,10 @@ function successorOf(
   return candidates.length === 1 ? candidates[0]?.address : undefined;
 }
 
-/** A floating address has none. */
+/**
+ * Whether the address belongs to a subnet. A floating address does not: its range holds only
+ * itself.
+ */
 export function hasSubnet({ address, cidr }: Pick<InterfaceAddress, "address" | "cidr">): boolean {
   return cidr !== rangeOfAddress(address);
 }

@@ -16,7 +16,10 @@ export type LookUpHost = (host: string) => Promise<readonly string[]>;
 
 /** The system's resolver may try several servers for up to half a minute. */
 const TIMEOUT_MS = 5_000;
-/** RFC 1035 §2.3.4. The pattern needs much time for longer texts. */
+/**
+ * The limit is from RFC 1035, section 2.3.4. Checking it first also keeps the pattern below from
+ * getting slow.
+ */
 const HOST_NAME_LENGTH_MAX = 255;
 const HOST_NAME =
   /^(?=.*[a-z])[a-z\d_]([a-z\d_-]*[a-z\d_])?(\.[a-z\d_]([a-z\d_-]*[a-z\d_])?)*\.?$/i;
@@ -62,7 +65,8 @@ export async function resolveOwnAddresses<Request extends AddressRequest>(
   const resolve = async (what: string, text: string | undefined): Promise<string> => {
     if (text === undefined || text === "") return "";
     const resolved = await resolveHostName(what, text, interfaces, options);
-    return resolved.find((address) => isIPv4(splitPort(what, address).host)) ?? resolved[0] ?? text;
+    const [first = text] = resolved;
+    return resolved.find((address) => isIPv4(splitPort(what, address).host)) ?? first;
   };
   return {
     ...request,

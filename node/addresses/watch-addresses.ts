@@ -12,7 +12,9 @@ export interface AddressWatchOptions {
   readonly clock: Clock;
   readonly addresses: () => NodeAddresses;
   readonly interfaces?: () => readonly InterfaceAddress[];
-  /** It is called at each check until the node has followed. */
+  /**
+   * Called at every check that finds the host's address changed, until the node uses the new one.
+   */
   readonly onMoved: () => void;
 }
 

@@ -28,7 +28,7 @@ export interface HostEngine {
   /** Answers managers about containers of tasks. */
   readonly containerRequests: ContainerRequests;
   readonly engine: Engine & LogSource & UsageSource;
-  /** It names the cgroup of all tasks, which builds and helpers join. */
+  /** The confiner names the cgroup of all tasks, which builds and helpers join. */
   readonly confiner?: Confiner | undefined;
   /** Where tasks and images are. */
   readonly dataFolders: () => readonly string[];
@@ -38,14 +38,14 @@ export interface HostEngine {
   readonly attachedContainers?: AttachedContainers;
   /** Absent for tasks that are processes. */
   readonly apiSocket?: ApiSocket;
-  /** Absent for tasks that are processes, which have none. */
+  /** Absent if tasks run as processes, because those have no volumes. */
   readonly volumes?: VolumeList;
 }
 
 interface EngineHost {
   readonly identity: EngineIdentity;
   readonly engineSocket: string;
-  /** Socket of `skepd`. */
+  /** The path of the socket on which `skepd` serves its API. */
   readonly socketPath: string;
   readonly dataDir: string;
   readonly network: NetworkCapability;

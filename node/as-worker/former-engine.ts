@@ -17,7 +17,7 @@ import type { WorkerOptions } from "./worker-options.js";
 const RETRY_MS = 10_000;
 
 export interface FormerEngineOptions extends Omit<WorkerOptions, "storage" | "network"> {
-  /** The former one. */
+  /** The engine that the node used before `--engine` was changed. */
   readonly engine: EngineKind;
   /** Called once nothing is left in the former engine. */
   readonly onRemoved: () => Promise<void>;
@@ -58,7 +58,10 @@ export class FormerEngine {
     return "removed";
   }
 
-  /** Until nothing is left, or `signal` aborts. */
+  /**
+   * Keeps trying to remove what the node left in the former engine, until it succeeds or `signal`
+   * aborts.
+   */
   async removeWhenAvailable(signal: AbortSignal): Promise<void> {
     do {
       await pause(this.#options.clock, RETRY_MS, signal);

@@ -77,7 +77,7 @@ export class Worker {
   readonly #agent: Agent;
   readonly #logs: LogParts;
   readonly #tunnels: TunnelConnector;
-  /** Absent for tasks that are processes, which have none. */
+  /** Absent if tasks run as processes, because those have no volumes. */
   readonly #volumes: VolumeServer | undefined;
   readonly #usageSource: UsageSource;
   readonly #usage = new ServiceUsage();
@@ -217,7 +217,7 @@ export class Worker {
   }
 
   /**
-   * Until `signal` aborts; tasks keep running.
+   * Runs the worker until `signal` aborts. Its tasks keep running after that.
    * @throws NodeRemovedError the cluster has removed this node.
    */
   async run(signal: AbortSignal): Promise<void> {

@@ -23,7 +23,10 @@ export async function founderId(
   return id;
 }
 
-/** Once the host is in a cluster that others can join, so that it never creates a second one. */
+/**
+ * Call this once the host is in a cluster that others can join, so that it never creates a second
+ * one.
+ */
 export async function removeFounderId(dataDir: string): Promise<void> {
   await rm(join(dataDir, FILE), { force: true });
 }

@@ -25,9 +25,9 @@ export interface JoinPublisherOptions {
   readonly logger: Logger;
 }
 
-/** Compares values in memory. */
+/** A check only compares values in memory, so it can be frequent. */
 const CHECK_PERIOD_MS = 1_000;
-/** Starts a program, or writes to a shared folder. */
+/** Publishing starts a program or writes to a shared folder, so it is retried less often. */
 const RETRY_MS = 30_000;
 
 export class JoinPublisher {

@@ -21,7 +21,7 @@ const FILE_MODE = 0o600;
 const HELD_EXIT_CODE = 1;
 
 export interface DataLock {
-  /** Idempotent. */
+  /** Releases the lock. A second call does nothing. */
   release(): void;
 }
 

@@ -17,7 +17,7 @@ export type FormerNode = Static<typeof FormerNode>;
 
 const FILE = "former-member.json";
 
-/** Undefined where there is none. An unreadable file is ignored: it only serves `docker info`. */
+/** Returns undefined if the file is missing or unreadable. It is only used for `docker info`. */
 export async function readFormerNode(
   dataDir: string,
   logger: Logger,

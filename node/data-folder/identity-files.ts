@@ -33,8 +33,8 @@ export async function hasIdentity(dataDir: string): Promise<boolean> {
 }
 
 /**
- * Undefined where there is none.
- * @param unlockKey for a locked one.
+ * Returns undefined if the host has no identity.
+ * @param unlockKey is needed if the private key is locked.
  * @throws FailedPreconditionError the files are incomplete or damaged.
  */
 export async function readIdentity(

@@ -14,7 +14,7 @@ interface ManagerHost {
   readonly logger: Logger;
 }
 
-/** It outlasts the host's membership, and no other cluster reads it. */
+/** This folder stays after the host has left the cluster, and no other cluster reads it. */
 export function keptImagesFolder({ dataDir, identity }: ManagerHost): string {
   return join(dataDir, "kept-images", identity.node.clusterId);
 }

@@ -34,7 +34,7 @@ export type AddressOrigin = Static<typeof AddressOrigin>;
 
 const NodeAddresses = Type.Object({
   listen: Address,
-  /** Set by the user. Absent: detected by the managers or by this host. */
+  /** The address that the user has set. If it is absent, the managers or this host detect one. */
   advertise: Type.Optional(Address),
   /** Address that a manager detected for itself, without a port. */
   found: Type.Optional(Type.String()),
@@ -50,7 +50,10 @@ export type NodeAddresses = Static<typeof NodeAddresses>;
 const Engine = Type.Union([Type.Literal("docker"), Type.Literal("process")]);
 
 const StoredSettings = Type.Object({
-  /** Absent in a file that a user wrote in place of a damaged one: taken from the command line. */
+  /**
+   * Absent in a file that a user wrote to replace a damaged one. The command line then gives the
+   * addresses.
+   */
   addresses: Type.Optional(NodeAddresses),
   /** `host:port` of the managers used for joining. */
   managers: Type.Array(Type.String(), { default: [] }),
@@ -62,13 +65,13 @@ export type StoredSettings = Static<typeof StoredSettings>;
 export type NodeSettings = StoredSettings & { readonly addresses: NodeAddresses };
 
 /**
- * The name is that of release 0.1.0, which takes a host without this file for one whose join
- * was interrupted, and deletes its state.
+ * The file must keep this name: if release 0.1.0 does not find it, it assumes that a join was
+ * interrupted, and deletes the host's state.
  */
 const FILE = "member.json";
 
 /**
- * Undefined where there is none.
+ * Returns undefined if the file does not exist.
  * @throws FailedPreconditionError the file is damaged, or written by a newer release.
  */
 export async function readNodeSettings(dataDir: string): Promise<StoredSettings | undefined> {
@@ -114,7 +117,10 @@ export async function writeNodeSettings(dataDir: string, settings: NodeSettings)
   else await replaceFile(path, text, "durable");
 }
 
-/** Durable, so that the state that is deleted next is not taken for that of a node. */
+/**
+ * The removal is synced to disk, so that after a crash the half-deleted state is not taken for a
+ * node's.
+ */
 export async function removeNodeSettings(dataDir: string): Promise<void> {
   await rm(join(dataDir, FILE), { force: true });
   await syncFolder(dataDir);

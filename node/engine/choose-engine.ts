@@ -10,7 +10,10 @@ export type EngineChoice = (typeof ENGINE_CHOICES)[number];
 
 export const DEFAULT_ENGINE_SOCKET = "/var/run/docker.sock";
 
-/** One that is not running refuses immediately. systemd starts one at the first request. */
+/**
+ * A stopped engine refuses at once. The wait is for an engine that systemd starts at the first
+ * request.
+ */
 const PROBE_TIMEOUT_MS = 15_000;
 
 /** @throws FailedPreconditionError where `docker` was requested and does not respond. */

@@ -48,8 +48,8 @@ export class EngineSelection {
   }
 
   /**
-   * For the start. A node in a cluster keeps its engine unless the user selects another: after a
-   * reboot Docker may start later than skepd.
+   * Selects the engine when the daemon starts. A node in a cluster keeps its engine unless the user
+   * selects another: after a reboot Docker may start later than skepd.
    * @throws FailedPreconditionError where `docker` was requested and does not respond.
    */
   async selectAtStart(): Promise<SelectedEngine> {
@@ -91,8 +91,8 @@ export class EngineSelection {
     if (network.kind === "unavailable") {
       const { reason } = network;
       logger.warn({ reason }, "no overlay networks and no ingress on this host");
-    } else if (network.encryptionObstacle !== undefined) {
-      const { encryptionObstacle: reason } = network;
+    } else if (network.encryptionProblem !== undefined) {
+      const { encryptionProblem: reason } = network;
       logger.info({ reason }, "no encrypted networks on this host");
     }
     return network;

@@ -5,8 +5,8 @@
 import type { CertifiedNode } from "../../shared/rpc/tls-identity.js";
 
 /**
- * Undefined for a valid certificate.
- * @param nowWallMs of this host's clock, which may itself be wrong.
+ * Says what is wrong with the certificate, or returns undefined if it is valid.
+ * @param nowWallMs the time on this host's clock, which may itself be wrong.
  */
 export function certificateProblem(node: CertifiedNode, nowWallMs: number): string | undefined {
   const { nodeId, validFromMs, validUntilMs } = node;

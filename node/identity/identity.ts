@@ -67,7 +67,7 @@ export class NodeIdentity implements IdentitySource, LockableIdentity {
   #current: TlsIdentity | LockedIdentity;
   #node: CertifiedNode;
   #unlockKeys: readonly string[];
-  /** One write of the files at a time. */
+  /** Each write of the files waits for the one before it. */
   #lastWrite: Promise<void> = Promise.resolve();
 
   /**
@@ -100,7 +100,7 @@ export class NodeIdentity implements IdentitySource, LockableIdentity {
     return this.#current.keyPem === undefined;
   }
 
-  /** The same node as long as its other files are locked. */
+  /** Returns this identity without its private key, as a locked manager has it. */
   withoutKey(): NodeIdentity {
     const { certificatePem, rootPem } = this.#current;
     return new NodeIdentity(this.#dataDir, { certificatePem, rootPem });
@@ -126,7 +126,10 @@ export class NodeIdentity implements IdentitySource, LockableIdentity {
     return tlsInfo(rootPem, issuerOf(certificatePem) ?? rootPem);
   }
 
-  /** Whether this root, whoever has signed its certificate, has issued that of the node. */
+  /**
+   * Whether this root has issued the node's certificate. Who signed the root itself does not
+   * matter.
+   */
   isIssuedBy(rootPem: string): boolean {
     return tlsInfo(rootPem, rootPem).CertIssuerPublicKey === this.tls.CertIssuerPublicKey;
   }
@@ -136,8 +139,8 @@ export class NodeIdentity implements IdentitySource, LockableIdentity {
   }
 
   /**
-   * From now on the only one.
-   * @throws FailedPreconditionError it does not accept the node's own certificate.
+   * Makes `rootPem` the only root that the node trusts.
+   * @throws FailedPreconditionError the root does not accept the node's own certificate.
    */
   async trustRoot(rootPem: string): Promise<void> {
     await this.#write(() => {
@@ -200,7 +203,8 @@ export class NodeIdentity implements IdentitySource, LockableIdentity {
     let renewed = this.#node;
     let dueWallMs = renewalTime(renewed, random);
     while (!signal.aborted) {
-      // It was also renewed for another role or root, perhaps with a shorter life.
+      // The certificate may have been renewed meanwhile for another role or root, with a shorter
+      // life.
       if (this.#node !== renewed) dueWallMs = renewalTime(this.#node, random);
       renewed = this.#node;
       const nowWallMs = clock.wallMs();
@@ -226,7 +230,7 @@ function checkTrusted(certificatePem: string, rootPem: string): void {
   throw new FailedPreconditionError("the root certificate has not issued that of this node");
 }
 
-/** Wall clock (ms). */
+/** Picks a random time on the wall clock, in milliseconds, at which to renew the certificate. */
 function renewalTime(node: CertifiedNode, random: Random): number {
   const lifeMs = node.validUntilMs - node.validFromMs;
   const spread = RENEW_UNTIL_PERCENT - RENEW_FROM_PERCENT;

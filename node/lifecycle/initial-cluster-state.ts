@@ -2,8 +2,8 @@
  * Builds the initial state of a new cluster for `swarm init`: cluster object, ingress network and
  * first node.
  */
-import { makeNetwork } from "../../manager/networks/core/network-changes.js";
 import type { ManagerOptions } from "../../manager/manager.js";
+import { makeNetwork } from "../../manager/networks/core/network-changes.js";
 import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
 import { completeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import type { SwarmInitRequest } from "../../shared/docker-api/swarm-spec.js";
@@ -14,7 +14,7 @@ import type { Random } from "../../shared/ports/random.js";
 import type { CertifiedNode } from "../../shared/rpc/tls-identity.js";
 import { interfaceAddresses } from "../addresses/addresses.js";
 
-/** Incremented by each restore and by `--force-new-cluster`. */
+/** The epoch is incremented by each restore and by `--force-new-cluster`. */
 const FIRST_EPOCH = 1;
 
 export function initialClusterState(
@@ -40,15 +40,15 @@ export function initialClusterState(
     port: DataPathPort || DEFAULT_DATA_PATH.port,
   };
   // The key of a root belongs to `authority`: the spec is shown to every client.
-  const { SigningCACert: _root, SigningCAKey: _key, ...CAConfig } = request.Spec?.CAConfig ?? {};
+  const { SigningCACert: _root, SigningCAKey: _key, ...caConfig } = request.Spec?.CAConfig ?? {};
   const spec = completeSwarmSpec({
     ...request.Spec,
-    CAConfig,
+    CAConfig: caConfig,
     Name: "default",
     EncryptionConfig: { AutoLockManagers: unlockKey !== undefined },
   });
   const joinTokens = newJoinTokens(authority, random);
-  const Availability = request.Availability ?? "active";
+  const availability = request.Availability ?? "active";
   return {
     cluster: {
       id: clusterId,
@@ -75,7 +75,7 @@ export function initialClusterState(
     node: {
       id: nodeId,
       ...times,
-      spec: { Name: "", Labels: {}, Role: "manager", Availability },
+      spec: { Name: "", Labels: {}, Role: "manager", Availability: availability },
       status: { state: "unknown", message: "", address: "" },
     },
   };

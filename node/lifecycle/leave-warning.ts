@@ -9,7 +9,7 @@ export function minimumWarning(service: string): string {
   return `this node has a task of ${service}, which has a minimum of ready tasks: drain the node first, or use \`--force\``;
 }
 
-/** Docker's texts. */
+/** Words the warning for a manager exactly as Docker does. */
 export function leaveWarning(manager: Pick<Manager, "managers" | "managerStatus">): string {
   const { managers } = manager;
   const up = managers.filter(
@@ -20,10 +20,11 @@ export function leaveWarning(manager: Pick<Manager, "managers" | "managerStatus"
   if (managers.length <= 1) {
     return `${INTRODUCTION}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `;
   }
-  const loss =
-    reachable - 2 <= unreachable
-      ? `Removing this node leaves ${reachable - 1} managers out of ${managers.length}. Without a Raft quorum your swarm will be inaccessible. `
-      : "";
+  // Docker's condition: the others could not afford to lose one more reachable manager.
+  const endangersQuorum = reachable - 2 <= unreachable;
+  const loss = endangersQuorum
+    ? `Removing this node leaves ${reachable - 1} managers out of ${managers.length}. Without a Raft quorum your swarm will be inaccessible. `
+    : "";
   return (
     `${INTRODUCTION}${loss}The only way to restore a swarm that has lost consensus is to reinitialize it with \`--force-new-cluster\`. ` +
     "Use `--force` to suppress this message."

@@ -262,7 +262,7 @@ export class NodeLifecycle implements SwarmLifecycle {
       try {
         const dataDir = managerFolder(this.#options.dataDir);
         const unlockKey = identity.unlockKeys.at(-1);
-        // Its log may lack the last pushes, whose files it has.
+        // All images are kept: the manager may have the files of recent pushes that its log lacks.
         await keepImages({ ...this.#options, identity });
         await forceNewCluster({ ...this.#options, dataDir, unlockKey });
         const moved = { ...settings, addresses };

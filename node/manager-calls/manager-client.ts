@@ -23,7 +23,10 @@ export interface ManagerClientOptions {
   readonly logger: Logger;
 }
 
-/** Each manager gets this time: an unresponsive one must not delay leaving. */
+/**
+ * The timeout is short, and applies to each manager, so that an unresponsive one does not delay
+ * leaving.
+ */
 const LEAVE_TIMEOUT_MS = 2_000;
 /** A leader that departs has only just handed over, and the next one takes no calls at first. */
 const REPORT = { forMs: 2_000, everyMs: 200 };

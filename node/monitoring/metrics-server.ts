@@ -11,7 +11,7 @@ import { formatHostPort, type HostPort } from "../../shared/rpc/host-port.js";
 
 /** This is far more than a few Prometheus servers and load balancers keep open. */
 const CONNECTIONS_MAX = 256;
-/** A connection has stalled after so long without data. A scrape takes less than a second. */
+/** A connection without data for this long has stalled. A scrape takes less than a second. */
 const STALLED_MS = 30_000;
 
 export class MetricsServer {

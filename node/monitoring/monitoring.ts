@@ -19,7 +19,7 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { workerMetrics } from "../../worker/metrics/core/worker-metrics.js";
-import { obstacles } from "../lifecycle/core/readiness.js";
+import { readinessProblems } from "../lifecycle/core/readiness.js";
 import type { NodeLifecycle } from "../lifecycle/node-lifecycle.js";
 import { EventLoopMeter } from "./event-loop-meter.js";
 import { type Exposition, MetricRegistry } from "./metric-registry.js";
@@ -48,7 +48,7 @@ export class Monitoring implements MonitoringHandler {
     "/healthz": () => plain(200, "ok"),
     "/metrics": async () => ({ status: 200, ...(await this.#registry.write(await this.read())) }),
     "/readyz": () => {
-      const found = this.#obstacles();
+      const found = this.#readinessProblems();
       return found.length === 0 ? plain(200, "ready") : plain(503, found.join("\n"));
     },
   };
@@ -93,7 +93,7 @@ export class Monitoring implements MonitoringHandler {
         { value: 1, labels: { version: SKEP_VERSION } },
       ]),
       gauge("skep_ready", "Whether /readyz reports that this host can do its work.", [
-        { value: Number(this.#obstacles().length === 0) },
+        { value: Number(this.#readinessProblems().length === 0) },
       ]),
       gauge("skep_locked", "Whether this manager waits for its unlock key.", [
         { value: Number(membership.status().state === "locked") },
@@ -119,11 +119,11 @@ export class Monitoring implements MonitoringHandler {
     return Object.hasOwn(this.#routes, name) ? this.#routes[name] : undefined;
   }
 
-  #obstacles(): readonly string[] {
+  #readinessProblems(): readonly string[] {
     const { membership } = this.#options;
     const worker = membership.node?.worker;
     const manager = membership.node?.manager;
-    return obstacles({
+    return readinessProblems({
       swarm: membership.status(),
       ...(manager?.hasLeader === false && { leaderProblem: manager.whyUnavailable().message }),
       ...(worker && { session: worker.session }),

@@ -12,7 +12,7 @@ export interface ActivatedSocket {
   readonly path: string;
 }
 
-/** SD_LISTEN_FDS_START */
+/** systemd passes sockets from this file descriptor on (`SD_LISTEN_FDS_START`). */
 const FIRST_FD = 3;
 /** Column of the inode in `/proc/net/unix`; the path follows. */
 const INODE_COLUMN = 6;

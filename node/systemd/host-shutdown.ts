@@ -1,7 +1,10 @@
 /** Tells a shutdown of the host from a stop of this daemon alone: systemd sends SIGTERM for both. */
 import { execFile } from "node:child_process";
 
-/** Without an answer the daemon stops as for a restart, and probes find that the host is gone. */
+/**
+ * If systemd does not answer in time, the daemon stops as for a restart, and probes find that the
+ * host is gone.
+ */
 const ANSWER_LIMIT_MS = 1_000;
 
 /** Resolves to false if systemd did not start this process. */

@@ -29,7 +29,7 @@ export class ServiceNotifier {
   readonly #logger: Logger;
   readonly #path: string | undefined;
   readonly #socket: string | undefined;
-  /** 0: no watchdog. */
+  /** This is 0 if systemd has no watchdog for the service. */
   readonly #watchdogMs: number;
 
   constructor({ env, clock, logger }: ServiceNotifierOptions) {

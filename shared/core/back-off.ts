@@ -6,7 +6,7 @@ export interface BackOff {
   readonly limitMs: number;
 }
 
-/** @param failures in a row, from 1 */
+/** @param failures counts the failures in a row, from 1 */
 export function backOffMs({ firstMs, limitMs }: BackOff, failures: number): number {
   return Math.min(limitMs, firstMs * 2 ** (failures - 1));
 }

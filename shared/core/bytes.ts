@@ -10,6 +10,9 @@ const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 export function inLargestUnit(bytes: number): { readonly size: number; readonly unit: string } {
   let size = bytes;
   let index = 0;
-  while (size >= KIB && index < UNITS.length - 1) [size, index] = [size / KIB, index + 1];
+  while (size >= KIB && index < UNITS.length - 1) {
+    size /= KIB;
+    index++;
+  }
   return { size, unit: UNITS[index] ?? "" };
 }

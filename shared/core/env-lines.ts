@@ -27,9 +27,9 @@ export interface EnvLines {
 export interface Assignment {
   readonly at: Position;
   readonly name: string;
-  /** All of its lines, as they are written. */
+  /** All lines of the assignment, as they are written. */
   readonly text: string;
-  /** Without its quotes and its comment; undefined for a name alone. */
+  /** The value without its quotes and its comment; undefined if the line has only a name. */
   readonly value: string | undefined;
   readonly quote?: string | undefined;
 }

@@ -10,10 +10,9 @@ export function formatDuration(ms: number): string {
   const hours = Math.trunc(total / S_PER_HOUR);
   const minutes = Math.trunc((total % S_PER_HOUR) / S_PER_MINUTE);
   const seconds = total % S_PER_MINUTE;
-  const parts = [
-    ...(hours > 0 ? [`${hours}h`] : []),
-    ...(minutes > 0 ? [`${minutes}m`] : []),
-    ...(seconds > 0 || total === 0 ? [`${seconds}s`] : []),
-  ];
-  return parts.join("");
+  let text = "";
+  if (hours > 0) text += `${hours}h`;
+  if (minutes > 0) text += `${minutes}m`;
+  if (seconds > 0 || total === 0) text += `${seconds}s`;
+  return text;
 }

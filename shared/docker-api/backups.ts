@@ -42,7 +42,7 @@ export interface ArchiveStatus {
 }
 
 export interface BackupList {
-  /** Absent until one is set up. */
+  /** Absent until a repository is set up. */
   readonly Repository?: string;
   readonly Image?: string;
   /** The state of the cluster is the entry with the name `@cluster`. */
@@ -70,7 +70,7 @@ export interface BackupStatus {
   /** Newest first, as are the snapshots. */
   readonly History: readonly EndedOperationStatus[];
   readonly Snapshots: readonly ShownSnapshot[];
-  /** Absent while it is off. */
+  /** Absent while archiving is off. */
   readonly Archive?: ArchiveStatus;
   /** The service that a restore has left beside the live one. */
   readonly RestoredCopy?: {
@@ -105,7 +105,7 @@ export interface RunningOperation extends OperationStart {
   readonly Progress?: { readonly Bytes: number; readonly TotalBytes: number };
 }
 
-/** Only one that has ended has a `Result`. */
+/** Only an operation that has ended has a `Result`. */
 export type OperationStatus = EndedOperationStatus | RunningOperation;
 
 export interface EndedOperationStatus extends OperationStart {
@@ -123,7 +123,7 @@ export interface ShownSnapshot {
   readonly Bytes: number;
   /** The result of its last verification. */
   readonly Check?: "passed" | "failed";
-  /** It has the content that a restore has overwritten. */
+  /** This snapshot has the content that a restore has overwritten. */
   readonly Kept?: true;
 }
 

@@ -69,7 +69,7 @@ function isChoice(schema: TSchema): boolean {
 export function choicesOf(schema: TSchema): readonly unknown[] {
   if (KindGuard.IsLiteral(schema)) return [schema.const];
   if (!KindGuard.IsUnion(schema)) return [];
-  return schema.anyOf.flatMap((choice) => (KindGuard.IsLiteral(choice) ? [choice.const] : []));
+  return schema.anyOf.filter((choice) => KindGuard.IsLiteral(choice)).map((choice) => choice.const);
 }
 
 /** Lower-case spelling → property name, computed once per schema. */

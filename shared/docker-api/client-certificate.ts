@@ -11,7 +11,7 @@ export const ClientCertificateRequest = struct({
   Role: choice("viewer", "operator", "admin"),
   /** PEM of a certificate request for a key on P-256. */
   CSR: Text,
-  /** Default: a year. */
+  /** The default is a year. */
   Expiry: Nanoseconds,
 });
 export type ClientCertificateRequest = Static<typeof ClientCertificateRequest>;

@@ -20,7 +20,7 @@ export interface DiskUsage {
   /** A directory on this file system. */
   readonly Path: string;
   readonly UsedBytes: number;
-  /** The size without the space that is reserved for root, so that the percentage is that of `df`. */
+  /** The size without the space that is reserved for root, so that the percentage matches `df`. */
   readonly TotalBytes: number;
   readonly UsedInodes: number;
   /** It is 0 if the file system has no limit. */
@@ -53,7 +53,7 @@ export interface NodeWithUsage {
 /** A task that should run. */
 export interface TaskWithUsage {
   readonly ID: string;
-  /** `web.1` */
+  /** The task's name, such as `web.1`. */
   readonly Name: string;
   readonly Service: string;
   /** Id and hostname; absent before the task is placed. */

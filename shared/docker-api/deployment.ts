@@ -12,9 +12,12 @@ const WantedDependency = Type.Object({ ...ReleaseDependency.properties, IsRequir
 
 const WantedService = reply(
   {
-    /** It names its networks, secrets and configs. Without a number of replicas, the service keeps its size. */
+    /**
+     * The spec refers to networks, secrets and configs by name. If it has no number of replicas,
+     * the service keeps its size.
+     */
     Spec: ServiceSpec,
-    /** It names only earlier services of the list. */
+    /** A service can depend only on services that come before it in the list. */
     DependsOn: Type.Array(WantedDependency),
   },
   {
@@ -77,7 +80,10 @@ export function changedFiles({ Configs, Secrets }: StackPlan): FileName[] {
 export const UndoPolicy = choice("always", "default", "never");
 export type UndoPolicy = Static<typeof UndoPolicy>;
 
-/** It has either `Wanted`, under the lease of `begin`, or `Rollback`, which takes the lease if it has none. */
+/**
+ * A request has either `Wanted` or `Rollback`. `Wanted` needs the lease that `begin` has granted.
+ * `Rollback` takes the lease if the client does not hold it yet.
+ */
 export const DeploymentStart = struct({
   Wanted: WantedRelease,
   Rollback: RollbackRequest,

@@ -6,7 +6,7 @@ import { choice, Flag, Int64, Nanoseconds, reply, Text, TextList, Timestamp } fr
 
 export const LostTask = reply(
   {
-    /** Such as `web.2`. */
+    /** The task's name, such as `web.2`. */
     Name: Text,
     From: Text,
     /**
@@ -26,7 +26,10 @@ export const LostVolume = reply(
   {
     /** When its last good backup began. */
     BackupAt: Timestamp,
-    /** Its policy restores that backup on the node `To`, once its own node has been down for so long. */
+    /**
+     * The backup policy restores that backup on the node `To` once the volume's node has been down
+     * for `After`.
+     */
     Recovery: reply({ After: Nanoseconds, To: Text }, {}),
     /** Why the recovery that its policy asks for would not happen. */
     NoRecovery: Text,
@@ -55,7 +58,7 @@ export type Quorum = Static<typeof Quorum>;
 const Verdict = choice("survives", "returns", "stays-down", "unchecked");
 export type Verdict = Static<typeof Verdict>;
 
-/** Only the verdict `returns` has these. */
+/** These fields are present only if the verdict is `returns`. */
 const OUTAGE = {
   After: Nanoseconds,
   /** `After` lacks a part that the cluster has never measured. */
@@ -64,7 +67,7 @@ const OUTAGE = {
   LostWrites: Nanoseconds,
   /** A task starts without the content of its volume. */
   LosesVolume: Flag,
-  /** It sums up findings of which some are unchecked, so the outcome may be worse. */
+  /** Some of the findings behind this verdict are unchecked, so the outcome may be worse. */
   PartlyUnchecked: Flag,
 };
 
@@ -79,14 +82,30 @@ const Finding = reply(
     Stacks: TextList,
     Verdict,
     Cause: choice(
-      ...(["minimum", "no-minimum", "primary", "not-ready", "dependency"] as const),
-      ...(["restart", "not-replaced", "placement", "restart-policy", "image"] as const),
-      ...(["volume", "recovery", "bind-mount", "share"] as const),
-      ...(["quorum", "address", "dns", "requests", "node", "not-tried"] as const),
+      "minimum",
+      "no-minimum",
+      "primary",
+      "not-ready",
+      "dependency",
+      "restart",
+      "not-replaced",
+      "placement",
+      "restart-policy",
+      "image",
+      "volume",
+      "recovery",
+      "bind-mount",
+      "share",
+      "quorum",
+      "address",
+      "dns",
+      "requests",
+      "node",
+      "not-tried",
     ),
     Reason: Text,
   },
-  /** Only what survives has no remedy. */
+  /** Every finding has a `Remedy`, unless its verdict is `survives`. */
   { ...OUTAGE, Remedy: Text },
 );
 export type Finding = Static<typeof Finding>;

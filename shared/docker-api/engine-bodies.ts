@@ -55,7 +55,7 @@ export interface DistributionInspect {
 
 export interface ImageManifest {
   readonly mediaType: string;
-  /** Only an index has them. */
+  /** Only an image index lists other manifests. */
   readonly manifests?: readonly ImageDescriptor[];
   readonly config?: ImageDescriptor;
   readonly layers?: readonly ImageDescriptor[];

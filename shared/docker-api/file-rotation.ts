@@ -14,7 +14,7 @@ const RotatedService = reply(
   {
     ID: Text,
     Name: Text,
-    /** False if it used the current version before. */
+    /** False if the service already used the current version. */
     Updated: Flag,
   },
   {},

@@ -9,7 +9,10 @@ export const DrainPlanRequest = reply(
   {
     HasDeadline: Flag,
     IgnoreMinAvailable: Flag,
-    /** `single`: those of services with one replica. `all`: all but those of `Members`. */
+    /**
+     * Which volumes move with their tasks. `single` takes the volumes of services with one replica,
+     * and `all` takes all except those of `Members`.
+     */
     TakeVolumes: choice("single", "all"),
     /** The ids of the nodes that get the volumes if they can. */
     Prefer: TextList,
@@ -51,14 +54,16 @@ export interface DrainedService {
   readonly Tasks: readonly DrainedTask[];
   /** The number of its ready tasks after the drain. */
   readonly After: number;
-  /** It has no ready task until one has moved (`brief`), or for as long as the drain lasts. */
+  /**
+   * The service has no ready task until one has moved (`brief`), or for as long as the drain lasts.
+   */
   readonly Interruption?: "brief" | "lasting";
-  /** Its primary is on one of the nodes. */
+  /** The service's primary is on one of the nodes. */
   readonly HasPrimary: boolean;
 }
 
 export interface DrainedTask {
-  /** Such as `web.2`. */
+  /** The task's name, such as `web.2`. */
   readonly Name: string;
   /**
    * `moves`: it is replaced on another node. `waits`: no other node can take it. `ends`: its service is
@@ -111,7 +116,9 @@ export const RebootProgress = reply(
 export type RebootProgress = Static<typeof RebootProgress>;
 
 export interface RebootStatus {
-  /** Each renewal changes it. It is 0 if no reboot is unfinished. */
+  /**
+   * The version changes whenever the lease is renewed. It is 0 if there is no unfinished reboot.
+   */
   readonly Version: number;
   /** A client has begun, and has not released its lease. */
   readonly IsHeld: boolean;

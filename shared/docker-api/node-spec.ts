@@ -88,7 +88,10 @@ export const NetworkDescription = struct({
   Addresses: Type.Array(struct({ Interface: Text, Addr: Text })),
   /** Number of a key for encrypted networks that has to be replaced before its time. */
   SpentKey: Uint32,
-  /** Its tasks search their networks for a name in the managers' order. Releases up to 0.4.0 use the order of the ids. */
+  /**
+   * The node's tasks look a name up in their networks in the order that the managers give. Releases
+   * up to 0.4.0 use the order of the network ids.
+   */
   LookupOrder: Flag,
   /** The host cannot apply its network state, so no task with networks can start on it. */
   Fault: NetworkFault,
@@ -156,7 +159,7 @@ export const PortsDescription = struct({
 });
 export type PortsDescription = Static<typeof PortsDescription>;
 
-/** Extension to Docker's API. A host without it cannot apply container options. */
+/** Extension to Docker's API. A host that does not report this cannot apply container options. */
 export const ContainerOptionsDescription = struct({
   /** Whether the host allows privileged tasks. */
   Privileged: Flag,
@@ -167,10 +170,10 @@ export const ContainerOptionsDescription = struct({
 export type ContainerOptionsDescription = Static<typeof ContainerOptionsDescription>;
 
 export const VolumeDetail = struct({
-  /** It is read from the disk, and differs for a volume that was removed and created again. */
+  /** The id is read from the disk. It changes if the volume is removed and created again. */
   ID: Text,
   Labels: TextMap,
-  /** Those of the driver. */
+  /** The options of the volume's driver. */
   Options: TextMap,
 });
 export type VolumeDetail = Static<typeof VolumeDetail>;

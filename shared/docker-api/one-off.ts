@@ -8,7 +8,7 @@ export const OneOffRequest = struct({
   /** The name of the service whose volumes and registry login it gets. That need not exist. */
   Service: Text,
   Stack: Text,
-  /** That of the temporary service. The default is `SERVICE-run-RANDOM`. */
+  /** The name of the temporary service. The default is `SERVICE-run-RANDOM`. */
   Name: Text,
   TaskTemplate: TaskSpec,
 });

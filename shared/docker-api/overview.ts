@@ -58,10 +58,10 @@ export interface UpdateSummary {
 
 export interface TaskSummary {
   readonly ID: string;
-  /** `web.1` */
+  /** The task's name, such as `web.1`. */
   readonly Name: string;
   readonly ServiceID: string;
-  /** Empty until it is placed. */
+  /** Empty until the task is placed on a node. */
   readonly NodeID: string;
   readonly Revision: number;
   readonly State: string;
@@ -69,14 +69,17 @@ export interface TaskSummary {
   readonly Error?: string;
   /** The reason, if it fails its readiness check. */
   readonly NotReady?: string;
-  /** As in the status of a task. */
+  /** The same value as `Role` in the task's status. */
   readonly Role?: string;
   readonly CreatedAtMs: number;
   readonly StartedAtMs?: number;
   readonly EndedAtMs?: number;
 }
 
-/** One line. The first has all nodes and services; later ones have the objects that changed. */
+/**
+ * One line of the stream. The first line has all nodes and services; later ones have the objects
+ * that changed.
+ */
 export interface OverviewUpdate {
   /** The role of the client. */
   readonly Role: string;

@@ -98,7 +98,7 @@ export const ServicePlan = reply(
     Outlook,
     Totals: reply(
       {
-        /** Tasks created. */
+        /** The number of tasks that are created. */
         Created: Int64,
         /** Running or starting tasks that are stopped. */
         Stopped: Int64,
@@ -174,7 +174,7 @@ export const ServiceExplanation = reply(
   {
     ID: Text,
     Name: Text,
-    /** "3 replicas" */
+    /** What the service asks for, in words such as "3 replicas". */
     Wanted: Text,
     Image: Text,
     Revision: Int64,
@@ -195,9 +195,11 @@ export const ServiceExplanation = reply(
     FromLeader: Type.Boolean(),
   },
   {
-    /** While its slot has not recovered, or if it was the cause of an automatic rollback. */
+    /**
+     * A failure is shown until its slot has recovered, or if it has caused an automatic rollback.
+     */
     Failure: TaskFailure,
-    /** While an update holds at its canaries. */
+    /** Present while an update holds at its canaries. */
     Canaries: CanaryStatus,
     Schedule: ScheduleStatus,
     Autoscaling: AutoscalingStatus,

@@ -9,9 +9,9 @@ export type Severity = Static<typeof Severity>;
 
 export const Problem = reply(
   {
-    /** It differs each time that the same condition returns. */
+    /** If the same condition returns, the new problem has a new id. */
     ID: Text,
-    /** Such as `node.down`. A later release may add kinds. */
+    /** The kind is a name such as `node.down`. A later release may add kinds. */
     Kind: Text,
     /** `Type` is a word such as `node`, `service`, `stack`, `volume`, `certificate` or `cluster`. */
     Subject: Type.Object({ Type: Text, Name: Text }),
@@ -32,7 +32,10 @@ export const Problem = reply(
     LastLines: TextList,
     /** Present only while the silence lasts. */
     SilencedUntil: Timestamp,
-    /** Its condition has ended, and it closes soon unless the condition returns. This is never stored. */
+    /**
+     * The condition has ended, and the problem closes soon unless the condition returns. This is
+     * never stored.
+     */
     Recovering: Flag,
     ClosedAt: Timestamp,
   },

@@ -20,7 +20,10 @@ const ReleaseSource = reply(
     /** The Compose files, relative to the folder of the first. */
     Files: TextList,
     Profiles: TextList,
-    /** In start order, with their full names. `Replicas` is absent unless the file sets it. */
+    /**
+     * The services are listed in start order, with their full names. `Replicas` is absent unless
+     * the file sets it.
+     */
     Services: Type.Array(
       reply(
         { Name: Text, DependsOn: Type.Array(ReleaseDependency) },
@@ -59,8 +62,13 @@ export const Release = reply(
      * stack as a deployment found it, after changes by other commands.
      */
     Outcome: choice(
-      ...(["running", "succeeded", "failed", "interrupted"] as const),
-      ...(["detached", "canaries", "found"] as const),
+      "running",
+      "succeeded",
+      "failed",
+      "interrupted",
+      "detached",
+      "canaries",
+      "found",
     ),
     StartedAt: Timestamp,
     /** The stack at the end, as the managers had it. Both are empty while the deployment runs. */
@@ -73,7 +81,10 @@ export const Release = reply(
     EndedAt: Timestamp,
     /** Why it failed or was interrupted. */
     Message: Text,
-    /** A rollback has that of its target, and a found release that of its predecessor without the commit. */
+    /**
+     * A rollback has the source of the release that it returns to. A release with the outcome
+     * `found` has the source of the release before it, without the commit.
+     */
     Source: ReleaseSource,
     RollbackOf: Uint64,
     /** The number of the failed release, if this rollback began by itself. */
@@ -84,21 +95,21 @@ export const Release = reply(
     LastLines: TextList,
     /** No client saw it succeed, but its services ran when the next deployment began, and it is no remainder of a failure. */
     WasRunning: Flag,
-    /** Its services and files are not stored, so no rollback can return to it. */
+    /** The release's services and files are not stored, so no rollback can return to it. */
     IsTooLarge: Flag,
   },
 );
 export type Release = Static<typeof Release>;
 
 export const RollbackRequest = struct({
-  /** Without it, the manager chooses the release. */
+  /** The number of the release to return to. If it is absent, the manager chooses one. */
   To: Uint64,
   /** Services may return to volumes that lack later writes. */
   AllowOutdatedVolumes: Flag,
 });
 export type RollbackRequest = Static<typeof RollbackRequest>;
 
-/** It has either `Source` or `Rollback`. */
+/** A request has either `Source` or `Rollback`. */
 export const DeploymentBegin = struct({
   Source: ReleaseSource,
   Rollback: RollbackRequest,
@@ -108,7 +119,7 @@ export const DeploymentBegin = struct({
 export type DeploymentBegin = Static<typeof DeploymentBegin>;
 
 export interface DeploymentLease {
-  /** If not, `Release` is the running deployment of another client. */
+  /** If the lease is not granted, `Release` is the running deployment of another client. */
   readonly IsGranted: boolean;
   readonly Release: Release;
 }
@@ -118,7 +129,10 @@ export const DeploymentEnd = reply(
   { Outcome: choice("succeeded", "failed", "interrupted", "detached", "refused") },
   {
     Message: Text,
-    /** After a failure, the lease passes to a rollback with this id, if it has a target without outdated volumes. */
+    /**
+     * After a failure, the lease passes to a rollback with this id, if there is a release to return
+     * to whose volumes are not outdated.
+     */
     RollbackID: Text,
     /** The client has failed before it asked for the lease, such as in a build. */
     NeverBegan: Flag,
@@ -127,7 +141,7 @@ export const DeploymentEnd = reply(
 export type DeploymentEnd = Static<typeof DeploymentEnd>;
 
 export interface DeploymentResult {
-  /** If not, `Release` is the newest earlier one. */
+  /** If no new release was stored, `Release` is the newest earlier one. */
   readonly IsStored: boolean;
   readonly Release?: Release;
   /** The release that undoes a deployment that has failed or was interrupted. */
@@ -140,7 +154,7 @@ export interface DeploymentResult {
 export const ObjectRestore = reply(
   { Kind: choice("service", "secret", "config"), Name: Text },
   {
-    /** It restarts a service that follows another. */
+    /** This counter is raised to restart a service together with one that it depends on. */
     ForceUpdate: Uint64,
     /** The addresses of routes that the service keeps, although the release does not give it them. */
     KeptRoutes: TextList,
@@ -155,7 +169,7 @@ export interface RollbackStep {
   /** Why no task serves for a while. */
   readonly Interruption?: string;
   readonly Differences: Difference[];
-  /** Only earlier steps. */
+  /** A step depends only on steps that come before it. */
   readonly DependsOn: readonly ReleaseDependency[];
   readonly ForceUpdate?: number;
 }
@@ -166,9 +180,12 @@ export interface RollbackPlan {
   readonly Services: readonly RollbackStep[];
   /** The services that the target does not have, or has only as migrations. */
   readonly Remove: readonly { readonly ID: string; readonly Name: string }[];
-  /** They go first if they have a port, data or resources that another service needs, and otherwise last. */
+  /**
+   * The services in `Remove` are removed first if they have a port, data or resources that another
+   * service needs. Otherwise they are removed last.
+   */
   readonly RemovesFirst: boolean;
-  /** With `RemovesFirst`, they do not wait until their new services are ready. */
+  /** With `RemovesFirst`, these routes do not wait until their new services are ready. */
   readonly RouteMoves: readonly RouteMove[];
   /** The volumes and folders that a service begins to write to. Removed tasks must have left them. */
   readonly GainedSources: readonly string[];

@@ -11,7 +11,10 @@ export const RouteCertificate = reply(
     NotAfter: Timestamp,
     /** Intermediates are missing. The route's `Problems` have this too. */
     ChainWarning: Text,
-    /** With the source `acme`, since release 0.4.0. `done`: no new certificate is needed. */
+    /**
+     * Present if the source is `acme`, since release 0.4.0. `done` means that no new certificate is
+     * needed.
+     */
     Order: reply({ State: choice("done", "pending", "failing") }, { Problem: Text }),
   },
 );
@@ -19,7 +22,7 @@ export type RouteCertificate = Static<typeof RouteCertificate>;
 
 export const RouteStatus = reply(
   {
-    /** Such as `https://shop.example.com/api`. */
+    /** The route's URL, such as `https://shop.example.com/api`. */
     URL: Text,
     ServiceID: Text,
     ServiceName: Text,
@@ -109,9 +112,9 @@ export const FloatingAddressStatus = reply(
     Address: Text,
     /** The ready nodes that have it. */
     Holders: Type.Array(reply({ NodeID: Text, Hostname: Text }, {})),
-    /** It is `unused` while there is no route. */
+    /** The state is `unused` while there is no route. */
     State: choice("ready", "pending", "failing", "unused"),
-    /** Why it is not ready. Those of a ready address are warnings. */
+    /** These say why the address is not ready. If it is ready, they are warnings. */
     Problems: TextList,
   },
   {},
@@ -129,23 +132,29 @@ export const RouteList = reply(
     FloatingAddresses: Type.Array(FloatingAddressStatus),
     /** The routers' image while the settings name none. Releases up to 0.4.0 omit it. */
     DefaultImage: Text,
-    /** They concern all routers, and make no route fail. Absent if there are none. */
+    /**
+     * These warnings concern all routers, and make no route fail. The field is absent if there are
+     * none.
+     */
     Warnings: TextList,
   },
 );
 export type RouteList = Static<typeof RouteList>;
 
-/** Without a host name, all that need a new certificate are retried. */
+/** If `Name` is absent, every host name that needs a new certificate is retried. */
 export const RouteRetryRequest = struct({ Name: Text });
 export type RouteRetryRequest = Static<typeof RouteRetryRequest>;
 
-/** One with `LimitedUntil` is not retried, because of the authority's rate limits. */
+/** A certificate with `LimitedUntil` is not retried, because of the authority's rate limits. */
 const RetriedCertificate = reply({ Name: Text }, { LimitedUntil: Timestamp });
 
 export const RouteRetryResponse = reply({ Certificates: Type.Array(RetriedCertificate) }, {});
 export type RouteRetryResponse = Static<typeof RouteRetryResponse>;
 
-/** It has exactly one of `Names`, `Stack` and `All`. `on` replaces an earlier page of the routes. */
+/**
+ * A request has exactly one of `Names`, `Stack` and `All`. `on` replaces an earlier page of the
+ * routes.
+ */
 export const RouteMaintenanceRequest = reply(
   { State: choice("on", "off") },
   {
@@ -153,7 +162,7 @@ export const RouteMaintenanceRequest = reply(
     Names: TextList,
     Stack: Text,
     All: Flag,
-    /** HTML. */
+    /** The maintenance page, as HTML. */
     Page: Text,
     RetryAfterSeconds: Int64,
     /** The ranges of the clients that still reach the application. */

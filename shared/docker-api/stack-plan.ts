@@ -15,9 +15,12 @@ export type PlannedFile = Static<typeof PlannedFile>;
 const PlannedService = struct({
   /** Networks, secrets and configs are found by their names. */
   Spec: ServiceSpec,
-  /** Names of earlier services: if their tasks are replaced, so are those of this one. */
+  /**
+   * The names of services earlier in the list. If their tasks are replaced, this service's tasks
+   * are too.
+   */
   RestartWith: TextList,
-  /** It is removed, and created again without a registry credential. */
+  /** The service is removed, and created again without a registry credential. */
   LosesLogin: Flag,
 });
 
@@ -49,7 +52,7 @@ export type FileStep = Static<typeof FileStep>;
 
 /** A field that differs between two specs. Values that are no strings are given as JSON. */
 const Difference = reply(
-  /** Such as `TaskTemplate.ContainerSpec.Image`. */
+  /** The path of the field, such as `TaskTemplate.ContainerSpec.Image`. */
   { Path: Text },
   {
     /** The entry that the list at this path gains or loses. `After` or `Before` is then empty. */

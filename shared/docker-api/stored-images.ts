@@ -10,9 +10,9 @@ export const ClusterImage = reply(
   {
     /** The digest by which services name it. */
     ID: Text,
-    /** Such as `skep.internal/shop/web:latest`. */
+    /** The image's names, such as `skep.internal/shop/web:latest`. */
     Names: TextList,
-    /** Those of its names that an administrator has pushed. */
+    /** The subset of `Names` that an administrator has pushed. */
     AdminNames: TextList,
     CreatedAt: Timestamp,
     /** The bytes of all its blobs, also of those that other images share. */

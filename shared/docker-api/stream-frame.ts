@@ -3,8 +3,9 @@ const FRAME_TYPES = { stdout: 1, stderr: 2, error: 3 } as const;
 const HEADER_BYTES = 8;
 
 /**
- * On `attach` and the start of an exec instance, it asks for the whole output within further frames, of which the last
- * is empty. The response repeats the header unless it comes from an earlier release.
+ * A client sends this header with `attach` or the start of an exec instance to have the whole
+ * output wrapped in further frames, of which the last is empty. The response repeats the header
+ * unless it comes from an earlier release.
  */
 export const MARKED_END_HEADER = "x-skep-marked-end";
 

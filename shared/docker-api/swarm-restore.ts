@@ -20,6 +20,6 @@ export interface RestoredSwarm {
   readonly NodeID: string;
   /** The images that the state lists, and whose content this manager lacks. Earlier releases leave it out. */
   readonly MissingImages?: readonly string[];
-  /** Only after a restore from a repository. */
+  /** Present only after a restore from a repository. */
   readonly Backup?: ShownSnapshot;
 }

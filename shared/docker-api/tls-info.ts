@@ -4,7 +4,7 @@ import type { Static } from "@sinclair/typebox";
 import { Base64, struct, Text } from "./schema.js";
 
 export const TLSInfo = struct({
-  /** PEM. */
+  /** The root certificate, as PEM. */
   TrustRoot: Text,
   CertIssuerSubject: Base64,
   CertIssuerPublicKey: Base64,

@@ -7,9 +7,9 @@ import { struct, Text, TextList } from "./schema.js";
 export const WebhookRequest = struct({
   Name: Text,
   URL: Text,
-  /** Default: that of the chat service in the URL, or else `json`. */
+  /** The default is the format of the chat service in the URL, or else `json`. */
   Type: Text,
-  /** Default: all. */
+  /** By default, all events are sent. */
   Events: TextList,
 });
 export type WebhookRequest = Static<typeof WebhookRequest>;
@@ -23,7 +23,7 @@ export interface ShownWebhook {
   readonly LastResult?: WebhookResult;
 }
 
-/** Also the response to `POST /skep/v1/webhooks/{name}/test`. */
+/** This is also the response to `POST /skep/v1/webhooks/{name}/test`. */
 export interface WebhookResult {
   readonly At: string;
   readonly State: "delivered" | "retrying" | "failed";

@@ -20,7 +20,7 @@ export interface EncryptionKey {
 
 /** Increased with every change that this release could not read. */
 const FORMAT = 1;
-/** The same content, encrypted with an unlock key: see `locked-key-file.ts`. */
+/** This format has the same content, encrypted with an unlock key: see `locked-key-file.ts`. */
 export const LOCKED_FORMAT = 2;
 const SECRET_BYTES = 32;
 const UINT32 = 0x1_0000_0000;

@@ -19,9 +19,9 @@ interface Dial {
 }
 
 /**
- * dockerode, for requests that end when `signal` aborts. They throw as the client's `request` does, and
- * their streams are iterables as those of its `bytes`. This is no method of the client, because
- * dockerode loads gRPC and SSH, which would delay the first answer of `skepd`.
+ * Returns a dockerode whose requests end when `signal` aborts. They throw as the client's `request`
+ * does, and their streams are iterables, as with the client's `bytes`. This is not a method of the
+ * client, because dockerode loads gRPC and SSH, which would delay the first answer of `skepd`.
  */
 export function dockerodeOf(client: EngineClient, signal: AbortSignal, limitMs?: number): Docker {
   const limit = limitMs === undefined ? {} : { limitMs };

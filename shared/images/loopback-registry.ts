@@ -51,12 +51,12 @@ export class LoopbackRegistry implements Disposable {
     });
   }
 
-  /** As in the names of images. */
+  /** The registry's host and port, as they appear in the name of an image. */
   get host(): string {
     return `${HOST}:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** For the request that makes the engine pull or push. */
+  /** The headers for the request that makes the engine pull or push. */
   get headers(): Readonly<Record<string, string>> {
     const login = { username: USER, password: this.#password, serveraddress: this.host };
     return { [REGISTRY_AUTH_HEADER]: encodeRegistryAuth(JSON.stringify(login)) };

@@ -6,12 +6,12 @@ import { UnavailableError } from "../errors/cluster-error.js";
 import { openBulkConnection } from "../rpc/bulk-connection.js";
 import type { TlsIdentity } from "../rpc/tls-identity.js";
 
-/** It takes the place of the id of a stream. */
+/** A request for images has this word where other requests have the id of a stream. */
 export const IMAGES_STREAM = "images";
 
 /** A dead manager must not delay a pull for long, because the others have the image too. */
 const CONNECT_TIMEOUT_MS = 3_000;
-/** A manager that is at work says so more often, with the status 102. */
+/** A manager that is busy with the request sends the status 102 more often than this. */
 const SILENCE_LIMIT_MS = 30_000;
 
 /** The caller ends the request. @throws UnavailableError */

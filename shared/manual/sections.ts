@@ -4,10 +4,10 @@ import { Lexer, type MarkedToken, type Token, type Tokens } from "marked";
 import { sectionName } from "./core/topics.js";
 
 export interface Section {
-  /** Unique in its page. */
+  /** The name is unique within the page. */
   readonly name: string;
   readonly heading: Tokens.Heading;
-  /** From the heading to the next one of the same or a higher level. */
+  /** The blocks from the heading to the next heading of the same or a higher level. */
   readonly blocks: readonly MarkedToken[];
 }
 
@@ -20,7 +20,7 @@ export function standardTokens(tokens: readonly Token[] = []): readonly MarkedTo
   return tokens as readonly MarkedToken[];
 }
 
-/** The title of the page is no section. */
+/** Lists the sections of a page. Its title does not begin a section. */
 export function sectionsOf(blocks: readonly MarkedToken[]): Section[] {
   const sections: Section[] = [];
   const counts = new Map<string, number>();

@@ -4,7 +4,10 @@ import type { ServiceFrame } from "../docker-api/service-spec.js";
 import { boundPorts } from "./bound-ports.js";
 import { portKey } from "./port-key.js";
 
-/** The ports with a number that are new, or have another mode or further addresses, by `80/tcp`. */
+/**
+ * Returns the ports with a fixed number that are new, or have another mode or further addresses.
+ * The keys look like `80/tcp`.
+ */
 export function addedPorts(
   frame: ServiceFrame,
   before: ServiceFrame = {},
@@ -25,7 +28,9 @@ export function addedPorts(
   return new Map(added.map((port) => [publishedPortKey(port), port]));
 }
 
-/** False if the cluster assigns the port; then it conflicts with none. */
+/**
+ * Whether the user has chosen the port's number. A number that the cluster assigns never conflicts.
+ */
 export function isFixed(port: EndpointPortConfig): boolean {
   return (port.PublishedPort ?? 0) > 0;
 }

@@ -49,8 +49,8 @@ export interface AssignmentSet {
    */
   readonly networks?: NodeNetworks;
   /**
-   * Leads from the network state of the earlier sets to the current one, whose peers include the node
-   * itself. In a complete set it begins with nothing.
+   * This patch leads from the network state of the earlier sets to the current one, whose peers
+   * include the node itself. In a complete set it begins with nothing.
    */
   readonly networksPatch?: Patch;
   /**
@@ -66,8 +66,8 @@ export interface AssignmentSet {
   /** The ids of all holds on volumes that the node may keep, also in an increment; absent if none. */
   readonly holds?: readonly string[];
   /**
-   * In a complete set: tasks that keep the desired state that the node knows, because routers may have
-   * requests under way to them. An increment brings their order to stop.
+   * A complete set lists here the tasks that keep the desired state that the node knows, because
+   * routers may have requests under way to them. An increment brings their order to stop.
    */
   readonly draining?: readonly TaskId[];
 }

@@ -47,8 +47,8 @@ export function replicaCount({ Mode }: ServiceFrame): number {
   return Mode?.Replicated?.Replicas ?? 1;
 }
 
-export function withReplicas<Frame extends ServiceFrame>(frame: Frame, Replicas: number): Frame {
-  return { ...frame, Mode: { Replicated: { ...frame.Mode?.Replicated, Replicas } } };
+export function withReplicas<Frame extends ServiceFrame>(frame: Frame, replicas: number): Frame {
+  return { ...frame, Mode: { Replicated: { ...frame.Mode?.Replicated, Replicas: replicas } } };
 }
 
 /**

@@ -10,13 +10,16 @@ export const MIN_AVAILABLE_LABEL = AVAILABILITY.labels.tasks;
 /** Managers that do not read this format of the state would ignore the minimum. */
 export const MIN_AVAILABLE_FORMAT = 9;
 
-/** The value of the setting; 0 without one. */
+/** The minimum that the service's label asks for; 0 if there is no label. */
 export function requestedMinimum({ Labels }: ServiceFrame): number {
   if (Labels?.[MIN_AVAILABLE_LABEL] === undefined) return 0;
   return readSetting(AVAILABILITY.rows.tasks, Labels) ?? 0;
 }
 
-/** The minimum that applies; 0 without one. A service that was scaled below it keeps all its replicas. */
+/**
+ * The minimum that applies, or 0 if there is none. A service that was scaled below it keeps all its
+ * replicas.
+ */
 export function minAvailable(frame: ServiceFrame): number {
   return Math.min(requestedMinimum(frame), frame.Mode?.Replicated?.Replicas ?? Infinity);
 }

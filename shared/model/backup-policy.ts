@@ -16,7 +16,7 @@ export type BackupSettings = Readonly<Record<string, string>>;
 export const DEFAULT_BACKUP_TIMEOUT_MS = BACKUP.read({}).timeout;
 
 export interface BackupPolicy {
-  /** Absent: only on request. */
+  /** When backups are taken. If it is absent, they are taken only on request. */
   readonly schedule?: Cron;
   /** Flags of `restic forget`; empty: all backups are kept. */
   readonly keep: readonly string[];
@@ -61,7 +61,10 @@ export function backupSettingsOf(labels = NO_LABELS): ReadonlyMap<string, Backup
   return volumes;
 }
 
-/** Undefined if there is none. Labels that an earlier release has stored unchecked count as none. */
+/**
+ * Returns the volume's policy, if it has one. Invalid labels, which an earlier release may have
+ * stored, count as no policy.
+ */
 export function backupPolicyOf(
   labels: Labels | undefined,
   volume: string,
@@ -79,7 +82,7 @@ export function backupPolicyOf(
 export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
   const labels: Record<string, string> = {};
   for (const [name, text] of Object.entries(settings)) {
-    const setting = BACKUP.settings.find((setting) => setting.name === name);
+    const setting = BACKUP.settings.find((known) => known.name === name);
     if (setting === undefined) refuse(`there is no setting "${name}"`);
     const problem = valueProblem(setting, text);
     if (problem !== undefined) refuse(`${name}: ${problem}`);
@@ -127,7 +130,7 @@ export function parseBackupPolicy(settings: BackupSettings): BackupPolicy {
   };
 }
 
-/** The policy's own settings take precedence. */
+/** Fills in the settings of the preset. The policy's own settings take precedence. */
 function withPreset(labels: Labels): Labels {
   const { dump, load, preset, replicated = false, stop = 0 } = BACKUP.read(labels);
   if (preset === undefined) return labels;

@@ -28,7 +28,10 @@ variable() {
 ${UNTIL_LISTENING}`;
 }
 
-/** The file has the port and the socket's directory, also if the service's command sets them. */
+/**
+ * `postmaster.pid` has the port and the socket's directory, also if the service's command sets
+ * them.
+ */
 const POSTGRES_LOGIN = `${preamble("postgres", "pg_dumpall")}
 PGUSER=$(variable POSTGRES_USER)
 PGPASSWORD=$(variable PGPASSWORD POSTGRES_PASSWORD)

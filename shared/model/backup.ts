@@ -24,7 +24,7 @@ export function isKeptBackup({ lineage = "" }: { readonly lineage?: string }): b
   return lineage.startsWith(KEPT_LINEAGE);
 }
 
-/** As the engine requires. */
+/** Whether the engine accepts this name for a volume. */
 export function isVolumeName(name: string): boolean {
   return /^[a-z\d][\w.-]{0,254}$/i.test(name);
 }
@@ -75,7 +75,10 @@ export interface BackupRecord {
   readonly lastGoodMs?: number;
   /** The copies that a restore has replaced, for as long as their nodes have them. No task starts on one. */
   readonly superseded: readonly SupersededCopy[];
-  /** Only for the cluster, once a repository is set up. The credentials are in a secret. */
+  /**
+   * Only the cluster's record has settings, once a repository is set up. The credentials are in a
+   * secret.
+   */
   readonly settings?: RepositorySettings;
   /** Absent while nothing asks for backups. */
   readonly plan?: BackupPlan;
@@ -91,11 +94,11 @@ export interface BackupRecord {
 }
 
 export interface RepositorySettings {
-  /** In restic's notation. */
+  /** The repository's address, in restic's notation. */
   readonly repository: string;
-  /** It has `restic` and `sh` in its `PATH`. */
+  /** An image that has `restic` and `sh` in its `PATH`. */
   readonly image: string;
-  /** For the state of the cluster, as in a volume's policy. */
+  /** The schedule for the backups of the cluster's state, written as in a volume's policy. */
   readonly schedule: string;
   readonly timezone?: string;
   readonly keep: string;

@@ -13,7 +13,7 @@ export const BOUND_PORTS_LABEL = PUBLISH.labels.address;
 const parsed = new WeakMap<object, readonly BoundPort[]>();
 
 /**
- * @param port of the spec, or with the number that the cluster has chosen
+ * @param port is a port of the spec, or the same port with the number that the cluster has chosen
  * @returns undefined for a port that answers on every address
  */
 export type BoundPorts = (port: EndpointPortConfig) => readonly string[] | undefined;
@@ -41,8 +41,8 @@ export function boundPortsProblem({ EndpointSpec, Labels }: ServiceFrame): strin
 }
 
 /**
- * For a moment after an update, the allocated ports are still those of the former spec. Without their
- * label they would answer on every address.
+ * For a moment after an update, the allocated ports are still those of the former spec. These must
+ * be filtered out, because without their label they would answer on every address.
  */
 export function isRequestedBy({
   EndpointSpec,
@@ -57,7 +57,7 @@ export function boundPort(address: string, port: EndpointPortConfig): string {
   return `${address.includes(":") ? `[${address}]` : address}:${keyOf(port).replace("/tcp", "")}`;
 }
 
-/** One update asks many times, and the label may have thousands of entries. */
+/** The entries are cached, because one update asks many times and the label may have thousands. */
 function entriesOf(labels: ServiceFrame["Labels"]): readonly BoundPort[] {
   if (labels?.[BOUND_PORTS_LABEL] === undefined) return [];
   const entries = parsed.get(labels) ?? readSetting(PUBLISH.rows.address, labels) ?? [];

@@ -51,8 +51,8 @@ export function isCanary(
 }
 
 /**
- * Whether an update holds whose canaries get only the requests that routers choose for them. Without a
- * share or a header, they get connections as any other task does.
+ * Whether an update holds, and its canaries get only the requests that routers choose for them. If
+ * neither a share nor a header is set, canaries get connections as any other task does.
  */
 export function selectsCanaryRequests(service: Service | undefined): boolean {
   if (service === undefined || canaryRevision(service) === undefined) return false;

@@ -2,6 +2,7 @@
  * Specs in a form in which those with the same effect look the same. Clients differ in what they send
  * for an absent value: Docker's has `NoNewPrivileges: false` where Skep's has no `Privileges`.
  */
+import { compareText } from "../core/compare-text.js";
 import type { Ulimit } from "../docker-api/container-spec.js";
 import { canonicalText } from "./stable-hash.js";
 
@@ -51,15 +52,18 @@ const ENTRY_NAMES = new Map<string, (entry: unknown) => string | undefined>([
   ["Ulimits", (entry) => (entry as Ulimit).Name],
 ]);
 
-/** @param spec of a service, or a part of one, with all defaults */
+/**
+ * Drops the fields that have no effect, and sorts the lists whose order has no meaning.
+ * @param spec is the spec of a service, or a part of it, with all defaults
+ */
 export function comparableSpec(spec: unknown): unknown {
   if (Array.isArray(spec)) return spec.map(comparableSpec);
   if (typeof spec !== "object" || spec === null) return spec;
-  const entries = Object.entries(spec).flatMap(([name, given]: [string, unknown]) => {
-    const value = comparableField(name, given);
-    const counts = value !== undefined && (PRESENCE_FIELDS.has(name) || !isZero(value));
-    return counts ? [[name, value] as const] : [];
-  });
+  const entries = Object.entries(spec)
+    .map(([name, given]: [string, unknown]) => [name, comparableField(name, given)] as const)
+    .filter(
+      ([name, value]) => value !== undefined && (PRESENCE_FIELDS.has(name) || !isZero(value)),
+    );
   return Object.fromEntries(entries);
 }
 
@@ -70,11 +74,11 @@ function comparableField(name: string, given: unknown): unknown {
   if (keyOf === undefined || !Array.isArray(value)) return value;
   return (name === "Hosts" ? value.flatMap(oneLinePerName) : value)
     .map((entry: unknown) => ({ entry, key: keyOf(entry) ?? "" }))
-    .sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key))
+    .sort((a, b) => compareText(a.key, b.key))
     .map(({ entry }) => entry);
 }
 
-/** @param line of `/etc/hosts`: an address and its names */
+/** @param line is a line of `/etc/hosts`: an address and its names */
 function oneLinePerName(line: string): string[] {
   const [address = "", ...names] = line.trim().split(/\s+/);
   return names.length === 0 ? [line] : names.map((name) => `${address} ${name}`);

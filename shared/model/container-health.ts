@@ -21,11 +21,11 @@ export interface CheckedContainer {
 /** The output becomes part of a task's status. Programs print the cause of a failure last. */
 const OUTPUT_CHARACTERS_MAX = 300;
 
-/** It is not masked yet, so it must be neither logged nor sent. */
+/** A failed health check. Its output is not masked yet, so it must be neither logged nor sent. */
 export interface FailedCheck {
   readonly output: string;
   readonly exitCode: number;
-  /** From `variablesToMask`. */
+  /** The values to mask in the output, as `variablesToMask` gives them. */
   readonly variables: readonly string[];
 }
 

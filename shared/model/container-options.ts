@@ -23,11 +23,14 @@ export function containerOptions({ Labels }: Labelled = {}): ContainerOptions {
   return OPTION.read(Labels);
 }
 
-/** For agents, which do not load the rest of the table. Their managers may be of another release. */
+/**
+ * Checks the options for an agent, whose managers may be of another release. Agents do not load the
+ * rest of the table of settings.
+ */
 export function containerOptionsProblem({ Labels = {} }: Labelled = {}): string | undefined {
   for (const label of Object.keys(Labels)) {
     if (!label.startsWith(`${OPTION.labelPrefix}.`)) continue;
-    const setting = OPTION.settings.find((setting) => setting.label === label);
+    const setting = OPTION.settings.find((known) => known.label === label);
     const problem = setting
       ? valueProblem(setting, Labels[label])
       : "this release of Skep has no such option";
@@ -67,7 +70,7 @@ export function privilegedOption(options: ContainerOptions): string | undefined 
   if (options.privileged !== undefined) return "privileged";
   if (options.pid === "host") return "pid=host";
   if (options.ipc === "host") return "ipc=host";
-  const device = options.devices?.find((device) => !isCdiName(device));
+  const device = options.devices?.find((name) => !isCdiName(name));
   if (device !== undefined) return `device=${device}`;
   return options["security-opt"]?.find((option) => option === "systempaths=unconfined");
 }

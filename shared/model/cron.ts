@@ -12,11 +12,14 @@ export interface Cron {
 }
 
 const EVERY = /^@every\s+(.*)$/s;
-/** Not after croner's `+`, which already asks for both day fields. */
+/**
+ * Matches a day field that a star makes unrestricted. A field that begins with croner's `+` does
+ * not match, because that already asks for both day fields.
+ */
 const UNRESTRICTED = /^(?:[^+]*,[*?](?:\/0*1)?|[*?]\/0*1)(?:,|$)/;
 const NAMES = ["@hourly", "@daily", "@midnight", "@weekly", "@monthly", "@yearly", "@annually"];
 const MAX_INTERVAL_MS = 366 * DAY_MS;
-/** Without a field for the year, an expression that has a time after one date has one after any. */
+/** Expressions have no field for the year, so any date serves to test whether one ever matches. */
 const ANY_DATE_MS = Date.UTC(2026, 0, 1);
 
 /** @returns why `cron` cannot be used, or undefined if it can */

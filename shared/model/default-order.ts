@@ -14,7 +14,10 @@ export const DEFAULT_ORDER_LABEL = "skep.default-order";
 export const ORDER_KINDS = ["update", "rollback"] as const;
 export type OrderKind = (typeof ORDER_KINDS)[number];
 
-/** Files of the host that hold no data of a container. Others beside them may, such as `/etc/pihole`. */
+/**
+ * Files of the host that hold no data of a container. Other files in the same folders may, such as
+ * `/etc/pihole`.
+ */
 const SYSTEM_FILES = [
   /^\/(?:proc|sys)(?:\/|$)/,
   /^\/dev\/(?:log|null|random|urandom|zero)$/,
@@ -22,7 +25,10 @@ const SYSTEM_FILES = [
   /\.sock$/,
 ];
 
-/** @param spec without the API's defaults @returns `spec` itself if it gets no default */
+/**
+ * @param spec is without the API's defaults
+ * @returns `spec` itself if it gets no default
+ */
 export function withDefaultOrder(spec: ServiceSpec): ServiceSpec {
   const { RollbackConfig: rollback, UpdateConfig: update } = spec;
   if (!isRouted(spec) || isJob(spec) || writtenMount(spec.TaskTemplate) !== undefined) return spec;
@@ -48,11 +54,13 @@ export function withSafeOrder(frame: ServiceFrame, template: TaskSpec): ServiceF
 /** Replaces each order that is a default by stop-first. */
 export function withoutDefaultOrder(frame: ServiceFrame): ServiceFrame {
   const { RollbackConfig: rollback, UpdateConfig: update } = frame;
-  const Order = "stop-first";
+
   return {
     ...withChosenOrders(frame, ORDER_KINDS),
-    ...(hasDefaultOrder(frame, "update") && { UpdateConfig: { ...update, Order } }),
-    ...(hasDefaultOrder(frame, "rollback") && { RollbackConfig: { ...rollback, Order } }),
+    ...(hasDefaultOrder(frame, "update") && { UpdateConfig: { ...update, Order: "stop-first" } }),
+    ...(hasDefaultOrder(frame, "rollback") && {
+      RollbackConfig: { ...rollback, Order: "stop-first" },
+    }),
   };
 }
 
@@ -60,12 +68,14 @@ export function withoutDefaultOrder(frame: ServiceFrame): ServiceFrame {
 export function withChosenOrders(spec: ServiceSpec, chosen: readonly OrderKind[]): ServiceSpec {
   const { [DEFAULT_ORDER_LABEL]: label, ...others } = spec.Labels ?? {};
   if (label === undefined) return spec;
-  const left = ORDER_KINDS.filter((of) => hasDefaultOrder(spec, of) && !chosen.includes(of)).join();
+  const left = ORDER_KINDS.filter(
+    (kind) => hasDefaultOrder(spec, kind) && !chosen.includes(kind),
+  ).join();
   return { ...spec, Labels: left === "" ? others : { ...others, [DEFAULT_ORDER_LABEL]: left } };
 }
 
-export function hasDefaultOrder({ Labels }: ServiceFrame, of: OrderKind): boolean {
-  return Labels?.[DEFAULT_ORDER_LABEL]?.split(",").includes(of) === true;
+export function hasDefaultOrder({ Labels }: ServiceFrame, kind: OrderKind): boolean {
+  return Labels?.[DEFAULT_ORDER_LABEL]?.split(",").includes(kind) === true;
 }
 
 export function writtenMount(template: TaskSpec | undefined): Mount | undefined {

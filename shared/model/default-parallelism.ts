@@ -21,8 +21,8 @@ export function withDefaultParallelism(
   const { [DEFAULT_PARALLELISM_LABEL]: before = "", ...others } = spec.Labels ?? {};
   const label = unstated.filter((kind) => canStartTogether(spec, kind)).join();
   if (label === before) return spec;
-  const Labels = label === "" ? others : { ...others, [DEFAULT_PARALLELISM_LABEL]: label };
-  return { ...spec, Labels };
+  const labels = label === "" ? others : { ...others, [DEFAULT_PARALLELISM_LABEL]: label };
+  return { ...spec, Labels: labels };
 }
 
 export function withStatedParallelism(
@@ -35,7 +35,7 @@ export function withStatedParallelism(
   return withDefaultParallelism(spec, unstated);
 }
 
-/** A delay between the slots asks for one after the other. */
+/** Tasks start together only if there is no delay, which asks for one slot after the other. */
 function canStartTogether(frame: ServiceFrame, kind: OrderKind): boolean {
   const config = kind === "update" ? frame.UpdateConfig : frame.RollbackConfig;
   return config?.Order === "start-first" && config.Parallelism === 1 && (config.Delay ?? 0) === 0;

@@ -12,26 +12,26 @@ export const DISK_GUARD_LABEL = "skep.disk-guard";
  */
 export type GuardedWork = "reader" | "writer";
 
-/** @param labels of the container */
+/** Reads from a container's labels how it is guarded, if at all. */
 export function guardedWorkOf(labels: Labels | undefined): GuardedWork | undefined {
   const work = labels?.[DISK_GUARD_LABEL];
   return work === "reader" || work === "writer" ? work : undefined;
 }
 
-/** Begins the paths in the container API of a node. */
+/** The prefix of these paths in the container API of a node. */
 export const ROOM_PATH = "/skep/v1/disk/";
 
-/** Each takes the name of a volume as the parameter `volume`. */
+/** Each path takes the name of a volume as the parameter `volume`. */
 export const ROOM_PATHS = {
   room: `${ROOM_PATH}room`,
   size: `${ROOM_PATH}size`,
-  /** It answers only when the volume's disk has reached its reserve. */
+  /** This path answers only when the volume's disk has reached its reserve. */
   shortage: `${ROOM_PATH}shortage`,
 } as const;
 
 export interface DiskPlace {
   readonly nodeId: NodeId;
-  /** The name of a volume. Without one, the disk of new volumes is meant. */
+  /** The name of a volume. If it is absent, the disk of new volumes is meant. */
   readonly volume?: string;
 }
 
@@ -52,7 +52,7 @@ export interface NodeRoom {
   readonly LastStop?: { readonly AgeMs: number; readonly Reason: string };
 }
 
-/** Negative if the disk is below its reserve. */
+/** The free space above the reserve. It is negative if the disk is below its reserve. */
 export function spareBytes({ FreeBytes, ReserveBytes }: DiskRoom): number {
   return FreeBytes - ReserveBytes;
 }

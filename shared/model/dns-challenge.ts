@@ -2,7 +2,7 @@
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import { canonicalHost } from "./host-name.js";
 
-/** Release 5 has another command line, and other files. */
+/** The default stays with lego 4, because release 5 has another command line and other files. */
 export const DEFAULT_LEGO_IMAGE = "goacme/lego:v4.35.2";
 
 /** Marks a service with lego. Its value is the host name. */

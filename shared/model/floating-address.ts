@@ -15,7 +15,9 @@ export const FLOATING_FORMAT = 9;
 
 export const DEFAULT_FLOATING_IMAGE = "osixia/keepalived:2.3.4";
 
-/** In the container. The agent writes the configuration, and mounts its folder read-only. */
+/**
+ * The folder in the container. The agent writes the configuration, and mounts its folder read-only.
+ */
 export const KEEPALIVED_FOLDER = "/etc/skep";
 export const KEEPALIVED_CONFIG = "keepalived.conf";
 export const VRRP_PID_FILE = "/run/vrrp.pid";

@@ -18,22 +18,24 @@ interface HandOver {
   readonly to: ServiceSpec;
 }
 
-/** The names of volumes, and the paths on the host. */
+/** The volumes and the host's paths to which the tasks may write. */
 export function writtenSources(template: TaskSpec | undefined): string[] {
   return [...new Set(dataMounts(template).map(({ Source = "" }) => Source))];
 }
 
-/** What a service writes to after the change, and not before it. */
+/** The volumes and paths to which a service writes after the change, but did not before it. */
 export function gainedSources({ after, before }: SpecChange): string[] {
-  return after.flatMap((spec) => onlyOf(spec, before));
+  return after.flatMap((spec) => sourcesMissingIn(spec, before));
 }
 
 export function dataHandOvers({ after, before }: SpecChange): HandOver[] {
   return before
     .filter((from) => !isJob(from))
     .flatMap((from) =>
-      onlyOf(from, after).flatMap((what) =>
-        after.filter((to) => onlyOf(to, before).includes(what)).map((to) => ({ what, from, to })),
+      sourcesMissingIn(from, after).flatMap((what) =>
+        after
+          .filter((to) => sourcesMissingIn(to, before).includes(what))
+          .map((to) => ({ what, from, to })),
       ),
     );
 }
@@ -48,8 +50,11 @@ export function handOverWarnings(change: SpecChange, removed: readonly string[])
     );
 }
 
-/** The sources of this spec that the one of the same name among `others` lacks. */
-function onlyOf(spec: ServiceSpec, others: readonly ServiceSpec[]): string[] {
+/**
+ * The volumes and paths to which `spec` writes, and the service of the same name in `others` does
+ * not.
+ */
+function sourcesMissingIn(spec: ServiceSpec, others: readonly ServiceSpec[]): string[] {
   const shared = others.filter(({ Name }) => Name === spec.Name).flatMap(sourcesOf);
   return sourcesOf(spec).filter((source) => !shared.includes(source));
 }

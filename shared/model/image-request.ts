@@ -7,7 +7,7 @@ export interface ImageRequest {
   readonly image: string;
   /** `<service>/<revision>`: tasks with the same one share a pull. */
   readonly revision: string;
-  /** The container options of these names. */
+  /** The values of the container options `platform` and `pull`. */
   readonly platform?: string | undefined;
   readonly pull?: string | undefined;
   /** Credentials to try, in this order; then the image is pulled without one. */

@@ -27,7 +27,10 @@ export function parseRange(cidr: string): IpRange | undefined {
   return { family, first, last: first + size - 1n, bits };
 }
 
-/** Each new network is compared with the subnets of all others, and with the addresses of all hosts. */
+/**
+ * Parsed subnets are cached, because each new network is compared with the subnets of all others,
+ * and with the addresses of all hosts.
+ */
 const parsedRanges = new Map<string, IpRange>();
 const PARSED_RANGES_MAX = 20_000;
 
@@ -62,12 +65,12 @@ export function canonicalAddress(text: string): string {
   return ipaddr.isValid(text) ? ipaddr.parse(text).toString() : text;
 }
 
-/** @param address a valid one, such as any from the store */
+/** @param address must be valid, as any address from the store is */
 export function addressBytes(address: string): Uint8Array {
   return Uint8Array.from(parserOf(address).parse(address).toByteArray());
 }
 
-/** @param bytes 4 or 16 */
+/** @param bytes are the 4 bytes of IPv4, or the 16 of IPv6 */
 export function addressOfBytes(bytes: Uint8Array): string {
   return bytes.length === 4 ? bytes.join(".") : ipaddr.fromByteArray([...bytes]).toString();
 }
@@ -98,7 +101,10 @@ export function overlaps(a: IpRange, b: IpRange): boolean {
   return a.family === b.family && a.first <= b.last && b.first <= a.last;
 }
 
-/** The library's own choice reads the text three times, and may cost an exception. */
+/**
+ * Chooses the parser by the colon, because the library's own choice reads the text three times, and
+ * may cost an exception.
+ */
 function parserOf(text: string): typeof ipaddr.IPv4 | typeof ipaddr.IPv6 {
   return text.includes(":") ? ipaddr.IPv6 : ipaddr.IPv4;
 }

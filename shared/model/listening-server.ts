@@ -7,7 +7,7 @@
 export const LISTENER_TESTS = `has_port() { grep -qs ':0000 0A ' /proc/net/tcp /proc/net/tcp6; }
 has_socket() { grep -qs ' 00010000 000[15] 01 ' /proc/net/unix; }`;
 
-/** Fails after 30 minutes. */
+/** Waits until the server has a TCP port, and fails after 30 minutes. */
 export const UNTIL_LISTENING = `${LISTENER_TESTS}
 waited=0
 until has_port; do

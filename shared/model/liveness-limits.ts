@@ -5,13 +5,13 @@ import type { DispatcherConfig } from "../docker-api/swarm-spec.js";
 export interface LivenessLimits {
   /** The limit without any message; at least three heartbeat periods are always allowed. */
   readonly silenceMs: number;
-  /** The same limit as the size of the cluster requires it. The longer one applies. */
+  /** The limit for silence that the size of the cluster requires. The longer of the two applies. */
   readonly ofSizeMs?: number;
   /** The time that witnesses currently need to probe every silent node once. */
   readonly turnMs?: number;
   /** The limit after the daemon ended its session, or before its first one. */
   readonly closedMs: number;
-  /** While the node's engine is unavailable. */
+  /** The limit while the node's engine is unavailable. */
   readonly engineMs: number;
 }
 

@@ -13,7 +13,7 @@ export interface LocalPorts {
   has(port: { readonly published: number; readonly protocol: string }): boolean;
 }
 
-/** @param labels of the service */
+/** Reads the ports from the labels of a service. */
 export function localPorts(labels: Labels | undefined): LocalPorts {
   const ports = readSetting(PUBLISH.rows.local, labels);
   return {

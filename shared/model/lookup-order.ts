@@ -8,7 +8,7 @@ import { STACK_LABEL } from "./stack.js";
 
 type NamedNetwork = Pick<NetworkCreateRequest, "Labels" | "Name">;
 
-/** @param labels of its service; undefined for a task that outlives its service */
+/** @param labels are those of the task's service; undefined for a task that outlives its service */
 export function stackOfTask(
   labels: Labels | undefined,
   template: TaskSpec | undefined,
@@ -21,7 +21,10 @@ export function isOwnNetwork(network: NamedNetwork, stack: string | undefined): 
   return stack !== undefined && network.Labels?.[STACK_LABEL] === stack;
 }
 
-/** The networks of the stack come first. Within each kind, the names are in alphabetical order. */
+/**
+ * The stack's private networks come first, then its other networks, then those of others. Within
+ * each kind, the names are in alphabetical order.
+ */
 export function byLookupOrder(
   stack: string | undefined,
 ): (a: NamedNetwork, b: NamedNetwork) => number {
@@ -29,8 +32,9 @@ export function byLookupOrder(
   // A stack gives a network a name without its prefix so that other stacks can join it.
   const isPrivate = (network: NamedNetwork): boolean =>
     isOwn(network) && networkName(network).startsWith(`${stack ?? ""}_`);
-  return (a, b) =>
-    Number(isPrivate(b)) - Number(isPrivate(a)) ||
-    Number(isOwn(b)) - Number(isOwn(a)) ||
-    (networkName(a) < networkName(b) ? -1 : 1);
+  return (a, b) => {
+    if (isPrivate(a) !== isPrivate(b)) return isPrivate(a) ? -1 : 1;
+    if (isOwn(a) !== isOwn(b)) return isOwn(a) ? -1 : 1;
+    return networkName(a) < networkName(b) ? -1 : 1;
+  };
 }

@@ -2,7 +2,7 @@
 import type { ContainerSpec } from "../docker-api/container-spec.js";
 import { passwordsInCommand } from "./command-passwords.js";
 
-/** A shorter value would match ordinary words and numbers. */
+/** Shorter values are not masked, because they would match ordinary words and numbers. */
 const LENGTH_MIN = 8;
 const SECRET_LENGTH_MIN = 4;
 const SECRET_NAME = /PASS|PWD|SECRET|TOKEN|KEY/i;

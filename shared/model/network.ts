@@ -52,7 +52,7 @@ export interface ServiceEndpoint {
   /** All ports of the spec; ingress ports have their assigned numbers. */
   readonly ports: readonly EndpointPortConfig[];
   readonly vips: readonly NetworkAddresses[];
-  /** Those of an additional alias for its primary. */
+  /** The virtual IPs of an additional alias that leads to the service's primary. */
   readonly primaryVips?: readonly NetworkAddresses[];
   /** Why the allocation failed; shown on the service's tasks. */
   readonly error?: string;

@@ -61,11 +61,14 @@ export interface Peer {
   readonly nodeId: NodeId;
   readonly underlay: string;
   readonly gatewayMac: string;
-  /** One per subnet. */
+  /** The peer's own addresses, one in each subnet. */
   readonly gateways: readonly string[];
-  /** Its `host:port`, if it is a manager. Since release 0.4.0. */
+  /** The peer's `host:port`, if it is a manager. Managers send it since release 0.4.0. */
   readonly manager?: string;
-  /** Routers do not expect to reach it. Absent while it is not down, without routes, and before release 0.4.0. */
+  /**
+   * Set if the peer is down, so that routers do not expect to reach it. It is absent in a cluster
+   * without routes, and before release 0.4.0.
+   */
   readonly node?: "down";
 }
 
@@ -78,7 +81,7 @@ export interface Endpoint {
   readonly names: readonly string[];
   /** `silent`: not running or not healthy. It has at most its host name, unless another has that. */
   readonly state: "serving" | "silent";
-  /** Connections to it are reset. Absent while its node is not down. */
+  /** Set if the task's node is down. Connections to the task are then reset. */
   readonly node?: "down";
   /**
    * Set for containers that users attached; `taskId` is then the attachment's id. Absent for tasks.
@@ -88,7 +91,10 @@ export interface Endpoint {
   readonly routed?: RoutedTask;
   /** Connections that were meant for the primary of its service, and lead here, are reset. */
   readonly role?: "standby";
-  /** Its host name, while that does not lead to it. Queries for it are not forwarded. */
+  /**
+   * The task's host name, while that name does not lead to the task. Queries for it are not
+   * forwarded.
+   */
   readonly withheldName?: string;
   /**
    * The task searches its networks for a name in ascending order of this number. Absent: 0, as for all
@@ -143,7 +149,7 @@ export interface IngressBackend {
   readonly nodeId: NodeId;
 }
 
-/** Tasks of one version are the same to a visitor. */
+/** Identifies a task's version. Revisions with the same containers look the same to a visitor. */
 export function versionOf({ firstRevision, revision }: RoutedTask): number {
   return firstRevision ?? revision;
 }
@@ -156,7 +162,9 @@ export function hasIpv6(networks: NodeNetworks["networks"]): boolean {
   return networks.some(({ subnets }) => subnets.some(({ cidr }) => isIpv6(cidr)));
 }
 
-/** The managers keep one list of peers for all nodes of a network. */
+/**
+ * Removes the node itself from its peers: the managers keep one list for all nodes of a network.
+ */
 export function withoutOwnPeers(node: NodeNetworks): NodeNetworks {
   const networks = node.networks.map((network) => ({
     ...network,

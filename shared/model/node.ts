@@ -84,7 +84,10 @@ export function underlayAddress({ description, status }: Node): string {
   return isIpv6(address) ? canonicalAddress(address) : address;
 }
 
-/** The newest format of the state that the node's release reads. The first one did not announce it. */
+/**
+ * The newest format of the state that the node's release reads. The first release did not announce
+ * it.
+ */
 export function readableFormat({ description }: Node): number {
   return description?.Release?.StateFormat ?? 1;
 }
@@ -109,7 +112,7 @@ export const ENCRYPTION_LABEL = "skep.network.encrypted";
 export const UNAVAILABLE_PREFIX = "unavailable: ";
 
 /** Why the node cannot have encrypted networks, as a phrase that follows its name. */
-export function encryptionObstacle(node: Node): string | undefined {
+export function encryptionProblem(node: Node): string | undefined {
   if (hasNetworkPlugin(node, ENCRYPTION_PLUGIN)) return undefined;
   const label = node.description?.Engine?.Labels?.[ENCRYPTION_LABEL];
   return `cannot encrypt networks: ${label?.replace(UNAVAILABLE_PREFIX, "") ?? "its release of Skep does not support it"}`;
@@ -134,12 +137,12 @@ export function isDown(node: Node | undefined): boolean {
   return node?.status.state === "down";
 }
 
-/** Such a node gets only the tasks and the traffic that no other node can take. */
+/** A node with a network fault gets only the tasks and the traffic that no other node can take. */
 export function hasNetworkFault(node: Node | undefined): boolean {
   return shownNetworkFault(node?.description) !== undefined;
 }
 
-/** No task with networks can start on such a node. */
+/** Whether the node fails to apply its networks, so that no task with networks can start on it. */
 export function cannotApplyNetworks(node: Node | undefined): boolean {
   return node?.description?.Network?.Fault !== undefined;
 }

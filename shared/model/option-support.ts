@@ -3,7 +3,10 @@ import type { NodeDescription } from "../docker-api/node-spec.js";
 import { gpusAmong, isCdiName } from "./cdi-devices.js";
 import { type ContainerOptions, privilegedOption } from "./container-options.js";
 
-/** An earlier leader would place a task on a node that ignores its options. This is release 0.3.0. */
+/**
+ * An earlier leader would place a task on a node that ignores its options. Release 0.3.0 is the
+ * first to read this format.
+ */
 const OPTIONS_FORMAT = 5;
 
 /** @returns what the node lacks, as a noun; undefined if it can run the task */
@@ -29,7 +32,7 @@ export function missingSupport(
 }
 
 /** @returns why a cluster with these managers cannot have container options */
-export function managersObstacle(managers: readonly NodeDescription[]): string | undefined {
+export function managersSupportProblem(managers: readonly NodeDescription[]): string | undefined {
   const earlier = managers.find(
     ({ Hostname, Release }) =>
       Hostname !== undefined && (Release?.StateFormat ?? 1) < OPTIONS_FORMAT,

@@ -10,7 +10,9 @@ export type Patch =
   | { readonly fields: Readonly<Record<string, Patch | null>> }
   | { readonly edits: readonly Edit[] };
 
-/** Goes through the former list from its start. What is left after the last edit is kept. */
+/**
+ * The edits go through the former list from its start. What is left after the last edit is kept.
+ */
 type Edit =
   | { readonly keep: number }
   | { readonly drop: number }
@@ -24,7 +26,10 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export class Differ {
   readonly #keyOf: KeyOf;
-  /** Many values have the same long lists, which change in the same way. */
+  /**
+   * Patches of lists are cached, because many values have the same long lists, which change in the
+   * same way.
+   */
   readonly #known = new PairCache<object, object, Patch | undefined>();
 
   constructor(keyOf: KeyOf) {
@@ -66,11 +71,17 @@ export class Differ {
       const key = this.#keyOf(element);
       const isNext =
         at < before.length && (before[at] === element || this.#keyOf(before[at]) === key);
-      const position = isNext
-        ? at
-        : ((positions ??= new Map(before.map((item, i) => [this.#keyOf(item), i]))).get(key) ?? -1);
+      let position = at;
+      if (!isNext) {
+        positions ??= new Map(before.map((item, i) => [this.#keyOf(item), i]));
+        position = positions.get(key) ?? -1;
+      }
+      // Edits only move forward, so an element that has moved back is added like a new one.
       if (position < at) {
-        if (added === undefined) append({ add: (added = []) });
+        if (added === undefined) {
+          added = [];
+          append({ add: added });
+        }
         added.push(element);
         continue;
       }
@@ -105,11 +116,15 @@ function edited(before: readonly unknown[], edits: readonly Edit[]): unknown[] {
   const parts = edits.map((edit) => {
     if ("add" in edit) return edit.add;
     if ("change" in edit) return [patched(before[at++], edit.change)];
-    if ("keep" in edit) return before.slice(at, (at += edit.keep));
+    if ("keep" in edit) {
+      const kept = before.slice(at, at + edit.keep);
+      at += edit.keep;
+      return kept;
+    }
     at += edit.drop;
     return [];
   });
-  // Many times as fast as `flat`.
+  // `concat` is many times as fast as `flat`.
   return ([] as unknown[]).concat(...parts, before.slice(at));
 }
 
@@ -117,7 +132,10 @@ function isObject(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Users choose the names of labels, such as `constructor` or `__proto__`. */
+/**
+ * Reads only own fields, because users choose the names of labels, such as `constructor` or
+ * `__proto__`.
+ */
 function fieldOf(object: Fields, name: string): unknown {
   return Object.hasOwn(object, name) ? object[name] : undefined;
 }

@@ -9,9 +9,9 @@ import type { Node } from "./node.js";
 export function platformsOf({ ContainerSpec, Placement }: TaskSpec): readonly Platform[] {
   const { platform } = containerOptions(ContainerSpec);
   if (platform === undefined) return Placement?.Platforms ?? [];
-  const [OS = "", Architecture = ""] = platform.split("/");
+  const [os = "", architecture = ""] = platform.split("/");
   // WebAssembly runs wherever its runtime is.
-  return Architecture.startsWith("wasm") ? [] : [{ OS, Architecture }];
+  return architecture.startsWith("wasm") ? [] : [{ OS: os, Architecture: architecture }];
 }
 
 /**

@@ -8,7 +8,7 @@ import { isJob, serviceName } from "./service.js";
 import { PRIMARY } from "./settings/table/primary.js";
 
 export interface PrimaryAlias {
-  /** In lower case. */
+  /** The name is in lower case. */
   readonly name: string;
   /**
    * `own`: the service has this name anyway. Its virtual IPs, published ports and routes lead to the primary.
@@ -17,7 +17,10 @@ export interface PrimaryAlias {
   readonly kind: "own" | "additional";
 }
 
-/** Undefined for a service that has no primary. Jobs and verifications may have copied the settings of one. */
+/**
+ * Returns undefined if the service has no primary. Jobs and verifications may have copied the
+ * settings of one.
+ */
 export function primaryAlias(
   frame: ServiceFrame,
   template: TaskSpec = {},

@@ -18,7 +18,7 @@ interface TasksAndNodes {
   node(id: NodeId): Node | undefined;
 }
 
-/** Undefined if no task claims the role. Readiness does not matter. */
+/** Returns the primary, or undefined if no task claims the role. Readiness does not matter. */
 export function primaryOf(view: TasksAndNodes, serviceId: ServiceId): Task | undefined {
   return claimants(view, serviceId)[0];
 }
@@ -38,9 +38,8 @@ export function roleOf(
 ): TaskRole["claim"] | "superseded" | undefined {
   const claim = task.status.role?.claim;
   if (claim === undefined || !isMember(view, task)) return undefined;
-  return claim === "primary" && primaryOf(view, task.serviceId)?.id !== task.id
-    ? "superseded"
-    : claim;
+  const isSuperseded = claim === "primary" && primaryOf(view, task.serviceId)?.id !== task.id;
+  return isSuperseded ? "superseded" : claim;
 }
 
 /**
@@ -82,7 +81,7 @@ export function primaryCheck({ ContainerSpec }: TaskSpec): Check | undefined {
   const probes: Probe[] = [];
   if (port !== undefined)
     probes.push(
-      // A standby may redirect to the primary.
+      // A redirect fails the check, because a standby may redirect to the primary.
       path === undefined
         ? { kind: "tcp", port }
         : { kind: "http", port, path, hostHeader: "localhost", failsFrom: 300 },

@@ -18,6 +18,9 @@ export interface Reach {
 
 export interface ProbeResult extends Reach, Pick<Probe, "nodeId" | "probeId"> {}
 
-/** Each over TCP and UDP. With a fifth of all packets lost, all fail with probability 0.36^20. */
+/**
+ * Each attempt uses both TCP and UDP. If a fifth of all packets is lost, all attempts fail with
+ * probability 0.36^20.
+ */
 export const PROBE_ATTEMPTS = 10;
 export const PROBE_INTERVAL_MS = 40;

@@ -9,11 +9,10 @@ import { READY } from "./settings/table/ready.js";
 export const READINESS_FORMAT = 9;
 
 export function routePortsOf(frame: ServiceFrame | undefined): RoutePorts {
-  return Object.fromEntries(
-    routesOf(frame).flatMap((route) =>
-      route.target.kind === "tasks" ? [[routeAddress(route), route.target.port] as const] : [],
-    ),
-  );
+  const ports: [address: string, port: number][] = [];
+  for (const route of routesOf(frame))
+    if (route.target.kind === "tasks") ports.push([routeAddress(route), route.target.port]);
+  return Object.fromEntries(ports);
 }
 
 /** No probe has an address: that is always the task's own. */
@@ -34,7 +33,7 @@ export type PortProbe =
       readonly kind: "http";
       readonly port: number;
       readonly path: string;
-      /** Frameworks refuse host names that they do not know, so this is that of a route. */
+      /** The host name of a route, because frameworks refuse names that they do not know. */
       readonly hostHeader: string;
       readonly forwarding?: Forwarding;
       /** The lowest status that fails. Default: 400. */
@@ -53,7 +52,7 @@ export interface ReadinessCheck extends Check {
   readonly deadlineMs: number | undefined;
 }
 
-/** Undefined if tasks are ready as soon as they run. */
+/** Returns undefined if there is nothing to check, so that tasks are ready as soon as they run. */
 export function readinessCheck(
   { ContainerSpec }: TaskSpec,
   routePorts: RoutePorts = {},
@@ -61,9 +60,9 @@ export function readinessCheck(
 ): ReadinessCheck | undefined {
   const routed = distinctPorts(routePorts);
   const { cmd, path, port = routed[0], ...timing } = READY.read(ContainerSpec?.Labels);
-  const probes = routed.flatMap((routedPort): Probe[] =>
-    routedPort === port ? [] : [{ kind: "tcp", port: routedPort }],
-  );
+  const probes = routed
+    .filter((routedPort) => routedPort !== port)
+    .map((routedPort): Probe => ({ kind: "tcp", port: routedPort }));
   if (port !== undefined)
     probes.unshift(
       path === undefined
@@ -83,9 +82,9 @@ export function readinessCheck(
 }
 
 /**
- * Without a deadline, only what looks like a mistake becomes overdue. Some programs open a port for
- * metrics or debugging before their main one, so that case gets more time. So does a program
- * that says that it is unavailable, because it may be warming up.
+ * If a check has no deadline, only the failures that look like a mistake become overdue. Some
+ * programs open a port for metrics or debugging before their main one, so that case gets more time.
+ * So does a program that says that it is unavailable, because it may be warming up.
  */
 export const OVERDUE_AFTER_MS: Partial<Record<string, number>> = {
   "other-address": 15_000,
@@ -98,7 +97,8 @@ export const OVERDUE_AFTER_MS: Partial<Record<string, number>> = {
 /** A change may repair a task that was not ready before it. The task gets its deadline again, and one more check. */
 export function repairTimeMs(template: TaskSpec | undefined, reason = ""): number {
   const { deadline, interval } = READY.read(template?.ContainerSpec?.Labels);
-  return (deadline ?? OVERDUE_AFTER_MS[reason] ?? 0) + interval;
+  const defaultLimitMs = OVERDUE_AFTER_MS[reason] ?? 0;
+  return (deadline ?? defaultLimitMs) + interval;
 }
 
 export function hasReadinessSettings({ ContainerSpec }: TaskSpec): boolean {
@@ -117,7 +117,10 @@ export function forwardingOf({ path, target, tls }: Route): Forwarding {
   return { scheme: tls.kind === "off" ? "http" : "https", ...(isStripped && { prefix: path }) };
 }
 
-/** Undefined without a readiness path, or if no route leads to its port. */
+/**
+ * Returns the forwarded headers for the readiness path; undefined if there is no such path, or no
+ * route leads to its port.
+ */
 export function readyForwardingOf(
   { ContainerSpec }: TaskSpec,
   frame: ServiceFrame,

@@ -34,7 +34,7 @@ export function authsFor(
   return [...new Set(auths)].filter((auth) => isFor(registry, auth));
 }
 
-/** Without what is for other registries; undefined if nothing is left. */
+/** Drops the credentials for other registries, and returns undefined if none is left. */
 export function limitedTo(
   registry: string,
   { auth, previousAuth = "", ...rest }: RegistryCredential,

@@ -2,7 +2,10 @@
 import { HOUR_MS, MINUTE_MS } from "../core/time.js";
 import type { Release } from "../docker-api/release.js";
 
-/** It has the id of a deployment. The leader refuses the request's writes once that has ended. */
+/**
+ * This header has the id of a deployment. The leader refuses the request's writes once that
+ * deployment has ended.
+ */
 export const DEPLOYMENT_HEADER = "x-skep-deployment";
 
 /** Kubernetes waits as long for the progress of a deployment. */
@@ -11,7 +14,7 @@ export const PROGRESS_TIMEOUT_MS = 10 * MINUTE_MS;
 /** Each release keeps its images and files from being collected. */
 export const RELEASES_KEPT = 20;
 
-/** Only such a release is the target of a rollback without a number. */
+/** A rollback without a number returns only to a release that has worked. */
 export function hasWorked({ Outcome, WasRunning }: Release): boolean {
   return Outcome === "succeeded" || WasRunning === true;
 }

@@ -2,7 +2,10 @@
 import { NS_PER_MS } from "../core/time.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 
-/** A WebSocket or a stream always takes the whole time, and some grace periods last hours. */
+/**
+ * The wait is limited, because a WebSocket or a stream always takes the whole time, and some grace
+ * periods last hours.
+ */
 const REQUESTS_LIMIT_MS = 30_000;
 
 export function requestsLimitMs({ ContainerSpec }: TaskSpec = {}): number {

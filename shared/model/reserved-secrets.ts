@@ -6,7 +6,7 @@ import { InvalidArgumentError } from "../errors/cluster-error.js";
 import { ROUTER_SECRET_PREFIX } from "./router.js";
 import { WEBHOOK_SECRET_PREFIX } from "./webhook.js";
 
-/** By the beginning of the name: the owner, as error messages name it. */
+/** The owner of each reserved prefix, as error messages name it. */
 const OWNERS = {
   [ROUTER_SECRET_PREFIX]: "the routers",
   "skep-backup.": "the backups",

@@ -42,7 +42,10 @@ export interface Revision {
   readonly by?: string;
   /** The earlier revision whose template a rollback restored. */
   readonly rollbackOf?: number;
-  /** `revisionHash`, 16 hexadecimal digits. Revisions with different ones can be the same. */
+  /**
+   * `revisionHash`, 16 hexadecimal digits. Revisions with different hashes can still have the same
+   * effect.
+   */
   readonly hash: string;
 }
 
@@ -66,7 +69,7 @@ export function revisionHash(
   return formatHash(stableHash(hashed));
 }
 
-/** The same for revisions that differ at most in their placement. */
+/** This hash is the same for revisions that differ only in their placement. */
 export function hashWithoutPlacement({ template, hostPorts, mesh, routePorts }: Revision): string {
   const { Placement: _, ...rest } = template;
   return comparableHash({ rest, hostPorts, mesh, routePorts: Object.entries(routePorts ?? {}) });
@@ -74,7 +77,10 @@ export function hashWithoutPlacement({ template, hostPorts, mesh, routePorts }: 
 
 export type RevisionDifference = "none" | "placement" | "container";
 
-/** The one meaning of "unchanged": by their effect, however a client has spelled them. */
+/**
+ * Compares revisions by their effect, however a client has spelled them. Every part of Skep takes
+ * its meaning of "unchanged" from here.
+ */
 export function compareRevisions(
   first: Revision | undefined,
   other: Revision | undefined,
@@ -82,8 +88,9 @@ export function compareRevisions(
   if (first?.hash === other?.hash) return "none";
   if (first === undefined || other === undefined) return "container";
   if (hashWithoutPlacement(first) !== hashWithoutPlacement(other)) return "container";
-  const [a, b] = [first, other].map(({ template: { Placement } }) => comparableHash({ Placement }));
-  return a === b ? "none" : "placement";
+  const placementHash = ({ template }: Revision): string =>
+    comparableHash({ Placement: template.Placement });
+  return placementHash(first) === placementHash(other) ? "none" : "placement";
 }
 
 function comparableHash(value: object): string {

@@ -3,14 +3,17 @@
 /** The format of the state that has these answers, and the forwarded headers of a readiness path. */
 export const ROUTE_ANSWERS_FORMAT = 10;
 
-/** Each route costs a request when a task starts, and space in the task's status. */
+/**
+ * At most this many routes are requested. Each costs a request when a task starts, and space in the
+ * task's status.
+ */
 export const ASKED_ROUTES_MAX = 10;
 
 /** No application means to give visitors these statuses. Django answers 400 to a name that `ALLOWED_HOSTS` lacks. */
 export const REJECTED_REQUEST: readonly number[] = [400, 421];
 
 export interface RouteAnswer {
-  /** As `routeAddress` gives it. */
+  /** The route's address, as `routeAddress` gives it. */
   readonly address: string;
   /** An HTTP status below 500. */
   readonly status: number;

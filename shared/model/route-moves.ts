@@ -18,10 +18,13 @@ export function routeMoves(
   for (const spec of after)
     for (const address of routesOf(spec).map(routeAddress))
       claims.set(address, [...(claims.get(address) ?? []), serviceName(spec)]);
-  return [...owners].flatMap(([Address, From]) => {
-    const [To = From, ...others] = claims.get(Address) ?? [];
-    return To === From || others.length > 0 ? [] : { Address, From, To };
-  });
+  const moves: RouteMove[] = [];
+  for (const [address, from] of owners) {
+    const [to, ...others] = claims.get(address) ?? [];
+    const hasOneNewOwner = to !== undefined && to !== from && others.length === 0;
+    if (hasOneNewOwner) moves.push({ Address: address, From: from, To: to });
+  }
+  return moves;
 }
 
 /**

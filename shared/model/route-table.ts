@@ -5,15 +5,15 @@ import type { NodeId, ServiceId } from "./ids.js";
 import type { Route } from "./route.js";
 import type { RevisionTraffic, RouteTraffic } from "./traffic.js";
 
-/** It has private keys, so it must not reach a disk or a log line. */
+/** The table has private keys, so it must not reach a disk or a log line. */
 export interface RouteTable {
   /** The sequence number of the state from which it was made. */
   readonly sequence: number;
   readonly routes: readonly ServedRoute[];
   readonly certificates: readonly ServedCertificate[];
-  /** Those that routes name. Absent if there are none. */
+  /** The maintenance pages that the routes name. The list is absent if there are none. */
   readonly maintenances?: readonly Maintenance[];
-  /** Releases up to 0.3.0 do not send it. */
+  /** The floating addresses. Releases up to 0.3.0 do not send them. */
   readonly floating?: readonly FloatingGroup[];
   readonly hasAccessLog?: boolean;
   readonly challengeSuffix: string;
@@ -31,7 +31,7 @@ export interface ServedRoute extends Pick<Route, "host" | "path"> {
   readonly target: Route["target"] | { readonly kind: "closed" };
   /** The ports of tasks that an update to the target's port has yet to replace. */
   readonly formerPorts?: readonly number[];
-  /** Absent until there is one. */
+  /** The id is absent until the route has a certificate. */
   readonly certificateId?: string;
   readonly accounts?: readonly Account[];
   /** Lines of a Caddyfile. */
@@ -42,14 +42,14 @@ export interface ServedRoute extends Pick<Route, "host" | "path"> {
   readonly maintenanceId?: string;
   /** Set while an update of the service holds. */
   readonly canary?: Pick<CanarySettings, "header" | "share"> & {
-    /** The first one of the canaries. A leader before 0.4.0 leaves it out. */
+    /** The first revision of the canaries. A leader before 0.4.0 leaves it out. */
     readonly revision?: number;
   };
 }
 
 export interface Maintenance {
   readonly id: string;
-  /** HTML. Absent for the default page. */
+  /** The page in HTML. If it is absent, the router shows its default page. */
   readonly page?: string;
   readonly retryAfterS: number;
   /** The ranges of the clients that still reach the application. */
@@ -69,9 +69,9 @@ export interface ServedCertificate {
 }
 
 export interface RouterReport {
-  /** Of the table that the router serves; 0 if it is not known. */
+  /** The sequence number of the table that the router serves; 0 if it is not known. */
   readonly sequence: number;
-  /** Why it does not serve a newer one; empty if there is no such problem. */
+  /** Why the router does not serve a newer table; empty if there is no such problem. */
   readonly problem: string;
   /** Why its health URL answers 503; empty or absent if it does not. */
   readonly unhealthy?: string;

@@ -3,6 +3,7 @@
  * unknown fields of a spec. The grammar admits no quotes, braces or white space, so no part of a route
  * can be syntax or a placeholder in the router's configuration.
  */
+import { compareText } from "../core/compare-text.js";
 import type { ServiceFrame } from "../docker-api/service-spec.js";
 import { InvalidArgumentError } from "../errors/cluster-error.js";
 import { canonicalHost } from "./host-name.js";
@@ -15,7 +16,10 @@ import { ROUTE_LIMITS } from "./settings/table/route-limits.js";
 export const ROUTE_LABEL = ROUTE.labels.routes;
 
 export interface Route {
-  /** As `canonicalHost` gives it. `*.example.com` stands for the names with one more label. */
+  /**
+   * The host name, as `canonicalHost` gives it. `*.example.com` stands for the names with one more
+   * label.
+   */
   readonly host: string;
   /** A prefix of whole segments without a final slash; empty for all paths. */
   readonly path: string;
@@ -25,7 +29,7 @@ export interface Route {
   readonly auth?: string;
   /** The name of a config with directives of a Caddyfile. */
   readonly caddy?: string;
-  /** They take precedence over the service's settings. 0 stands for no limit. */
+  /** These limits take precedence over the service's settings. 0 stands for no limit. */
   readonly limits?: ReturnType<typeof ROUTE_LIMITS.read>;
 }
 
@@ -70,7 +74,10 @@ const OPTIONS = [
 /** The options without a value. All are about tasks. */
 const SWITCHES = ["h2c", "sticky", "strip"];
 
-/** No public authority certifies these (RFC 6761, RFC 6762, RFC 8375, and ICANN's `.internal`). */
+/**
+ * No public authority certifies these names (RFC 6761, RFC 6762, RFC 8375, and ICANN's
+ * `.internal`).
+ */
 const LOCAL_HOST = /(?:^|\.)(?:test|localhost|local|internal|example|invalid|home\.arpa)$|^[^.]+$/;
 
 export class InvalidRouteError extends InvalidArgumentError {
@@ -164,7 +171,7 @@ export function addressOf(text: string): string {
 }
 
 export function longestPathFirst(a: Pick<Route, "path">, b: Pick<Route, "path">): number {
-  return b.path.length - a.path.length || Number(a.path > b.path) - Number(a.path < b.path);
+  return b.path.length - a.path.length || compareText(a.path, b.path);
 }
 
 export function routeUrl(route: Route): string {

@@ -7,7 +7,10 @@ import type { ServiceFrame } from "../docker-api/service-spec.js";
 /** The leader creates, changes and removes this service; clients cannot. */
 export const ROUTER_SERVICE = "skep-router";
 
-/** It tells the router from a service of the same name that an earlier release has stored. */
+/**
+ * This label distinguishes the router from a service of the same name that an earlier release has
+ * stored.
+ */
 export const ROUTER_MARK = "skep.router";
 
 export function isRouter(frame: Pick<ServiceFrame, "Labels" | "Name"> | undefined): boolean {
@@ -20,7 +23,9 @@ export const ROUTES_FORMAT = 7;
 /** The secrets that hold accounts and certificates begin with this reserved prefix. */
 export const ROUTER_SECRET_PREFIX = "skep.router.";
 
-/** In a router's container: a folder in memory that only it and `skepd` can open. */
+/**
+ * A folder in the router's container. It is in memory, and only the router and `skepd` can open it.
+ */
 export const ROUTER_FOLDER = "/run/skep";
 export const ADMIN_SOCKET = "admin.sock";
 
@@ -30,7 +35,7 @@ export const HTTPS_PORT = 443;
 /** Every router answers `GET ${CHALLENGE_PATH}TOKEN` on both ports with `TOKEN.SUFFIX` (RFC 8555, 8.3). */
 export const CHALLENGE_PATH = "/.well-known/acme-challenge/";
 
-/** On port 80: 200 from a router that should get visitors, otherwise 503. */
+/** On port 80, this path answers 200 if the router should get visitors, and 503 otherwise. */
 export const HEALTH_PATH = `${CHALLENGE_PATH}health`;
 
 export const DEFAULT_ROUTER_IMAGE = "caddy:2.11.4-alpine";

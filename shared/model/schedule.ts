@@ -25,7 +25,7 @@ export interface Schedule {
   readonly overlap: ReturnType<typeof SCHEDULE.read>["overlap"];
   /** How late a run may start; Infinity without a limit. */
   readonly maxDelayMs: number;
-  /** Infinity without a limit. */
+  /** How long a run may take; Infinity if there is no limit. */
   readonly timeoutMs: number;
   readonly isSuspended: boolean;
 }
@@ -35,7 +35,7 @@ export interface ScheduleState {
   readonly basis: string;
   /** All earlier times have been started or skipped. Absent if no time is to come. */
   readonly nextAtMs?: number;
-  /** Those that are running, and the last ones that have ended; oldest first. */
+  /** The runs that have not ended, and the last ones that have; oldest first. */
   readonly runs: readonly Run[];
 }
 

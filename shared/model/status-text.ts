@@ -18,14 +18,17 @@ export function isSilenced({ SilencedUntil }: Problem): boolean {
   return SilencedUntil !== undefined;
 }
 
-/** Silenced problems do not count. */
+/** Returns the worst severity of the open problems. Silenced problems do not count. */
 export function worstSeverity(open: readonly Problem[]): Severity | undefined {
   const counted = open.filter((problem) => !isSilenced(problem));
   if (counted.length === 0) return undefined;
   return counted.some(({ Severity }) => Severity === "critical") ? "critical" : "warning";
 }
 
-/** Such as `1 critical problem and 2 warnings, apart from 1 silenced.` */
+/**
+ * Counts the problems in a sentence, such as `1 critical problem and 2 warnings, apart from 1
+ * silenced.`
+ */
 export function headline({ Open, Pending }: ProblemList): string {
   const counted = Open.filter((problem) => !isSilenced(problem));
   const critical = counted.filter(({ Severity }) => Severity === "critical").length;
@@ -47,7 +50,7 @@ export function usedShare(space: UsedSpace | undefined): number {
   return space === undefined || space.TotalBytes === 0 ? 0 : space.UsedBytes / space.TotalBytes;
 }
 
-/** Such as `41% of 80 GiB`. The share is rounded up, as `df` does. */
+/** Returns a text such as `41% of 80 GiB`. The share is rounded up, as `df` does. */
 export function usedSpaceText(space: UsedSpace | undefined): string {
   if (space === undefined || space.TotalBytes === 0) return "-";
   const percent = Math.ceil((100 * space.UsedBytes) / space.TotalBytes);
@@ -64,7 +67,7 @@ export function hostRemarks(hosts: readonly HostSummary[]): string[] {
   });
 }
 
-/** Such as `7`, `8 (deploying)` or `9 (back to 7)`. */
+/** Returns a text such as `7`, `8 (deploying)` or `9 (back to 7)`. */
 export function releaseText({ Release }: StackSummary): string {
   if (Release === undefined) return "-";
   const { Number: number, Outcome, RollbackOf } = Release;

@@ -25,13 +25,13 @@ export interface StoredImage {
   readonly version: number;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
-  /** Each is `repository:tag`, without the host, and belongs to one image. */
+  /** Each name is `repository:tag`, without the host, and belongs to one image. */
   readonly names: readonly string[];
-  /** Those of its names that an administrator has pushed. */
+  /** The names that an administrator has pushed. */
   readonly adminNames: readonly string[];
   /** All of its content. */
   readonly blobs: readonly Blob[];
-  /** Such as `linux/amd64`. */
+  /** The image's platforms, such as `linux/amd64`. */
   readonly platforms: readonly string[];
   /** The managers that have reported all blobs on their disks. Some may be no managers any more. */
   readonly holders: readonly NodeId[];

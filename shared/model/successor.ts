@@ -6,7 +6,10 @@ import type { TaskId } from "./ids.js";
 import type { Task } from "./task.js";
 import { shouldRun } from "./task-state.js";
 
-/** A leader of an earlier release would start the successor beside its predecessor. */
+/**
+ * The first format with successors. A leader of an earlier release would run the successor together
+ * with its predecessor.
+ */
 export const SUCCESSOR_FORMAT = 10;
 
 export interface TaskLookup {

@@ -1,4 +1,5 @@
 /** The output of a task, as its engine has recorded it. */
+import { SECOND_MS } from "../core/time.js";
 import type { ServiceId, TaskId } from "./ids.js";
 
 export interface LogOptions {
@@ -14,9 +15,12 @@ export interface LogOptions {
   readonly cursor?: string;
 }
 
-/** The agent applies these filters to what the engine returns. With one of them, `tail` counts matches. */
+/**
+ * The agent applies these filters to what the engine returns. If one of them is set, `tail` counts
+ * the matching lines.
+ */
 export interface FilteredLogOptions extends LogOptions {
-  /** It has the form of `since`, and excludes `follow`. */
+  /** The time of the last line, in the form of `since`. It cannot be combined with `follow`. */
   readonly until?: string;
   /** See `parseLogPattern`. */
   readonly grep?: string;
@@ -44,7 +48,7 @@ export interface LogLines {
 export interface EarlierTask {
   readonly serviceId: ServiceId;
   readonly serviceName: string;
-  /** 0 for a service with one task per node. */
+  /** The slot is 0 for a service with one task per node. */
   readonly slot: number;
 }
 
@@ -83,7 +87,7 @@ const LAST_MS = Date.UTC(9999, 0);
 /** Converts `since` or `until` to the form of a line's time. */
 export function lineTime(unixSeconds: string): string {
   const [seconds = "", decimals = ""] = unixSeconds.split(".");
-  const time = new Date(Math.min(Number(seconds) * 1000, LAST_MS)).toISOString();
+  const time = new Date(Math.min(Number(seconds) * SECOND_MS, LAST_MS)).toISOString();
   return time.replace("000Z", `${decimals.padEnd(9, "0")}Z`);
 }
 

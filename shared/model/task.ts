@@ -96,7 +96,10 @@ export interface TaskStatus {
   readonly container?: ContainerStatus;
   /** Host-published ports of the task. */
   readonly ports?: readonly PublishedPort[];
-  /** Earlier formats of the state lack it, so read it with `isHeldBack`. */
+  /**
+   * The task waits for its volumes. Earlier formats of the state lack this field, so use
+   * `isHeldBack`.
+   */
   readonly heldBack?: true;
   /** Its container runs and fails its readiness check. `error` has the details. */
   readonly notReady?: NotReady;
@@ -115,7 +118,7 @@ export interface TaskRole {
   readonly claim: (typeof ROLE_CLAIMS)[number];
   /** Why the check does not pass. */
   readonly detail?: string;
-  /** Of several claims the highest wins. The leader sets it, and a standby has none. */
+  /** The claim with the highest rank wins. The leader sets the rank, and a standby has none. */
   readonly rank?: number;
 }
 
@@ -130,7 +133,7 @@ export interface NotReady {
     | "server-error"
     | "unavailable"
     | "wrong-answer";
-  /** It has lasted so long that an update to this task fails. */
+  /** The failure has lasted so long that an update to this task fails. */
   readonly isOverdue: boolean;
 }
 

@@ -13,7 +13,7 @@ export const CLIENT_GROUPS = 64;
 
 export interface Counts {
   readonly requests: number;
-  /** Those with a status of 500 or above. */
+  /** The requests with a status of 500 or above. */
   readonly errors: number;
   /** The errors of each group of clients. Routers up to release 0.4.0 do not count them. */
   readonly errorsByClient?: readonly number[];
@@ -65,13 +65,15 @@ export function addTraffic(sum: Traffic, more: Traffic): Traffic {
   };
 }
 
-/** In nanoseconds. They are absent if no request had a latency. */
+/** Returns the percentiles in nanoseconds. They are absent if no request had a latency. */
 export function percentiles(latencies: readonly number[]): { P50?: number; P95?: number } {
   if (latencies.every((count) => count === 0)) return {};
   return { P50: quantile(latencies, 0.5), P95: quantile(latencies, 0.95) };
 }
 
-/** As in Prometheus, it is interpolated within its bucket, up to the last bound. */
+/**
+ * Interpolates the quantile within its bucket, as Prometheus does. It never exceeds the last bound.
+ */
 function quantile(buckets: readonly number[], share: number): number {
   let rank = share * buckets.reduce((sum, count) => sum + count, 0);
   let lowerMs = 0;

@@ -17,13 +17,13 @@ export function worstFirst(a: Judgement, b: Judgement): number {
 /** The worst verdict, with the longest outage and the greatest loss. */
 export function worstOf(all: readonly Judgement[]): Judgement {
   const has = (verdict: Verdict): boolean => all.some((part) => part.Verdict === verdict);
-  const Verdict = WORST_FIRST.find(has) ?? "survives";
-  if (Verdict !== "returns") return { Verdict };
+  const worst = WORST_FIRST.find(has) ?? "survives";
+  if (worst !== "returns") return { Verdict: worst };
   const highest = (field: "After" | "LostWrites"): number =>
     all.reduce((max, part) => Math.max(max, part[field] ?? 0), 0);
   const isPartial = has("unchecked") || all.some((part) => part.PartlyUnchecked);
   return {
-    Verdict,
+    Verdict: worst,
     After: highest("After"),
     ...(all.some((part) => part.TakesLonger) && { TakesLonger: true }),
     ...(all.some((part) => part.LostWrites !== undefined) && { LostWrites: highest("LostWrites") }),
@@ -32,14 +32,14 @@ export function worstOf(all: readonly Judgement[]): Judgement {
   };
 }
 
-/** @param stacks one without findings survives */
+/** Judges the whole cluster and each stack. A stack without findings survives. */
 export function verdictsOf(findings: readonly Finding[], stacks: readonly string[]): Verdicts {
   const byStack = new Map<string, Finding[]>(stacks.map((name) => [name, []]));
   for (const finding of findings)
     for (const name of finding.Stacks) byStack.get(name)?.push(finding);
   return {
     ...worstOf(findings),
-    Stacks: [...byStack].map(([Name, own]) => ({ Name, ...worstOf(own) })),
+    Stacks: [...byStack].map(([name, own]) => ({ Name: name, ...worstOf(own) })),
     Findings: findings.toSorted((a, b) => worstFirst(a, b) || a.Subject.localeCompare(b.Subject)),
   };
 }
@@ -54,14 +54,14 @@ export function stackVerdicts(losses: readonly (Verdicts & { Name: string })[]):
       byStack.set(stack.Name, known);
     }
   }
-  return [...byStack].map(([Name, all]) => {
+  return [...byStack].map(([name, all]) => {
     const worst = worstOf(all);
-    const Losses = all.flatMap(({ loss, Verdict }) => (Verdict === worst.Verdict ? loss : []));
-    return { Name, ...worst, Losses };
+    const worstLosses = all.filter(({ Verdict }) => Verdict === worst.Verdict);
+    return { Name: name, ...worst, Losses: worstLosses.map(({ loss }) => loss) };
   });
 }
 
-/** Whether it makes `skep drill` exit with 1. */
+/** Whether the finding makes `skep drill` exit with 1. */
 export function failsDrill({ Cause, LostWrites, Verdict }: Finding): boolean {
   return (
     Verdict === "stays-down" ||
@@ -75,10 +75,9 @@ export function verdictText(judgement: Judgement): string {
   const { After = 0, LosesVolume, LostWrites, PartlyUnchecked, TakesLonger, Verdict } = judgement;
   if (Verdict !== "returns") return Verdict.replace("-", " ");
   const time = `${TakesLonger ? "more than" : "about"} ${roughDuration(After / NS_PER_MS)}`;
-  const losses = [
-    ...(LostWrites === undefined ? [] : [`${roughDuration(LostWrites / NS_PER_MS)} of writes`]),
-    ...(LosesVolume ? ["the content of a volume"] : []),
-  ];
+  const losses: string[] = [];
+  if (LostWrites !== undefined) losses.push(`${roughDuration(LostWrites / NS_PER_MS)} of writes`);
+  if (LosesVolume) losses.push("the content of a volume");
   const rest = PartlyUnchecked ? ", and is partly unchecked" : "";
   return `returns after ${[time, ...losses].join(" and loses ")}${rest}`;
 }
@@ -88,7 +87,7 @@ export function findingText(finding: Finding): string {
   return `${Subject} ${Verdict === "unchecked" ? "is " : ""}${verdictText(finding)}: ${Reason}`;
 }
 
-/** A unit is used from two of it on. */
+/** Rounds a duration to the largest unit of which it has at least two. */
 export function roughDuration(durationMs: number): string {
   const [unitMs, unit] = UNITS.find(([ms]) => durationMs >= 2 * ms) ?? [SECOND_MS, "s"];
   return `${Math.max(1, Math.round(durationMs / unitMs))} ${unit}`;
@@ -102,12 +101,12 @@ export function someOf(names: readonly string[]): string {
 /** A finding without its subject. */
 export type Observation = Omit<Finding, "Stacks" | "Subject">;
 
-export function unchecked(Cause: Finding["Cause"], Reason: string, Remedy: string): Observation {
-  return { Verdict: "unchecked", Cause, Reason, Remedy };
+export function unchecked(cause: Finding["Cause"], reason: string, remedy: string): Observation {
+  return { Verdict: "unchecked", Cause: cause, Reason: reason, Remedy: remedy };
 }
 
-export function staysDown(Cause: Finding["Cause"], Reason: string, Remedy: string): Observation {
-  return { Verdict: "stays-down", Cause, Reason, Remedy };
+export function staysDown(cause: Finding["Cause"], reason: string, remedy: string): Observation {
+  return { Verdict: "stays-down", Cause: cause, Reason: reason, Remedy: remedy };
 }
 
 export function returnsAfter(durationMs: number): Judgement {

@@ -107,7 +107,8 @@ function entryText(path: string, entry: string): string {
 function shortSyntax(path: string, entry: object): { short: string; rest: object } {
   if (path === MOUNTS) {
     const { ReadOnly, Source, Target, Type = "volume", ...rest }: Mount = entry;
-    const short = [Source, Target, ReadOnly === true && "ro"].filter(Boolean).join(":");
+    const mode = ReadOnly === true ? "ro" : "";
+    const short = [Source, Target, mode].filter(Boolean).join(":");
     return { short, rest: Type === "volume" || Type === "bind" ? rest : { Type, ...rest } };
   }
   if (path === "EndpointSpec.Ports") {

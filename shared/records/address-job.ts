@@ -6,17 +6,17 @@ import { Text, TextList } from "../docker-api/schema.js";
 const PublicRouter = Type.Object({ nodeId: Text, name: Text, addresses: TextList });
 export type PublicRouter = Static<typeof PublicRouter>;
 
-/** Ordered by name. */
+/** The routers are ordered by name. */
 const Routers = Type.Array(PublicRouter);
 
 const AddressRun = Type.Object({
   number: Type.Number(),
-  /** Never empty. */
+  /** A run has at least one router. */
   routers: Routers,
   revision: Type.Number(),
   /** The cluster's epoch. A restored state does not know what was applied since its backup. */
   epoch: Type.Number(),
-  /** The earlier tasks that had not ended when it began. Each may overwrite its result. */
+  /** The earlier tasks that had not ended when the run began. Each may overwrite its result. */
   unfinishedTasks: TextList,
   /** Counts the runs in a row with the same input, from 1. */
   attempt: Type.Number(),

@@ -10,7 +10,7 @@ export const Snapshot = Type.Object({
   atMs: Type.Number(),
   content: choice("files", "dump", "state"),
   bytes: Type.Number(),
-  /** That of the copy that was read. Absent: the empty one. */
+  /** The lineage of the copy that was read. If it is absent, the lineage is the empty one. */
   lineage: Type.Optional(Text),
   /** The result of its last verification. */
   check: Type.Optional(choice("passed", "failed")),
@@ -19,7 +19,7 @@ export const Snapshot = Type.Object({
 });
 export type Snapshot = Static<typeof Snapshot>;
 
-/** Any time between its ends can be restored. */
+/** A span of the archive. Any time between its ends can be restored. */
 export const ArchiveSpan = Type.Object({
   id: Text,
   fromMs: Type.Number(),
@@ -35,7 +35,7 @@ export const Archive = Type.Object({
   address: Text,
   /** Identifies the database. It stays the same if the database is restored from the archive. */
   database: Text,
-  /** The newest is last. */
+  /** The spans, with the newest last. */
   spans: Type.Array(ArchiveSpan),
   /** Why new commits do not reach the archive. */
   problem: Type.Optional(Text),
@@ -100,7 +100,7 @@ export const RepositoryFacts = Type.Object({
   knownEpoch: Type.Optional(Type.Number()),
   /** Backups up to this time may have passed a check that a restored state does not know. */
   checksLostMs: Type.Optional(Type.Number()),
-  /** Those of the cluster's state. */
+  /** The backups of the cluster's state. */
   backups: BackupLog,
 });
 export type RepositoryFacts = Static<typeof RepositoryFacts>;

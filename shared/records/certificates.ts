@@ -5,11 +5,11 @@ import { choice, Flag, struct, Text, TextList, Uint64 } from "../docker-api/sche
 
 const WallMs = Type.Number();
 
-/** The name does not lead to the routers. */
+/** A check has found that the name does not lead to the routers. */
 const FailedCheck = Type.Object({
   problem: Text,
   sinceMs: WallMs,
-  /** Routers that are starting no longer explain it. */
+  /** The failure has lasted too long to be due to routers that are starting. */
   isLasting: Flag,
   /** A user has asked for another check, which has no result yet. */
   isRetried: Type.Optional(Flag),
@@ -54,19 +54,24 @@ export const CERTIFICATE_KINDS = {
   "local-root": struct({}),
   /** A certificate of the local authority, with its private key. The record's key is random. */
   "local-certificate": Type.Object({ hosts: TextList, notAfterMs: WallMs }),
-  /** By host name: a certificate of an ACME directory, with its private key. */
+  /**
+   * A certificate of an ACME directory, with its private key. The record's key is the host name.
+   */
   "acme-certificate": Type.Object({
     directory: Text,
     notAfterMs: WallMs,
     renewal: Type.Optional(RenewalInfo),
   }),
-  /** By directory: the account, with its private key. */
+  /** An account, with its private key. The record's key is the directory. */
   "acme-account": Type.Object({ url: Text, suffix: Text, email: Text }),
-  /** By directory: the recent orders, and why there is no account. */
+  /** The recent orders, and why there is no account. The record's key is the directory. */
   "acme-directory": struct({ ordersMs: Type.Array(WallMs), failure: Failure }),
-  /** By host name, with the key to certify. Without `url`, the authority may or may not have the order. */
+  /**
+   * An order, with the key to certify. The record's key is the host name. While `url` is absent,
+   * the authority may or may not have the order.
+   */
   "acme-order": Type.Object({ account: Text, url: Type.Optional(Text) }),
-  /** By host name: what is wrong with its certificate. */
+  /** What is wrong with a certificate. The record's key is the host name. */
   "certificate-status": struct({
     check: FailedCheck,
     failure: Failure,

@@ -4,13 +4,16 @@ import { type Static, Type } from "@sinclair/typebox";
 import { Text, TextList } from "../docker-api/schema.js";
 
 export const DistributedContent = Type.Object({
-  /** That of its backups. */
+  /** The lineage of the content's backups. */
   lineage: Text,
-  /** The members' copies that have had it, or nodes that could mount the share. Without any, it may have started empty. */
+  /**
+   * The members' copies that have had it, or nodes that could mount the share. If there are none,
+   * the content may have started empty.
+   */
   holders: TextList,
   /** The identity that its archive has reported. Members with that identity have the content. */
   database: Type.Optional(Text),
-  /** A restore has begun to overwrite it, and was not seen to succeed. */
+  /** A restore has begun to overwrite the content, and was not seen to succeed. */
   isUnfinished: Type.Optional(Type.Boolean()),
   /** The id of the backup to which a revert returns. */
   keptId: Type.Optional(Text),

@@ -51,9 +51,9 @@ interface RecordOf<Kind extends RecordKind> {
   /** `KIND/KEY` */
   readonly id: string;
   readonly kind: Kind;
-  /** It is unique within the kind, and public. */
+  /** The key is unique within the kind, and public. */
   readonly key: string;
-  /** It distinguishes this record from earlier ones with the same key. */
+  /** The uid distinguishes this record from earlier ones with the same key. */
   readonly uid: string;
   /** The public part, which responses, events and logs may show. */
   readonly facts: Facts<Kind>;

@@ -7,7 +7,7 @@ import { Type } from "@sinclair/typebox";
 import { Int64, TextList } from "../docker-api/schema.js";
 
 export const RouteMaintenanceFacts = Type.Object({
-  /** As `routeAddress` gives them. No two records have the same address. */
+  /** The routes' addresses, as `routeAddress` gives them. No two records have the same address. */
   addresses: TextList,
   retryAfterS: Int64,
   /** The ranges of the clients that still reach the application. */

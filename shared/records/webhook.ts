@@ -15,7 +15,7 @@ export type Cursor = Static<typeof Cursor>;
 
 export const WebhookFacts = Type.Object({
   type: choice(...WEBHOOK_TYPES),
-  /** It may have events that only a later release knows. */
+  /** The list may have events that only a later release knows. */
   events: TextList,
   /** Whether the user chose no events, and so wants all. Absent up to release 0.4.0. */
   hasAllEvents: Type.Optional(Flag),

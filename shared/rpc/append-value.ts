@@ -72,7 +72,7 @@ export function appendEach(append: AppendValue): AppendValue {
   };
 }
 
-/** Texts by text. */
+/** Appends a map whose keys and values are strings. */
 export function appendMap({ number }: FieldDescriptor): AppendValue {
   return (writer, value) => {
     for (const [key, text] of Object.entries(value as Readonly<Record<string, string>>)) {

@@ -25,7 +25,7 @@ export interface IssueResponse {
   readonly role: NodeRole;
   /** The node's certificate, followed by the root's. */
   readonly certificatePem: string;
-  /** For a manager, while autolock is on. */
+  /** Only a manager gets the key, and only while autolock is on. */
   readonly unlockKey?: string;
 }
 

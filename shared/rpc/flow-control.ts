@@ -27,8 +27,8 @@ interface GrpcCall {
 const enlarged = new WeakSet<object>();
 
 /**
- * For what the client sends on this connection. gRPC has no option for it on the server; without
- * access to the session, the stream is only slower.
+ * Enlarges the window for what the client sends on this connection. gRPC has no option for it on
+ * the server; without access to the session, the stream is only slower.
  */
 export function enlargeWindow(call: ServerInterceptingCallInterface): void {
   const session = (call as GrpcCall).stream?.session;
@@ -38,8 +38,8 @@ export function enlargeWindow(call: ServerInterceptingCallInterface): void {
 }
 
 /**
- * A limit for this call, compressed or not. Without access to gRPC's own class, that of the server
- * applies.
+ * Limits the size of the messages of this call, compressed or not. If gRPC's decoder is not
+ * accessible, the server's limit applies.
  */
 export function limitMessages(call: ServerInterceptingCallInterface, bytes: number): void {
   const { decoder } = call as GrpcCall;

@@ -3,7 +3,7 @@
  * leader, and all of their handshakes in one turn would hold up its heartbeats of Raft for seconds.
  */
 
-/** Each takes some milliseconds. */
+/** Each handshake blocks the event loop for some milliseconds. */
 export const HANDSHAKES_PER_TURN = 8;
 
 export class HandshakeQueue {

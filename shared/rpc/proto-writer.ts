@@ -18,7 +18,7 @@ const LENGTH_DELIMITED = 2;
  */
 const LENGTH_BYTES = 3;
 const LENGTH_MAX = 2 ** (7 * LENGTH_BYTES) - 1;
-/** The same for messages that may have megabytes. */
+/** Messages that may have megabytes get this many bytes for their length. */
 const LONG_LENGTH_BYTES = 4;
 const LONG_LENGTH_MAX = 2 ** (7 * LONG_LENGTH_BYTES) - 1;
 

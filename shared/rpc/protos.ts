@@ -26,13 +26,14 @@ export interface FieldDescriptor {
 }
 
 /**
- * For code that follows the descriptors. `protocol.ts` has the messages with their types.
+ * Returns an untyped codec, for code that is driven by the descriptors. `protocol.ts` has the
+ * messages with their types.
  * @param fullName such as `skep.state.v1.Command`
  */
 export function untypedMessage<T extends object>(fullName: string): Codec<T> {
   const type = messageNamed(fullName);
   return {
-    // Its writer allocates buffers on Node, which the type of `finish` does not say.
+    // The writer of protobufjs allocates buffers on Node, which the type of `finish` does not say.
     encode: (message) => type.encode(type.fromObject(message)).finish(),
     // protobufjs has another reader for plain arrays, which reads broken UTF-8 differently: the same
     // bytes must read the same.

@@ -74,7 +74,7 @@ export class RpcClient {
   readonly #unsubscribe: () => void;
   readonly #resets = new CancelQueue();
   #client: DrainingClient | undefined;
-  /** With a former certificate, until their calls have ended. */
+  /** Clients that use a former certificate are kept here until their calls have ended. */
   readonly #replaced = new Set<DrainingClient>();
   #closed = false;
 
@@ -82,7 +82,7 @@ export class RpcClient {
     readonly address: string;
     readonly trust: ClientTrust;
     readonly clock: Clock;
-    /** See `flow-control.ts`. Default: that of HTTP/2. */
+    /** See `flow-control.ts`. The default is the standard window of HTTP/2. */
     readonly windowBytes?: number;
     /** `heartbeats`: the caller finds a dead connection itself. Default: `pings`. */
     readonly keepalive?: "pings" | "heartbeats";

@@ -13,7 +13,9 @@ import type { HostPort } from "./host-port.js";
 
 /** The accept queue has Linux's default `somaxconn`. To agents a full queue looks like a partition. */
 const BACKLOG = 4_096;
-/** With a connection in each of so many turns, there is a queue. */
+/**
+ * If a connection arrives in this many turns of the event loop in a row, connections are queueing.
+ */
 const QUEUEING_TURNS = 16;
 const COPIES = 63;
 const F_DUPFD_CLOEXEC = 1_030;
@@ -30,7 +32,7 @@ export class TcpListener {
     this.#logger = logger;
   }
 
-  /** @returns the port, which is chosen if that of the address is 0 */
+  /** @returns the port, which the system chooses if the address has port 0 */
   async listen(address: HostPort): Promise<number> {
     await once(this.#server.listen({ ...address, backlog: BACKLOG }), "listening");
     this.#server.on("error", (error) => this.#logFailure(error));

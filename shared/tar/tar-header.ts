@@ -35,10 +35,34 @@ const TYPES: Readonly<Record<EntryKind, string>> = {
   "symbolic-link": "2",
   directory: "5",
 };
-const NAME_BYTES = 100;
-/** Eleven octal digits. */
+
+/** The place of a field in a header block. */
+interface Field {
+  readonly at: number;
+  readonly bytes: number;
+}
+
+/** The fields of a ustar header that are used here, with the names that POSIX gives them. */
+const FIELDS = {
+  name: { at: 0, bytes: 100 },
+  mode: { at: 100, bytes: 8 },
+  uid: { at: 108, bytes: 8 },
+  gid: { at: 116, bytes: 8 },
+  size: { at: 124, bytes: 12 },
+  mtime: { at: 136, bytes: 12 },
+  chksum: { at: 148, bytes: 8 },
+  typeflag: { at: 156, bytes: 1 },
+  linkname: { at: 157, bytes: 100 },
+  magic: { at: 257, bytes: 6 },
+  version: { at: 263, bytes: 2 },
+  prefix: { at: 345, bytes: 155 },
+} satisfies Record<string, Field>;
+const SPACE = 0x20;
+const POSIX_MAGIC = "ustar\0";
+
+/** The field of the size holds eleven octal digits. */
 const SIZE_LIMIT = 8 ** 11;
-/** Seven octal digits. */
+/** The fields of the user and the group hold seven octal digits. */
 const ID_LIMIT = 8 ** 7;
 
 /** The header of an entry, with pax records before it where the old fields are too small. */
@@ -70,26 +94,30 @@ export function padding(size: number): Buffer {
 export function decodeHeader(block: Buffer): RawHeader | undefined {
   if (block.every((byte) => byte === 0)) return undefined;
   if (!hasValidChecksum(block)) throw new InvalidArgumentError("this is not a tar archive");
-  const name = textAt(block, 0, NAME_BYTES);
-  const prefix = textAt(block, 345, 155);
+  const name = textOf(block, FIELDS.name);
+  const prefix = textOf(block, FIELDS.prefix);
   // GNU tar uses the field of the prefix for times.
-  const isPosix = block.toString("latin1", 257, 263) === "ustar\0";
+  const isPosix = bytesOf(block, FIELDS.magic).toString("latin1") === POSIX_MAGIC;
   return {
     path: isPosix && prefix !== "" ? `${prefix}/${name}` : name,
-    type: textAt(block, 156, 1) || "0",
-    mode: numberAt(block, 100, 8) & 0o7777,
-    uid: numberAt(block, 108, 8),
-    gid: numberAt(block, 116, 8),
-    size: numberAt(block, 124, 12),
-    mtime: numberAt(block, 136, 12),
-    target: textAt(block, 157, NAME_BYTES),
+    type: textOf(block, FIELDS.typeflag) || "0",
+    mode: numberOf(block, FIELDS.mode) & 0o7777,
+    uid: numberOf(block, FIELDS.uid),
+    gid: numberOf(block, FIELDS.gid),
+    size: numberOf(block, FIELDS.size),
+    mtime: numberOf(block, FIELDS.mtime),
+    target: textOf(block, FIELDS.linkname),
   };
 }
 
 /** The sum of all bytes, with spaces in the place of the checksum itself. */
 function hasValidChecksum(block: Buffer): boolean {
-  const sum = block.reduce((total, byte, i) => total + (i >= 148 && i < 156 ? 0x20 : byte), 0);
-  return sum === numberAt(block, 148, 8);
+  const { at, bytes } = FIELDS.chksum;
+  const sum = block.reduce(
+    (total, byte, i) => total + (i >= at && i < at + bytes ? SPACE : byte),
+    0,
+  );
+  return sum === numberOf(block, FIELDS.chksum);
 }
 
 /** @returns undefined for devices, pipes and unknown types */
@@ -98,7 +126,6 @@ export function kindOf(type: string): EntryKind | undefined {
   return (Object.keys(TYPES) as EntryKind[]).find((kind) => TYPES[kind] === type);
 }
 
-const SPACE = 0x20;
 const LENGTH_DIGITS_MAX = 8;
 
 /**
@@ -125,7 +152,7 @@ export function decodeRecords(content: Buffer): Record<string, string> {
 
 function isShort(text: string): boolean {
   // Other programs may read names in another encoding than UTF-8.
-  return text.length < NAME_BYTES && /^[\x20-\x7e]*$/.test(text);
+  return text.length < FIELDS.name.bytes && /^[\x20-\x7e]*$/.test(text);
 }
 
 /** The length counts its own digits. */
@@ -137,23 +164,24 @@ function encodeRecord(text: string): string {
 
 function encodeBlock(header: RawHeader): Buffer {
   const block = Buffer.alloc(BLOCK_BYTES);
-  block.write(header.path, 0, NAME_BYTES);
-  writeOctal(block, header.mode, 100, 8);
-  writeOctal(block, header.uid % ID_LIMIT, 108, 8);
-  writeOctal(block, header.gid % ID_LIMIT, 116, 8);
-  writeOctal(block, header.size % SIZE_LIMIT, 124, 12);
-  writeOctal(block, Math.max(0, Math.floor(header.mtime)), 136, 12);
-  block.write(header.type, 156);
-  block.write(header.target, 157, NAME_BYTES);
-  block.write("ustar\0" + "00", 257);
+  block.write(header.path, FIELDS.name.at, FIELDS.name.bytes);
+  writeOctal(block, header.mode, FIELDS.mode);
+  writeOctal(block, header.uid % ID_LIMIT, FIELDS.uid);
+  writeOctal(block, header.gid % ID_LIMIT, FIELDS.gid);
+  writeOctal(block, header.size % SIZE_LIMIT, FIELDS.size);
+  writeOctal(block, Math.max(0, Math.floor(header.mtime)), FIELDS.mtime);
+  block.write(header.type, FIELDS.typeflag.at);
+  block.write(header.target, FIELDS.linkname.at, FIELDS.linkname.bytes);
+  block.write(POSIX_MAGIC, FIELDS.magic.at);
+  block.write("00", FIELDS.version.at);
   // The checksum is computed with spaces in its own place.
-  block.fill(" ", 148, 156);
+  bytesOf(block, FIELDS.chksum).fill(SPACE);
   const sum = block.reduce((total, byte) => total + byte, 0);
-  block.write(`${sum.toString(8).padStart(6, "0")}\0 `, 148);
+  block.write(`${sum.toString(8).padStart(6, "0")}\0 `, FIELDS.chksum.at);
   return block;
 }
 
-function writeOctal(block: Buffer, value: number, at: number, bytes: number): void {
+function writeOctal(block: Buffer, value: number, { at, bytes }: Field): void {
   block.write(value.toString(8).padStart(bytes - 1, "0"), at);
 }
 
@@ -164,10 +192,17 @@ export function textAt(bytes: Buffer, start: number, length: number): string {
   return field.toString("utf8", 0, end < 0 ? length : end);
 }
 
-/** Octal digits, or for large numbers a first bit and a big-endian number. */
-function numberAt(bytes: Buffer, start: number, length: number): number {
-  const field = bytes.subarray(start, start + length);
-  const [first = 0, ...rest] = field;
-  if ((first & 0x80) === 0) return Number.parseInt(textAt(field, 0, length).trim() || "0", 8);
+function bytesOf(block: Buffer, { at, bytes }: Field): Buffer {
+  return block.subarray(at, at + bytes);
+}
+
+function textOf(block: Buffer, { at, bytes }: Field): string {
+  return textAt(block, at, bytes);
+}
+
+/** A number is written in octal digits. If it is too large, the first bit is set and it is big-endian. */
+function numberOf(block: Buffer, field: Field): number {
+  const [first = 0, ...rest] = bytesOf(block, field);
+  if ((first & 0x80) === 0) return Number.parseInt(textOf(block, field).trim() || "0", 8);
   return rest.reduce((value, byte) => value * 256 + byte, first & 0x7f);
 }

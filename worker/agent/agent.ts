@@ -52,26 +52,29 @@ export interface AgentOptions extends ManagerSessionsOptions {
   /** Added to the generic resources that the engine reports; replaces those of the same kind. */
   readonly generics?: readonly GenericResource[];
   readonly release?: ReleaseDescription;
-  /** Adds how the host is protected from its tasks. See `hostChanged`. */
+  /**
+   * Adds to the host's description how it is protected from its tasks. Call `hostChanged` when this
+   * or one of the next five functions has another result.
+   */
   readonly protection?: { describe(described: NodeDescription): NodeDescription };
-  /** Undefined while there is space; see `hostChanged`. */
+  /** Describes the disks that are short of space; undefined if none is. */
   readonly disk?: () => DiskDescription | undefined;
-  /** See `hostChanged`. */
+  /** Since when the host needs a reboot; undefined if it needs none. */
   readonly rebootDueSince?: () => string | undefined;
-  /** The host's local volumes, with their slots; undefined if not known. See `hostChanged`. */
+  /** The host's local volumes, with their slots; undefined if not known. */
   readonly volumes?: () => ReportedVolumes | undefined;
-  /** See `hostChanged`. */
+  /** Describes the host's ports. */
   readonly ports?: () => PortsDescription;
-  /** Describes this host's certificate. See `hostChanged`. */
+  /** Describes this host's certificate. */
   readonly tls?: () => TLSInfo;
   /**
    * Applies the managers' network state to this host; absent where the host has no cluster
    * networks.
    */
   readonly networks?: NetworkReconciler;
-  /** Absent where the host has no volumes. They end with `run`. */
+  /** The holds on the host's volumes, which end with `run`. Absent if the host has no volumes. */
   readonly holds?: VolumeHolds;
-  /** Absent: logs are removed with their tasks. */
+  /** Keeps the logs of ended tasks. If it is absent, logs are removed with their tasks. */
   readonly logs?: LogKeeper;
   /** Owned by this agent; no other process may use it. */
   readonly storage: AgentStorage;
@@ -82,7 +85,9 @@ export interface AgentOptions extends ManagerSessionsOptions {
  * registers the node with its engine reported as away.
  */
 const ENGINE_TIMEOUT_MS = 1_000;
-/** The same for a node that has just joined: no task depends on it, and its user expects it ready. */
+/**
+ * A node that has just joined waits longer: no task depends on it, and its user expects it ready.
+ */
 const NEW_NODE_ENGINE_TIMEOUT_MS = 3_000;
 
 export class Agent {
@@ -148,7 +153,9 @@ export class Agent {
     return desired !== undefined && !shouldRun(desired);
   }
 
-  /** The same, unless the task is being removed, as it is with its service. */
+  /**
+   * Whether the managers have ordered a task to shut down, rather than be removed with its service.
+   */
   isRetired(taskId: TaskId): boolean {
     return this.#assignments.assignments.tasks.get(taskId)?.task.desired === "shutdown";
   }
@@ -244,7 +251,7 @@ export class Agent {
 
   /** Reports changes of the host's disk, volumes and certificate. */
   hostChanged(): void {
-    // Otherwise the first description will have it.
+    // Before the engine has answered, the change is left to the first description.
     if (this.#engineDescription !== undefined) this.#describeHost(this.#engineDescription);
   }
 

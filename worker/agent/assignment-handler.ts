@@ -57,7 +57,7 @@ export class AssignmentHandler {
   readonly #options: AssignmentHandlerOptions;
   #assignments: Assignments = restoreAssignments([], []);
   #managers: readonly string[] = [];
-  /** The result of the patches so far. */
+  /** The network state that the patches received so far add up to. */
   #patchedNetworks: NodeNetworks | undefined;
   #memory: "kept" | "none" = "none";
   /** Messages from managers are handled one at a time, also across sessions. */
@@ -113,7 +113,7 @@ export class AssignmentHandler {
     });
   }
 
-  /** Kept in memory only. */
+  /** Adds secrets and configs, which are kept in memory only. */
   async handleDependencies(added: TaskDependencies): Promise<void> {
     await this.#enqueue(() => {
       const dependencies = addDependencies(this.#assignments.dependencies, added);
@@ -174,14 +174,17 @@ export class AssignmentHandler {
     return "applied";
   }
 
-  /** @returns undefined if they have not changed */
+  /** @returns undefined if the networks have not changed */
   #networksAfter({ networks, networksPatch }: AssignmentSet): NodeNetworks | undefined {
     if (networksPatch === undefined) return networks;
     this.#patchedNetworks = patched(this.#patchedNetworks, networksPatch) as NodeNetworks;
     return withoutOwnPeers(this.#patchedNetworks);
   }
 
-  /** Durable before applied: an assignment lost in a crash must not have had any effect. */
+  /**
+   * Stores the assignments before they apply: an assignment lost in a crash must not have had any
+   * effect.
+   */
   async #save(assignments: Assignments): Promise<void> {
     await this.#options.storage.saveAssignments(toStoredAssignments(assignments, this.#managers));
     this.#assignments = assignments;

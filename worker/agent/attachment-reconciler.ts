@@ -70,7 +70,9 @@ export interface PreparedAttachment {
  * Catches changes without an event, such as `docker network connect` on the engine's own socket.
  */
 const RESYNC_PERIOD_MS = 30_000;
-/** Delay after a failed reconciliation; the first one also after a failed call. */
+/**
+ * The delays after a failed reconciliation. A failed call is always retried after the first one.
+ */
 const RETRY_FIRST_MS = 250;
 const RETRY_LIMIT_MS = 5_000;
 /** Docker's own timeout for attaching is 20 s, part of which the engine needs. */
@@ -246,7 +248,7 @@ export class AttachmentReconciler {
   }
 
   async #reconcile(signal: AbortSignal): Promise<void> {
-    const { containers, nodeId, networkState: networkState } = this.#options;
+    const { containers, nodeId, networkState } = this.#options;
     const node = networkState();
     if (node === undefined) return;
     const startedCreations = this.#startedCreations;

@@ -50,9 +50,9 @@ export function reachHost(address: string, signal: AbortSignal): Promise<string>
       resolve(local);
     });
     socket.once("error", (cause: NodeJS.ErrnoException) => {
-      const Failure = NO_ROUTE.includes(cause.code ?? "") ? UnreachableError : UnavailableError;
+      const errorClass = NO_ROUTE.includes(cause.code ?? "") ? UnreachableError : UnavailableError;
       if (signal.aborted) reject(signal.reason as Error);
-      else reject(new Failure(`${address}: ${cause.message}`, { cause }));
+      else reject(new errorClass(`${address}: ${cause.message}`, { cause }));
     });
   });
 }

@@ -61,7 +61,7 @@ export class EngineMonitor {
     return this.#options.clock.nowMs() - this.#lastCheckMs;
   }
 
-  /** Resolves once the engine has answered or failed for the first time, or after `timeoutMs`. */
+  /** Resolves once the engine has answered or failed for the first time, or after `limitMs`. */
   async waitForFirstResult(limitMs: number, signal: AbortSignal): Promise<void> {
     if (!this.#hasResult) await this.#results.waitAtMost(this.#options.clock, limitMs, signal);
     signal.throwIfAborted();

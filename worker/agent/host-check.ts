@@ -9,7 +9,10 @@ import { childController } from "../../shared/async/signals.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { UnreachableError } from "./agent-errors.js";
 
-/** A round trip: at first within a continent, at most over a congested satellite link. */
+/**
+ * The timeout allows one round trip: at first within a continent, at most over a congested
+ * satellite link.
+ */
 const CONNECT_TIMEOUT = { firstMs: 400, limitMs: 3_200 };
 
 export interface HostCheckOptions {

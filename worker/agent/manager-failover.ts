@@ -22,16 +22,17 @@ import type { ConnectionAttempt, ManagerSelector } from "./manager-selector.js";
 import type { FailoverCallbacks, Responsiveness } from "./session.js";
 
 /**
- * From the start of an attempt that reached no host to the next one, if there is no other manager to
- * try. Shorter than the back-off: after a partition the kernel alone needs up to a second to resolve
- * the address again. In a large cluster the manager's queue may be full instead, so it grows.
+ * The time from the start of an attempt that reached no host to the next one, if there is no other
+ * manager to try. It is shorter than the back-off: after a partition the kernel alone needs up to a
+ * second to resolve the address again. In a large cluster the manager's queue may be full instead,
+ * so it grows.
  */
 const UNREACHABLE_RETRY_MS = 100;
 /** A leader that is not overloaded has sent its welcome within this time. */
 const NEXT_ATTEMPT_DELAY_MS = 500;
 /**
- * An attempt without a welcome checks the host again so often. After a partition, the kernel would
- * take many seconds to retransmit on its connection.
+ * An attempt without a welcome checks the host again at this interval. After a partition, the
+ * kernel would take many seconds to retransmit on its connection.
  */
 const RECHECK_MS = 3_000;
 /** Each check of the host takes a place in the manager's queue, so a large cluster checks less often. */
@@ -77,7 +78,7 @@ export class ManagerFailover {
   readonly #wakeup = new Wakeup();
   /** Time spent on unreachable hosts; subtracted from the next delay. */
   #connectingMs = 0;
-  /** Set after an attempt that reached no host. */
+  /** Limits the next delay after an attempt that reached no host. */
   #nextDelayLimitMs = Infinity;
   /** The last manager that had responded and then became silent. */
   #lastSilent: string | undefined;
@@ -267,7 +268,10 @@ export class ManagerFailover {
     signal.throwIfAborted();
   }
 
-  /** Until `attempt` has ended, or a manager sends its welcome, becomes silent or responds again. */
+  /**
+   * Waits until `attempt` has ended, or a manager sends its welcome, becomes silent or responds
+   * again.
+   */
   async #untilChange(signal: AbortSignal, attempt: Promise<void> | undefined): Promise<void> {
     using wait = childController(signal);
     await Promise.race([attempt, this.#wakeup.wait(wait.signal)]);

@@ -17,13 +17,15 @@ const JITTER_MS = 100;
 const FIRST_MESSAGE_TIMEOUT_MS = 3_000;
 const FIRST_MESSAGE_TIMEOUT_LIMIT_MS = 12_000;
 /**
- * Added per node of the cluster, because all may connect at once. An abandoned attempt stays in the
- * manager's queue and costs it a handshake, so agents that give up early keep each other out.
+ * This much is added to a timeout for each node of the cluster, because all may connect at once. An
+ * abandoned attempt stays in the manager's queue and costs it a handshake, so agents that give up
+ * early keep each other out.
  */
 const QUEUE_PER_NODE_MS = 50;
 /**
- * Where there are several managers, attempts are spread over so long per node. Followers refuse a
- * session only after the handshake, and thousands of these at once cause the next election.
+ * Where there are several managers, attempts are spread over this much time per node. Followers
+ * refuse a session only after the handshake, and thousands of these at once cause the next
+ * election.
  */
 const SPREAD_PER_NODE_MS = 5;
 /**
@@ -81,7 +83,7 @@ export class ManagerSelector {
     return this.#clusterSize * QUEUE_PER_NODE_MS;
   }
 
-  /** 0 in small clusters, and with a single manager. */
+  /** The time over which the agents spread their attempts. It is 0 with a single manager. */
   get spreadMs(): number {
     return this.isSingleManager ? 0 : this.#clusterSize * SPREAD_PER_NODE_MS;
   }

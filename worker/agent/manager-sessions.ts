@@ -32,7 +32,10 @@ import {
 } from "./session.js";
 import type { StatusReporter } from "./status-reporter.js";
 
-/** Most tasks run by then, and their steps on the way cost no command each. */
+/**
+ * The steps before `running` are sent after this delay. Most tasks run by then, so these steps do
+ * not each cost a command in the Raft log.
+ */
 const PROGRESS_DELAY_MS = 500;
 
 export interface ManagerSessionsOptions {
@@ -58,7 +61,10 @@ export interface ManagerSessionsOptions {
   readonly checkReachable: (address: string, signal: AbortSignal) => Promise<unknown>;
   /** Called whenever a session starts or ends. */
   readonly onState?: (state: SessionState) => void;
-  /** Called when the leader falls silent or responds again. Without a session it is silent. */
+  /**
+   * Called when the leader falls silent or responds again. It counts as silent while there is no
+   * session.
+   */
   readonly onLeader?: (responsiveness: Responsiveness) => void;
   /** Called with the node's desired role, at least once per session. */
   readonly onRole?: (role: NodeRole) => void;

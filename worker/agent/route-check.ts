@@ -1,7 +1,8 @@
 /**
- * Requests the routes of one task, as a router would. Before the task is ready, its answers are compared
- * with those of the version before. Afterwards they are recorded for the next version. A route that has
- * answered is not requested again, so a later outage of a database changes nothing here.
+ * Requests the routes of one task, as a router would. Before the task is ready, its answers are
+ * compared with those of the version before. Afterwards they are recorded for the next version. A
+ * route that has answered is not requested again, so a later outage of a database changes nothing
+ * here.
  */
 import { backOffMs } from "../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
@@ -18,7 +19,10 @@ import { classifyStatus, formerStatus, type RouteRequest } from "./core/route-re
 
 /** A first page often fills caches or compiles templates, and takes much longer than a check. */
 const ANSWER_LIMIT_MS = 30 * SECOND_MS;
-/** A route may never answer, and each request may then add an error to the application's log. */
+/**
+ * The requests back off, because a route may never answer, and each request may then add an error
+ * to the application's log.
+ */
 const WHILE_UNANSWERED = { firstMs: SECOND_MS, limitMs: 15 * MINUTE_MS };
 
 export class RouteCheck {

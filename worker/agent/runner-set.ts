@@ -14,7 +14,7 @@ import { ABSENT } from "../engine/core/observation.js";
 import type { VolumeHolds } from "../volumes/volume-holds.js";
 import type { Assignment } from "./core/apply-assignments.js";
 import { mountsHeldVolume, precedes } from "./core/held-tasks.js";
-import type { TaskSituation } from "./core/task-machine.js";
+import type { TaskStepInput } from "./core/task-machine.js";
 import type { StatusReporter } from "./status-reporter.js";
 import { type RunnerPorts, TaskRunner } from "./task-runner.js";
 
@@ -23,7 +23,7 @@ export interface SharedRunnerPorts extends Pick<
   "engine" | "clock" | "random" | "logger" | "logs"
 > {
   readonly holds?: VolumeHolds | undefined;
-  /** It fills the placeholders in the names of volumes. */
+  /** Returns the host's description, which fills the placeholders in the names of volumes. */
   readonly host?: () => NodeDescription | undefined;
 }
 
@@ -43,7 +43,10 @@ export class RunnerSet {
    */
   #onEngine: ReadonlySet<TaskId> | undefined;
   #launches: "allow" | "hold" = "hold";
-  /** Stays aborted: an assignment that was still being stored can arrive after `run` has ended. */
+  /**
+   * This controller stays aborted: an assignment that was still being stored can arrive after `run`
+   * has ended.
+   */
   readonly #stop = new AbortController();
   #fail: (cause: unknown) => void = () => undefined;
   readonly #failed: Promise<never>;
@@ -114,7 +117,7 @@ export class RunnerSet {
     this.#runners.get(taskId)?.observationChanged();
   }
 
-  #launchesOf(assignment: Assignment | undefined): TaskSituation["launches"] {
+  #launchesOf(assignment: Assignment | undefined): TaskStepInput["launches"] {
     if (this.#launches === "hold" || assignment === undefined) return this.#launches;
     const { holds, host } = this.#ports;
     const { task } = assignment;
@@ -127,7 +130,10 @@ export class RunnerSet {
     return "hold";
   }
 
-  /** Their order to stop waits until no host routes to them, so it may be lost with the manager. */
+  /**
+   * Shuts down the tasks that `successor` replaces. The manager sends their order to stop only once
+   * no host routes to them, so the order may have been lost with the manager.
+   */
   #endPredecessors(successor: Task): "ended" | "stopping" {
     const remaining = [...this.#runners.values()].filter(
       ({ task }) =>

@@ -26,7 +26,10 @@ import type { StatusReporter } from "./status-reporter.js";
  * longer.
  */
 const SILENCE_TIMEOUT_MS = 1_000;
-/** This share of the silence timeout exceeds a heartbeat period, so the timer wakes no idle process. */
+/**
+ * The first of the two silence timers runs for this share of the timeout. That exceeds a heartbeat
+ * period, so the timer does not wake an idle process.
+ */
 const FIRST_TIMER_SHARE = 0.55;
 /** Number of heartbeats that may stay unanswered. */
 const MAX_UNANSWERED_HEARTBEATS = 2;

@@ -18,7 +18,7 @@ import { maskOutput } from "./output-mask.js";
 import { RouteCheck } from "./route-check.js";
 
 export interface TaskChecks {
-  /** A container that was restarted outside the cluster has another one. */
+  /** The container's process. A container that was restarted outside the cluster has a new pid. */
   readonly pid: number;
   readonly readiness: () => Readiness | undefined;
   readonly role: () => TaskRole | undefined;
@@ -117,7 +117,10 @@ class RunningChecks implements TaskChecks {
     this.#controller[Symbol.dispose]();
   }
 
-  /** A program that is still starting fails the primary check, and its first success would count as a promotion. */
+  /**
+   * Starts the primary check, and records the answers of the routes. The primary check waits until
+   * now because a starting program fails it, and its first success would count as a promotion.
+   */
   #becameReady(): void {
     this.#hasBeenReady = true;
     if (this.#roleCheck !== undefined) {
@@ -159,7 +162,7 @@ class RunningChecks implements TaskChecks {
         if (delayMs === undefined) return;
         await pause(clock, delayMs, signal);
       } catch (error) {
-        // That says nothing about the task, which may well serve while its engine is away.
+        // The error says nothing about the task, which may well serve while its engine is away.
         if (error !== signal.reason && !(error instanceof EngineUnavailableError))
           logger.warn({ taskId: assignment().task.id, error }, "cannot check a task");
         await pause(clock, retryMs, signal);
@@ -198,5 +201,6 @@ async function firstFailure(
 /** Where routers reach the task: on its first network, or else on the ingress network. */
 function routedAddress({ task: { addresses = [] }, template }: Assignment): string | undefined {
   const [first] = overlayTargets(template?.template ?? {});
-  return (addresses.find(({ networkId }) => networkId === first) ?? addresses[0])?.addresses[0];
+  const network = addresses.find(({ networkId }) => networkId === first) ?? addresses[0];
+  return network?.addresses[0];
 }

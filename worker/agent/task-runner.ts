@@ -31,7 +31,7 @@ import {
   refusedStatus,
   type StatusChange,
   type Step,
-  type TaskSituation,
+  type TaskStepInput,
 } from "./core/task-machine.js";
 import { maskOutput } from "./output-mask.js";
 import { startChecks, type TaskChecks } from "./task-checks.js";
@@ -44,7 +44,7 @@ const DEFAULT_GRACE_MS = 10_000;
 /** What all runners of an agent share. */
 export interface RunnerPorts {
   readonly engine: Engine;
-  /** Absent: logs are removed with their tasks. */
+  /** Keeps the logs of ended tasks. If it is absent, logs are removed with their tasks. */
   readonly logs?: Pick<LogKeeper, "flush" | "taskEnded"> | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -52,7 +52,7 @@ export interface RunnerPorts {
   /** The last reported status. */
   readonly status: (taskId: TaskId) => TaskStatus;
   readonly report: (taskId: TaskId, status: TaskStatus) => void;
-  readonly launches: (assignment: Assignment | undefined) => TaskSituation["launches"];
+  readonly launches: (assignment: Assignment | undefined) => TaskStepInput["launches"];
   /** A trigger found the runner idle: `run` must be called. */
   readonly onTriggered: (runner: TaskRunner) => void;
 }
@@ -62,7 +62,10 @@ export class TaskRunner {
   readonly #ports: RunnerPorts;
   /** Absent for a leftover container without an assignment. */
   #assignment: Assignment | undefined;
-  /** It is remembered, because the assignments of a removed service have its id for a name. */
+  /**
+   * The first known name is kept, because assignments of a removed service carry its id as the
+   * name.
+   */
   #serviceName: string | undefined;
   #desired: DesiredTaskState;
   #stopWithinMs: number | undefined;
@@ -113,7 +116,7 @@ export class TaskRunner {
     this.#setDesired("gone");
   }
 
-  /** Anticipates an order that a manager has stored. */
+  /** Shuts the task down without waiting for the order, which a manager has already stored. */
   shutDown(): void {
     if (this.#desired !== "gone" && shouldRun(this.#desired)) this.#setDesired("shutdown");
   }
@@ -159,7 +162,7 @@ export class TaskRunner {
     return "idle";
   }
 
-  /** Makes transitions up to the next one that needs the engine, and that one. */
+  /** Makes transitions up to and including the next one that needs the engine. */
   async #advance(signal: AbortSignal): Promise<"forget" | "more" | "wait"> {
     try {
       if (this.#events !== this.#eventsSeen) this.#observed = undefined;
@@ -278,7 +281,10 @@ export class TaskRunner {
     return maskVariables(message, variablesToMask(spec));
   }
 
-  /** Aborted when the task should no longer run: pulling an image may take minutes. */
+  /**
+   * The preparation is aborted when the task should no longer run: pulling an image may take
+   * minutes.
+   */
   async #prepare(signal: AbortSignal): Promise<TaskObservation> {
     using preparing = childController(signal);
     this.#preparing = preparing;

@@ -11,11 +11,11 @@ import { connect, createServer, type Socket } from "node:net";
 
 import { systemClock } from "../../shared/ports/system-clock.js";
 
-/** A restart takes a second or two, an upgrade longer. */
+/** How long a connection waits for `skepd`. A restart takes a second or two, an upgrade longer. */
 const RESTART_LIMIT_MS = 30_000;
 const RETRY_MS = 100;
 const POLL_PERIOD_MS = 5_000;
-/** An eighth of what `skepd` accepts, so that tasks cannot keep the host's users out. */
+/** This is an eighth of what `skepd` accepts, so that tasks cannot keep the host's users out. */
 const CONNECTIONS_MAX = 1_024;
 const NEVER_ABORTED = new AbortController().signal;
 

@@ -39,7 +39,7 @@ const PROCESS_FILE = "process.json";
 const START_LIMIT_MS = 10_000;
 const POLL_MS = 20;
 const PERMISSIONS = 0o777;
-/** An owner for chown(2). */
+/** With this owner, chown(2) changes only the group. */
 const UNCHANGED = -1;
 
 export class ApiSocket {
@@ -63,16 +63,17 @@ export class ApiSocket {
    * @throws EngineUnavailableError if the socket cannot be served
    */
   async replacements(mounts: readonly Mount[]): Promise<ReadonlyMap<string, string>> {
-    const sources = mounts.flatMap(({ Type: type, Source: source = "" }) =>
-      type === "bind" && this.#replaced.has(posix.normalize(source)) ? [source] : [],
-    );
+    const sources = mounts
+      .filter(({ Type: type }) => type === "bind")
+      .map(({ Source: source = "" }) => source)
+      .filter((source) => this.#replaced.has(posix.normalize(source)));
     if (sources.length === 0) return new Map();
     this.#starting ??= this.#ensureServed().finally(() => (this.#starting = undefined));
     await this.#starting;
     return new Map(sources.map((source) => [source, this.#path]));
   }
 
-  /** Ends the process, too. */
+  /** Deletes the socket, which also ends the process that serves it. */
   async remove(): Promise<void> {
     await rm(this.#options.folder, { recursive: true, force: true });
   }

@@ -21,7 +21,7 @@ const run = promisify(execFile);
 
 /** A connection without an answer in this time counts as lost. */
 const PROBE_TIMEOUT_MS = 3_000;
-/** Includes the start of Node.js on a busy host. */
+/** This limit includes the start of Node.js on a busy host. */
 const PROGRAM_TIMEOUT_MS = 30_000;
 
 /** Run by Node.js inside the namespace. A refusal proves that packets get through, too. */
@@ -55,11 +55,14 @@ export async function probeNamespace(pid: number, query: string): Promise<ProbeR
     throw new InvalidArgumentError(`expected a port and up to ${PROBED_ADDRESSES_MAX} addresses`);
   if (pid === 0) throw new FailedPreconditionError("the container does not run");
   const limits = [String(port), String(PROBE_TIMEOUT_MS)];
-  const [probed, Backends] = await Promise.all([
+  const [probed, backends] = await Promise.all([
     runInside(pid, [process.execPath, "-e", CONNECT, ...limits, ...addresses]),
     vip === null ? undefined : backendsOf(pid, vip),
   ]);
-  return { ...(Backends && { Backends }), Connections: JSON.parse(probed) as ProbedConnection[] };
+  return {
+    ...(backends && { Backends: backends }),
+    Connections: JSON.parse(probed) as ProbedConnection[],
+  };
 }
 
 async function backendsOf(pid: number, vip: string): Promise<readonly string[] | undefined> {
@@ -95,11 +98,17 @@ interface Listing {
 export function backendsIn(listing: unknown, vip: string): readonly string[] | undefined {
   const { nftables = [] } = listing as Listing;
   const elements = nftables.flatMap(({ map }) => map?.elem ?? []) as [unknown, unknown][];
-  const backends = elements.flatMap(([key, value]) => {
-    // Strings have a `concat` method: check the type first.
-    const [first] = typeof key === "string" ? [] : ((key as { concat?: unknown[] }).concat ?? []);
-    return first === vip && typeof value === "string" ? [value] : [];
-  });
+  const backends = elements
+    .filter(([key]) => addressOfKey(key) === vip)
+    .map(([, value]) => value)
+    .filter((value) => typeof value === "string");
   const isRefused = nftables.some(({ set }) => set?.elem?.includes(vip) === true);
   return isRefused || backends.length > 0 ? backends : undefined;
+}
+
+/** Returns the address of a key such as `10.0.0.9 . 0`, and undefined for a key with one part. */
+function addressOfKey(key: unknown): unknown {
+  // Strings have a `concat` method too, so the type is checked first.
+  if (typeof key === "string") return undefined;
+  return (key as { concat?: unknown[] }).concat?.[0];
 }

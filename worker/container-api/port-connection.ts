@@ -66,7 +66,7 @@ function connectDatagrams({ socket: client }: HijackedConnection, address: PortA
     for (const datagram of decoder.push(chunk)) server.send(datagram, port, host);
   });
   server.on("message", (datagram) => {
-    // As on a network, what nobody takes in time is lost.
+    // A datagram that the client does not read in time is dropped, as on a network.
     if (!client.writableNeedDrain) client.write(encodeDatagram(datagram));
   });
   // Nothing listens there yet, or any more: the next datagram may arrive.

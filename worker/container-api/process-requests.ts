@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 
+import { SECOND_MS } from "../../shared/core/time.js";
 import {
   type ContainerRoute,
   parseContainerRoute,
@@ -105,7 +106,7 @@ export class ProcessRequests implements ContainerRequests {
         return;
       case "restart": {
         // The cluster replaces the task, as it does with containers.
-        const graceMs = Number(parameters.get("t") ?? DEFAULT_GRACE_S) * 1000;
+        const graceMs = Number(parameters.get("t") ?? DEFAULT_GRACE_S) * SECOND_MS;
         await engine.stop(taskId, { graceMs }, signal);
         response.writeHead(204).end();
         return;
@@ -173,15 +174,18 @@ export class ProcessRequests implements ContainerRequests {
 
 /** The fields that Docker's command line reads. */
 function inspection({ observation, taskId }: TaskRequest): object {
-  const Running = observation.kind === "running";
-  const State = {
-    Running,
-    Status: observation.kind,
-    Pid: Running ? observation.pid : 0,
-    ExitCode: observation.kind === "exited" ? observation.exitCode : 0,
+  return {
+    Id: taskId,
+    Name: `/${taskId}`,
+    State: {
+      Running: observation.kind === "running",
+      Status: observation.kind,
+      Pid: observation.kind === "running" ? observation.pid : 0,
+      ExitCode: observation.kind === "exited" ? observation.exitCode : 0,
+    },
+    Config: { Tty: false, Labels: { "com.docker.swarm.task.id": taskId } },
+    NetworkSettings: { Ports: {} },
   };
-  const Config = { Tty: false, Labels: { "com.docker.swarm.task.id": taskId } };
-  return { Id: taskId, Name: `/${taskId}`, State, Config, NetworkSettings: { Ports: {} } };
 }
 
 function logOptions(parameters: URLSearchParams): LogOptions {

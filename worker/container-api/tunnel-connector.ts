@@ -14,7 +14,7 @@ import type { IdentitySource } from "../../shared/rpc/tls-identity.js";
 import { OPEN_TUNNEL, type TunnelChunk } from "../../shared/rpc/tunnel-rpc.js";
 import { TunnelSocket } from "../../shared/rpc/tunnel-socket.js";
 
-/** A connection is kept for so long after its last tunnel. */
+/** A connection is kept for this long after its last tunnel. */
 const IDLE_MS = 30_000;
 
 export interface TunnelConnectorOptions {

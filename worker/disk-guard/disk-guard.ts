@@ -12,7 +12,10 @@ import type { Disks } from "../disk/disks.js";
 import { describeShortage, floorOf, nextReadingMs, roomOf } from "./core/reserve.js";
 
 export interface DiskGuardOptions {
-  /** The engine's own directory comes first. Empty until the engine has answered. */
+  /**
+   * Returns the engine's directories, with its root first. The list is empty until the engine has
+   * answered.
+   */
   readonly engineFolders: () => readonly string[];
   readonly disks: Pick<Disks, "measure">;
   readonly limits: DiskLimits;
@@ -27,7 +30,9 @@ export class DiskGuard {
     this.#options = options;
   }
 
-  /** Undefined if this daemon cannot see the engine's directory. */
+  /**
+   * Reads the free space, or returns undefined if this daemon cannot see the engine's directory.
+   */
   async readRoom(volume?: string): Promise<NodeRoom | undefined> {
     const { disks, engineFolders, limits } = this.#options;
     const [root] = engineFolders();
@@ -38,8 +43,10 @@ export class DiskGuard {
   }
 
   /**
-   * @param volume only its disk is watched, instead of those of the engine
-   * @returns the shortage as a sentence; undefined if the signal has aborted, or no disk can be seen
+   * Waits until a disk runs short.
+   * @param volume makes it watch this volume's disk instead of the engine's disks
+   * @returns the shortage as a sentence; undefined if the signal has aborted, or no disk can be
+   *   seen
    */
   async untilShort(
     work: GuardedWork,

@@ -29,7 +29,7 @@ export interface GuardedTasksOptions {
 }
 
 export class GuardedTasks {
-  /** Takes the place of the engine in the options. */
+  /** The guarded engine, which callers use instead of `options.engine`. */
   readonly engine: Engine;
   readonly #options: GuardedTasksOptions;
   readonly #watches = new Map<TaskId, AbortController>();
@@ -62,7 +62,10 @@ export class GuardedTasks {
     };
   }
 
-  /** It is set before the task's processes end, so a manager that has lost a command can ask why. */
+  /**
+   * The last stop is recorded before the task's processes end, so a manager that has lost a command
+   * can ask why.
+   */
   get lastStop(): NodeRoom["LastStop"] {
     if (this.#lastStop === undefined) return undefined;
     const { atMs, reason } = this.#lastStop;
@@ -126,7 +129,8 @@ export class GuardedTasks {
     const reason = `stopped for lack of room: ${shortage}`;
     this.#stopped.set(taskId, { kind: "exited", containerId, exitCode: KILLED, reason });
     this.#lastStop = { atMs: clock.nowMs(), reason: shortage };
-    // A busy engine takes seconds. Its process ids are not this daemon's if they are in different namespaces.
+    // The process is killed directly, because a busy engine takes seconds. The cgroup confirms the
+    // pid, which means another process if the engine is in another pid namespace.
     if (kernel.cgroupsOf(pid).some((cgroup) => cgroup.includes(containerId))) kernel.kill(pid);
     logger.warn(
       { taskId, reason: shortage },

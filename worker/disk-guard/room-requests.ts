@@ -36,15 +36,17 @@ export class RoomRequests {
     const close = (): void => closed.abort(new UnavailableError("the manager has hung up"));
     response.once("close", close).socket?.once("end", close);
     if (path === ROOM_PATHS.room)
-      return { ...((await guard.readRoom(volume)) ?? unseen()), LastStop: tasks.lastStop };
+      return { ...((await guard.readRoom(volume)) ?? throwInvisible()), LastStop: tasks.lastStop };
     if (path === ROOM_PATHS.shortage)
-      return { Reason: (await guard.untilShort("writer", closed.signal, volume)) ?? unseen() };
+      return {
+        Reason: (await guard.untilShort("writer", closed.signal, volume)) ?? throwInvisible(),
+      };
     if (path !== ROOM_PATHS.size) throw new UnknownRouteError();
     if (volume === undefined) throw new InvalidArgumentError("name a volume");
     return { Bytes: await sizeOf(volume, closed.signal) };
   }
 }
 
-function unseen(): never {
+function throwInvisible(): never {
   throw new UnavailableError("this daemon cannot see the engine's directory");
 }

@@ -1,6 +1,6 @@
 /**
  * Remembers which images the builds of `--build-on` have created, so that Skep can bound them and
- * leave the user's own builds alone. A lost record keeps the images.
+ * leave the user's own builds alone. If the record is lost, the images are never removed.
  */
 import type { EngineProgress } from "../../shared/docker-api/engine-bodies.js";
 import { listedImageName } from "../../shared/model/image-name.js";
@@ -23,7 +23,7 @@ export class BuiltImages {
     this.#clock = clock;
   }
 
-  /** The keys are short ids. */
+  /** The built images, by their short ids. */
   get images(): Promise<ReadonlyMap<string, BuiltImage>> {
     return this.#images.read();
   }

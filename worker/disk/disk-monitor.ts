@@ -16,7 +16,7 @@ import type { StoredMap } from "./stored-map.js";
 
 /** Removes one kind of Skep's own files from a disk that fills up. */
 export interface DiskCleaner {
-  /** It is called only while the disk of one of these folders fills up. */
+  /** The cleaner is called only while the disk of one of these folders fills up. */
   folders(): readonly string[];
   /** @returns how many things it has removed @throws ClusterError */
   clean(isEnough: () => Promise<boolean>, signal: AbortSignal): Promise<number>;
@@ -44,7 +44,7 @@ interface MeasuredDisk extends Disk {
 const PERIOD_MS = 5_000;
 /** The pause after a round that found nothing to remove. */
 const PAUSE_MS = MINUTE_MS;
-/** Volumes are mounted and unmounted with their tasks. */
+/** The disks are listed again at this interval, because volumes are mounted with their tasks. */
 const SEARCH_PERIOD_MS = MINUTE_MS;
 
 export class DiskMonitor {
@@ -172,7 +172,7 @@ export class DiskMonitor {
     return shortages;
   }
 
-  /** It also forgets the disks that are no longer measured. */
+  /** Stores a disk's state, and forgets the disks that are no longer measured. */
   async #store(key: string, state: DiskState): Promise<void> {
     const oldestMs = this.#options.clock.wallMs() - DAY_MS;
     await this.#options.states.update((states) => {

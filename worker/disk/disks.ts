@@ -42,7 +42,10 @@ async function deviceOf(path: string): Promise<number | undefined> {
   return stats?.dev;
 }
 
-/** The table of mounts would also name the bind mounts of the daemon's sandbox. */
+/**
+ * Walks up the folders of the device, because the table of mounts would also name the bind mounts
+ * of the daemon's sandbox.
+ */
 async function mountPointOf(folder: string, device: number): Promise<string> {
   let path = await realpath(folder).catch(() => folder);
   while (path !== dirname(path) && (await deviceOf(dirname(path))) === device) path = dirname(path);

@@ -49,7 +49,7 @@ interface Removal {
 
 const ENDED = ["exited", "dead"];
 const NOT_FOUND = 404;
-/** The pulls and builds of one deployment usually share one round. */
+/** The time between two rounds. The pulls and builds of one deployment usually share one round. */
 const PERIOD_MS = 30_000;
 
 export class ImageCleaner implements DiskCleaner {
@@ -133,7 +133,7 @@ export class ImageCleaner implements DiskCleaner {
     }));
   }
 
-  /** It also drops the records of images that are gone. */
+  /** Lists the engine's images, and drops the records of images that are gone. */
   async #listImages(signal: AbortSignal): Promise<readonly LocalImage[]> {
     const { built, client, pulled } = this.#options;
     // An image that is recorded later may be missing from the list.

@@ -1,6 +1,6 @@
 /**
  * Remembers which images Skep has pulled, and when they were last used, so that it removes no image
- * of the user's. A lost record keeps the images.
+ * of the user's. If the record is lost, the images are never removed.
  */
 import { HOUR_MS } from "../../shared/core/time.js";
 import { listedImageName } from "../../shared/model/image-name.js";
@@ -14,7 +14,7 @@ export interface PulledImagesOptions {
   readonly logger: Logger;
 }
 
-/** Uses are written no more often: they only decide which image is the oldest. */
+/** A use is stored at most this often, because it only decides which image is the oldest. */
 const USE_PRECISION_MS = HOUR_MS;
 
 export class PulledImages {
@@ -46,7 +46,7 @@ export class PulledImages {
     });
   }
 
-  /** A container was created with the image. */
+  /** Records that a container was created with the image. */
   async used(image: string): Promise<void> {
     const name = listedImageName(image);
     const before = (await this.times).get(name);

@@ -69,7 +69,7 @@ export interface StopOptions {
 export interface Engine {
   /** Absent if tasks have no images. */
   readonly images?: Images;
-  /** Absent: tasks are ready as soon as they run. */
+  /** Creates the prober of a task. If it is absent, tasks are ready as soon as they run. */
   readonly prober?: (task: ProbedTask) => Prober;
   /** Health check; must respond quickly even if the engine is busy. */
   ping(signal: AbortSignal): Promise<void>;
@@ -102,9 +102,11 @@ export interface ProbedTask {
   readonly taskId: TaskId;
   readonly containerId: string;
   readonly pid: number;
-  /** Undefined if it is on no network of the cluster. */
+  /** The task's address, or undefined if it is on no network of the cluster. */
   readonly address: string | undefined;
-  /** A failure quotes only what has passed through it. */
+  /**
+   * Hides the task's passwords. A failure quotes only text that has passed through this function.
+   */
   readonly mask: Mask;
 }
 
@@ -131,7 +133,7 @@ export interface Images {
 export interface TaskUsage {
   /** The task's CPU time since its start. */
   readonly cpuMs: number;
-  /** Now, without the page cache. */
+  /** The memory in use now, without the page cache. */
   readonly memoryBytes: number;
 }
 

@@ -24,9 +24,15 @@ export interface MemoryFile extends Pick<TaskFile, "label" | "uid" | "gid" | "mo
 }
 
 const ROOTS = {
-  /** The systemd units mount it, because logind removes a user's files from `/dev/shm` at a logout. */
+  /**
+   * The systemd units mount this directory, because logind removes a user's files from `/dev/shm`
+   * at a logout.
+   */
   own: "/run/skep_tasks",
-  /** It serves a daemon without these units, and the tasks that releases up to 0.4.0 have started. */
+  /**
+   * This directory serves a daemon without these units, and the tasks that releases up to 0.4.0
+   * have started.
+   */
   shared: "/dev/shm",
 };
 /** `TMPFS_MAGIC` and `RAMFS_MAGIC` of linux/magic.h. */

@@ -14,7 +14,10 @@ import { type Listener, type ProbeFailure, refused } from "./core/probe-failure.
 
 export interface PortTarget {
   readonly address: string;
-  /** A process of the task. Undefined on the host's network, whose sockets are mostly those of others. */
+  /**
+   * A process of the task. It is undefined on the host's network, whose sockets are mostly those of
+   * others.
+   */
   readonly pid?: number | undefined;
   readonly clock: Clock;
   readonly timeoutMs: number;
@@ -39,7 +42,10 @@ export async function probePort(
   return second?.reason === "not-listening" ? cause : second;
 }
 
-/** It follows no redirect and reads no body, so the answer can neither lead elsewhere nor be disclosed. */
+/**
+ * An attempt follows no redirect and reads no body, so the answer can neither lead elsewhere nor be
+ * disclosed.
+ */
 async function attempt(
   probe: PortProbe,
   { address, clock, timeoutMs }: PortTarget,
@@ -96,7 +102,10 @@ function redirectOf({ headers, statusCode = 0 }: IncomingMessage): Pick<ProbeFai
   return isRedirect && location !== undefined && cookies === undefined ? { location } : {};
 }
 
-/** With `forwarding`, these are the headers that Caddy would send for a visitor on this host. */
+/**
+ * If the probe has `forwarding`, these are the headers that Caddy would send for a visitor on this
+ * host.
+ */
 function headersOf(
   { forwarding, hostHeader }: Extract<PortProbe, { kind: "http" }>,
   client = HOST_ADDRESS,

@@ -82,14 +82,16 @@ function storedFiles(
       } as const;
     }),
   ];
-  return references.flatMap(({ kind, File: target, name = "", object }) => {
-    if (target === undefined) return [];
+  const files: StoredFile[] = [];
+  for (const { kind, File: target, name = "", object } of references) {
+    if (target === undefined) continue;
     const label = `${kind} ${JSON.stringify(name)}`;
     if (object === undefined) {
       throw new TaskRefusedError(`${label} has not been received from the managers`);
     }
-    return [{ kind, label, target, object }];
-  });
+    files.push({ kind, label, target, object });
+  }
+  return files;
 }
 
 /** As in Docker, names of users and groups are refused: only the image could resolve them. */

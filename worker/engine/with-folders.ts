@@ -4,7 +4,7 @@ import type { TaskId } from "../../shared/model/ids.js";
 import type { Engine, TaskRun } from "./engine.js";
 
 interface Folders {
-  /** The tasks that have one, also from an earlier `skepd`. */
+  /** Lists the tasks that have a folder, including those of an earlier `skepd`. */
   tasks(): Promise<TaskId[]>;
   /** @returns the folder to mount */
   prepare(taskId: TaskId, signal: AbortSignal): Promise<string>;
@@ -56,15 +56,25 @@ export function withFolders(engine: Engine, folders: Folders, service: OwnServic
 
 /** Only administrators can give a task the host's network, also under a leader of an earlier release. */
 function isTaskOf({ matches }: OwnService, run: TaskRun): boolean {
-  const { serviceLabels: Labels, serviceName: Name, template } = run.template;
-  return template.Networks?.[0]?.Target === "host" && matches({ Name, Labels });
+  const { serviceLabels, serviceName, template } = run.template;
+  return (
+    template.Networks?.[0]?.Target === "host" &&
+    matches({ Name: serviceName, Labels: serviceLabels })
+  );
 }
 
-function completed(run: TaskRun, { mount, variables = [] }: OwnService, Source: string): TaskRun {
+function completed(run: TaskRun, { mount, variables = [] }: OwnService, folder: string): TaskRun {
   const { template } = run.template;
-  const folder = { Type: "bind" as const, Source, ...mount };
-  const Mounts = [...(template.ContainerSpec?.Mounts ?? []), folder];
-  const Env = [...(template.ContainerSpec?.Env ?? []), ...variables];
-  const ContainerSpec = { ...template.ContainerSpec, Env, Mounts };
-  return { ...run, template: { ...run.template, template: { ...template, ContainerSpec } } };
+  const container = {
+    ...template.ContainerSpec,
+    Env: [...(template.ContainerSpec?.Env ?? []), ...variables],
+    Mounts: [
+      ...(template.ContainerSpec?.Mounts ?? []),
+      { Type: "bind" as const, Source: folder, ...mount },
+    ],
+  };
+  return {
+    ...run,
+    template: { ...run.template, template: { ...template, ContainerSpec: container } },
+  };
 }

@@ -1,6 +1,7 @@
 /**
- * Drives the keepalived of this host: writes its configuration, reloads it, and removes the addresses that
- * a killed one leaves behind. Without a route table, as after a restart without managers, it is left alone.
+ * Drives the keepalived of this host: writes its configuration, reloads it, and removes the
+ * addresses that a killed one leaves behind. keepalived is left alone while there is no route
+ * table, as after a restart without managers.
  */
 import { access, mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -37,7 +38,9 @@ export class Keepalived {
   readonly #options: KeepalivedOptions;
   readonly #prefix: string;
   readonly #pids = new Map<TaskId, number>();
-  /** The configuration of each task. One that an earlier `skepd` has started is reloaded once. */
+  /**
+   * The configuration of each task. A task that an earlier `skepd` has started is reloaded once.
+   */
   readonly #loaded = new Map<TaskId, string>();
   readonly #changes = new Limiter(1);
   readonly #wakeup = new Wakeup();
@@ -48,7 +51,10 @@ export class Keepalived {
     this.#prefix = `skep.floating.${options.nodeId}.`;
   }
 
-  /** Without groups, the service is about to be removed, and its end releases the addresses. */
+  /**
+   * If there are no groups, keepalived is left alone: its service is about to be removed, which
+   * releases the addresses.
+   */
   setGroups(groups: readonly FloatingGroup[] = []): void {
     this.#config = groups.length === 0 ? undefined : keepalivedConfig(groups, this.#options.nodeId);
     this.#wakeup.wake();
@@ -98,13 +104,14 @@ export class Keepalived {
     this.#wakeup.wake();
   }
 
-  /** The task has ended. */
+  /** Cleans up after a task that has ended. */
   async remove(taskId: TaskId): Promise<void> {
     await this.#changes
       .run(async () => {
         this.#pids.delete(taskId);
         this.#loaded.delete(taskId);
-        // Another task that runs has removed them at its start, and may hold them by now.
+        // If another task runs, it has removed the addresses at its start, and may hold them by
+        // now.
         if (this.#pids.size === 0) await this.#releaseAddresses(taskId);
         await rm(taskFolder(this.#prefix, taskId), { recursive: true, force: true });
       }, NEVER)
@@ -125,7 +132,10 @@ export class Keepalived {
     }
   }
 
-  /** A task that was refused has no file, and `ip` fails for an address that this host does not have. */
+  /**
+   * Failures are ignored: a task that was refused has no file, and `ip` fails for an address that
+   * this host does not have.
+   */
   async #releaseAddresses(taskId: TaskId): Promise<void> {
     const config = await readFile(this.#fileOf(taskId), "utf8").catch(() => "");
     for (const address of configuredAddresses(config))

@@ -78,9 +78,9 @@ export class ImageRequests {
 
   /** Answers as the engine answers `docker push`. */
   async #push(query: URLSearchParams, response: ServerResponse): Promise<void> {
-    const [image = "", name = "", to = ""] = ["image", "name", "to"].map(
-      (key) => query.get(key) ?? "",
-    );
+    const image = query.get("image") ?? "";
+    const name = query.get("name") ?? "";
+    const to = query.get("to") ?? "";
     const left = new AbortController();
     response.on("close", () => left.abort()).setHeader("content-type", "application/json");
     const { signal } = left;

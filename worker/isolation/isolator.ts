@@ -42,7 +42,7 @@ export class Isolator {
         this.#options.logger.warn({ error }, "cannot isolate this host");
         return (error as Error).message;
       })
-      .then((Refusal) => sendJson(response, 200, { Refusal }))
+      .then((refusal) => sendJson(response, 200, { Refusal: refusal }))
       .catch((error: unknown) => response.destroy(error as Error));
   }
 

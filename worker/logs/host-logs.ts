@@ -25,7 +25,7 @@ export interface HostLogsOptions {
   readonly matcher: LineMatcher;
   /** Aborts when the reader is gone. */
   readonly signal: AbortSignal;
-  /** A search continues with the other logs. */
+  /** Called when a log cannot be read. A search continues with the other logs. */
   readonly onFailed: (taskId: TaskId, error: unknown) => void;
 }
 

@@ -15,7 +15,10 @@ import type { Clock } from "../../shared/ports/clock.js";
 const MATCH_LIMIT_MS = 2 * SECOND_MS;
 const IDLE_MS = 10 * SECOND_MS;
 
-/** It answers with a result for each text, or with null if the pattern is too expensive. */
+/**
+ * The thread's program. It answers with a result for each text, or with null if the pattern is too
+ * expensive.
+ */
 const PROGRAM = `
 const { parentPort } = process.getBuiltinModule("node:worker_threads");
 const { createContext, Script } = process.getBuiltinModule("node:vm");

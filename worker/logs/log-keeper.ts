@@ -18,10 +18,13 @@ import type { ArchiveFileBuilder } from "./archive-file.js";
 import type { EndedTask } from "./core/retention.js";
 import type { LogArchive } from "./log-archive.js";
 
-/** The successor of a task starts first. */
+/** The copy waits this long, so that the task's successor starts first. */
 const COPY_DELAY_MS = 5 * SECOND_MS;
 const COPY_LIMIT_MS = MINUTE_MS;
-/** A service may have a log without a limit. An engine that is too slow still yields the last lines. */
+/**
+ * How many of the last lines each attempt reads, since a service's log may have no limit. The
+ * second attempt asks for few, so that even a slow engine delivers them.
+ */
 const LINES_BY_ATTEMPT = [500_000, 10_000];
 /** The background makes one copy at a time, which leaves one for removals. */
 const CONCURRENT_COPIES = 2;

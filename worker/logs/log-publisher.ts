@@ -24,7 +24,7 @@ import type { StreamTarget } from "../../shared/rpc/stream-target.js";
 import { HostLogs, type HostLogsOptions } from "./host-logs.js";
 import { LineMatcher } from "./line-matcher.js";
 
-/** Before a followed log is read again while the engine restarts. */
+/** The pause before a followed log is read again while the engine restarts. */
 const ENGINE_RETRY_MS = 1_000;
 
 type ManagerStream = RpcStream<AgentLogRequest, LogMessage> & { end(): void };

@@ -42,8 +42,8 @@ export class DriftRepairer {
   readonly #count: Measurements["networkRepairs"] | undefined;
   #isFirewallMonitored: boolean | undefined;
 
-  constructor(keepers: Reconcilers, logger: Logger, count?: Measurements["networkRepairs"]) {
-    this.#reconcilers = keepers;
+  constructor(reconcilers: Reconcilers, logger: Logger, count?: Measurements["networkRepairs"]) {
+    this.#reconcilers = reconcilers;
     this.#logger = logger;
     this.#count = count;
   }
@@ -69,7 +69,10 @@ export class DriftRepairer {
     await tables.logDrops(this.#logger);
   }
 
-  /** IPsec, the rules of legacy iptables, the DNS server and the kernel's counters. */
+  /**
+   * Checks what no monitor reports: IPsec, the rules of legacy iptables, the DNS server and the
+   * kernel's counters.
+   */
   async repairUnmonitored(context: RepairContext): Promise<void> {
     if (encryptedPeers(context.applied()) !== undefined) return this.repairHost(context);
     const { dnsServer, kernel, tables } = this.#reconcilers;

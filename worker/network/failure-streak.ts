@@ -5,7 +5,10 @@ import type { Logger } from "../../shared/ports/logger.js";
 import { missingAddressFault, refusedStateFault } from "./core/network-faults.js";
 import { MissingAddressError } from "./overlay/overlay-reconciler.js";
 
-/** Neither a race with the engine nor one program that times out on a busy host reaches both. */
+/**
+ * A fault needs this many failures over this time. Neither a race with the engine nor one program
+ * that times out on a busy host reaches both limits.
+ */
 const FAULT_AFTER = { failures: 3, ms: 10_000 };
 
 export interface FailureStreakOptions {

@@ -53,7 +53,7 @@ const HOST_RESOLV_CONF = "/etc/resolv.conf";
 
 export interface HostNetworkOptions {
   readonly nodeId: NodeId;
-  /** Used by nothing else. */
+  /** A folder that nothing else uses. */
   readonly folder: string;
   readonly kernel: Kernel;
   /** `--data-path-addr`: the address that other hosts send overlay traffic to. */
@@ -209,12 +209,12 @@ export class HostNetwork implements NetworkPlane {
     this.#addresses.closeIdle();
   }
 
-  /** Clears the desired state before the host leaves the cluster. Not while the loop runs. */
+  /** Clears the desired state before the host leaves the cluster. The loop must have ended. */
   clearDesired(): void {
     this.#desired = undefined;
   }
 
-  /** Removes everything that was configured on this host. Not while the loop runs. */
+  /** Removes everything that was configured on this host. The loop must have ended. */
   async removeAll(): Promise<void> {
     const desired = this.#desired ?? (await this.#file.read());
     this.#desired = undefined;
@@ -227,16 +227,16 @@ export class HostNetwork implements NetworkPlane {
   }
 
   async describe(): Promise<NetworkDescription> {
-    const { spentKey: SpentKey } = this.#overlay;
+    const { spentKey } = this.#overlay;
     const routes = await this.#routes.describe();
-    const Fault = this.#failures.ofPasses.fault;
-    const FirewallFault = this.#firewall.fault ?? this.#failures.ofChecks.fault;
+    const fault = this.#failures.ofPasses.fault;
+    const firewallFault = this.#firewall.fault ?? this.#failures.ofChecks.fault;
     return {
       ...routes,
-      ...(SpentKey !== undefined && { SpentKey }),
+      ...(spentKey !== undefined && { SpentKey: spentKey }),
       LookupOrder: true,
-      ...(Fault && { Fault }),
-      ...(FirewallFault && { FirewallFault }),
+      ...(fault && { Fault: fault }),
+      ...(firewallFault && { FirewallFault: firewallFault }),
     };
   }
 
@@ -359,7 +359,7 @@ export class HostNetwork implements NetworkPlane {
   }
 
   async #lookAtTasks(): Promise<void> {
-    this.#checks.looked(this.#options.clock.nowMs(), await this.#addresses.suspects());
+    this.#checks.looked(this.#options.clock.nowMs(), await this.#addresses.changedTasks());
   }
 
   async #checkDrift(): Promise<void> {
@@ -387,12 +387,12 @@ export class HostNetwork implements NetworkPlane {
     this.#requests.wake();
   }
 
-  /** Until a pass is requested, the limit is over, or `signal` aborts. */
+  /** Waits until a pass is requested, the limit is over, or `signal` aborts. */
   #waitForRequest(limitMs: number, signal: AbortSignal): Promise<void> {
     return this.#requests.waitAtMost(this.#options.clock, limitMs, signal);
   }
 
-  /** Until a pass has ended, the limit is over, or `signal` aborts. */
+  /** Waits until a pass has ended, the limit is over, or `signal` aborts. */
   #waitForPass(signal: AbortSignal, limitMs = WAIT_LIMIT_MS): Promise<void> {
     return this.#passes.waitAtMost(this.#options.clock, limitMs, signal);
   }

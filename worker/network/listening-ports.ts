@@ -47,7 +47,7 @@ export class ListeningPorts {
     const published = [...this.#lastPublished, ...this.#published()];
     this.#lastPublished = this.#published();
     const proxied = new Set(
-      published.flatMap(proxiedPorts).map((proxied) => portKey(proxied.port, proxied.protocol)),
+      published.flatMap(proxiedPorts).map(({ port, protocol }) => portKey(port, protocol)),
     );
     const found = all.filter(({ isIpv6, key }) => !isIpv6 || !proxied.has(key));
     const lasting = found

@@ -11,9 +11,13 @@ export interface ProcessIdentity {
 
 export const UNKNOWN_START = "unknown";
 
+/** The numbers of two fields of `/proc/PID/stat` (proc(5)). The state is the first after the name. */
+const STATE_FIELD = 3;
+const START_TIME_FIELD = 22;
+
 /**
- * Whether this process still runs. Without /proc any process with the pid counts as the same one:
- * starting a task twice would do more harm.
+ * Whether this process still runs. If the host has no /proc, any process with the pid counts as the
+ * same one: starting a task twice would do more harm.
  */
 export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
   if (!pidExists(identity.pid)) return false;
@@ -32,7 +36,7 @@ export async function startTimeOf(pid: number): Promise<string | undefined> {
     // parentheses.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     const [state] = fields;
-    const start = fields[22 - 3];
+    const start = fields[START_TIME_FIELD - STATE_FIELD];
     if (state === "Z" || start === undefined) return undefined;
     return `${boot.trim()}:${start}`;
   } catch {

@@ -32,7 +32,7 @@ import { limitGroup } from "./limit-group.js";
 import { MemoryWatch } from "./memory-watch.js";
 import { WatchedContainers } from "./watched-containers.js";
 
-/** Above Docker's -500 and the -900 of `skepd`. */
+/** The OOM score of essential tasks. They are killed before Docker (-500) and `skepd` (-900). */
 const ESSENTIAL_SCORE = -400;
 const RETRY_MS = 30_000;
 
@@ -66,9 +66,11 @@ export class HostProtection implements Confiner {
   readonly #containers: WatchedContainers;
   readonly #watch: MemoryWatch;
   readonly #wakeup = new Wakeup();
-  /** Undefined until a Docker engine has answered. */
+  /**
+   * Where the group is, or why there is none. It is undefined until a Docker engine has answered.
+   */
   #located: LocatedGroup | undefined;
-  /** Undefined on a host without the group. */
+  /** The group's location and limits. The plan is undefined on a host without the group. */
   #plan: Plan | undefined;
   #promise = NO_PROMISE;
   #storedPromise = NO_PROMISE;
@@ -127,7 +129,7 @@ export class HostProtection implements Confiner {
   /** Completes the engine's description of the host. */
   describe(described: NodeDescription): NodeDescription {
     if (this.#located === undefined) return described;
-    const missing = this.#located.missing ?? this.#failure?.reason ?? this.#reserveProblem();
+    const missing = this.#firstProblem(this.#located);
     const { kills } = this.#containers;
     const protection = {
       ...(missing !== undefined && { Missing: missing }),
@@ -220,7 +222,10 @@ export class HostProtection implements Confiner {
     }
   }
 
-  #reserveProblem(): string | undefined {
+  /** Why the protection is incomplete. The most basic cause comes first. */
+  #firstProblem({ missing }: LocatedGroup): string | undefined {
+    if (missing !== undefined) return missing;
+    if (this.#failure !== undefined) return this.#failure.reason;
     const { reserveBytes } = this.#options;
     if (reserveBytes === undefined || this.#plan === undefined) return undefined;
     if (leavesRoom(this.#plan.host, reserveBytes)) return undefined;

@@ -9,11 +9,11 @@ import { KIB } from "../../shared/core/bytes.js";
 import type { HostSize } from "./core/budget.js";
 import { ancestorsOf, type Controller, CONTROLLERS } from "./core/group-location.js";
 
-/** The process or cgroup has ended, or this user may not see it. */
+/** These codes mean that the process or cgroup has ended, or this user may not see it. */
 const ABSENT_CODES = ["ENOENT", "ENOTDIR", "ENODEV", "ESRCH", "EACCES", "EPERM"];
 
 export interface CgroupUsage {
-  /** Without the caches that the kernel can drop. */
+  /** The memory in use, without the caches that the kernel can drop. */
   readonly residentBytes: number;
   readonly swapBytes: number;
   readonly majorFaults: number;
@@ -73,7 +73,7 @@ export class KernelFiles {
     return parseLimit(read(this.folder("memory", cgroup), file));
   }
 
-  /** It includes the cgroups below. All figures are 0 if the cgroup is gone. */
+  /** Reads the usage of a cgroup and those below it. All figures are 0 if the cgroup is gone. */
   usage(cgroup: string): CgroupUsage {
     const folder = this.folder("memory", cgroup);
     const isV1 = this.version === 1;
@@ -94,7 +94,7 @@ export class KernelFiles {
     return field(read(this.folder("memory", cgroup), file), "oom_kill");
   }
 
-  /** The same count for the whole machine. */
+  /** How many processes the kernel has killed for lack of memory on the whole machine. */
   allKills(): number {
     return field(read(this.#proc, "vmstat"), "oom_kill");
   }
@@ -105,7 +105,7 @@ export class KernelFiles {
     return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(cgroup, name));
   }
 
-  /** It includes the cgroups below. */
+  /** Lists the processes of a cgroup and of those below it. */
   pids(cgroup: string): number[] {
     const lines = read(this.folder("memory", cgroup), "cgroup.procs").split("\n");
     // A process of another pid namespace is listed as 0.

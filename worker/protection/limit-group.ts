@@ -9,7 +9,10 @@ import type { HostSize } from "./core/budget.js";
 import { ancestorsOf, type Controller, type GroupLocation } from "./core/group-location.js";
 import type { KernelFiles } from "./kernel-files.js";
 
-/** Half of the default: on a busy host, the system's services get up to two thirds of the time. */
+/**
+ * The tasks' CPU weight is half of the default: on a busy host, the system's services get up to two
+ * thirds of the time.
+ */
 const CPU_WEIGHT = 50;
 const CPU_SHARES_V1 = 512;
 const SYSTEMCTL_TIMEOUT_MS = 30_000;
@@ -29,7 +32,7 @@ export async function limitGroup(
   else await limitFolders(kernel, path, limits);
 }
 
-/** systemd would undo direct writes to the files of a slice. */
+/** Sets the limits through systemd, which would undo direct writes to the files of a slice. */
 async function limitSlice(slice: string, limits: HostSize, signal: AbortSignal): Promise<void> {
   const systemctl = (...args: string[]): Promise<unknown> =>
     promisify(execFile)("systemctl", args, { signal, timeout: SYSTEMCTL_TIMEOUT_MS });

@@ -94,7 +94,10 @@ export class MemoryWatch {
     }
   }
 
-  /** A database that is merely large keeps its score, in case a neighbour leaks between two readings. */
+  /**
+   * Chooses the containers that the kernel should kill first. A database that is merely large keeps
+   * its score, in case a neighbour leaks between two readings.
+   */
   #toMark(group: string, reading: MemoryReading): WatchedContainer[] {
     if (!isScarce(reading)) return [];
     const culprits = this.#culprits(group);

@@ -16,9 +16,9 @@ const SAME_EVENT_MS = 10_000;
 
 export interface WatchedContainer {
   readonly cgroup: string;
-  /** Undefined for a build or a helper. */
+  /** The task's template. A build or a helper has none. */
   readonly template: TaskTemplate | undefined;
-  /** The OOM score with which it has started. */
+  /** The OOM score with which the container has started. */
   readonly usualScore: number;
   /** Whether its processes have `KILL_FIRST_SCORE`. */
   isMarked: boolean;
@@ -91,7 +91,10 @@ export class WatchedContainers {
     this.#lastExhaustedMs = this.#clock.nowMs();
   }
 
-  /** The engine's events do not serve: with cgroup v1, they name every container of the full group. */
+  /**
+   * Reads the kills from the kernel's counters. The engine's events are of no use: with cgroup v1,
+   * they name every container of the full group.
+   */
   countKills(): void {
     const allKills = this.#kernel.allKills();
     if (allKills === this.#allKills) return;
@@ -128,7 +131,10 @@ export class WatchedContainers {
     this.#others.delete(cgroup);
   }
 
-  /** The counter has gone with the cgroup, and the engine's flag may be from a kill long ago. */
+  /**
+   * Records a kill that has ended a container. Its counter has gone with its cgroup, and the
+   * engine's `OOMKilled` may be from long ago, so the host's counter must show a recent kill.
+   */
   #ended(taskId: TaskId, { State }: ContainerInspect): void {
     const wasWatched = this.#tasks.delete(taskId) || this.#starting.delete(taskId);
     const assignment = this.#assigned().get(taskId);

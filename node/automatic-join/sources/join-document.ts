@@ -19,12 +19,17 @@ const KEYS = ["managers", ...Object.values(TOKEN_KEYS)];
  */
 export function parseJoinDocument(bytes: Uint8Array, name: string, role: NodeRole): JoinDocument {
   const values = new Map(readFields(bytes, name, KEYS).map(({ key, value }) => [key, value]));
-  const managers = [values.get("managers") ?? []].flat();
-  const [token] = [values.get(TOKEN_KEYS[role]) ?? []].flat();
+  const managers = asList(values.get("managers"));
+  const [token] = asList(values.get(TOKEN_KEYS[role]));
   if (managers.length === 0) throw new InvalidArgumentError(`${name} names no managers`);
   if (token === undefined) throw new InvalidArgumentError(`${name} has no ${TOKEN_KEYS[role]}`);
   parseJoinToken(token);
   return { managers, token };
+}
+
+function asList(value: string | readonly string[] | undefined): readonly string[] {
+  if (value === undefined) return [];
+  return typeof value === "string" ? [value] : value;
 }
 
 /** The cluster that has published the document; undefined for a person or an earlier release. */

@@ -41,7 +41,8 @@ export class PathSource implements JoinSource {
   async claim(id: string): Promise<string | undefined> {
     const before = await this.#claimant();
     if (before !== undefined) return before;
-    // Of several hosts, one succeeds: the others no longer find the file.
+    // If several hosts try to rename the file, only one succeeds, because the others no longer find
+    // it.
     const renamed = rename(join(this.name, PERMISSION_FILE), join(this.name, CLAIM_PREFIX + id));
     await ifExists(renamed);
     await ifExists(syncFolder(this.name));

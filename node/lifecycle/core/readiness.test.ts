@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { obstacles, type ReadinessFacts } from "./readiness.js";
+import { type ReadinessFacts, readinessProblems } from "./readiness.js";
 
 const READY: ReadinessFacts = {
   swarm: { state: "active", error: "" },
@@ -39,5 +39,5 @@ test.each<[string, Partial<ReadinessFacts>, readonly string[]]>([
     ],
   ],
 ])("%s", (_name, facts, expected) => {
-  expect(obstacles({ ...READY, ...facts })).toEqual(expected);
+  expect(readinessProblems({ ...READY, ...facts })).toEqual(expected);
 });

@@ -10,8 +10,8 @@ export interface ReadinessFacts {
   readonly engine?: { readonly kind: "answers" | "away"; readonly reason?: string };
 }
 
-/** @returns one sentence for each obstacle; empty if the host is ready */
-export function obstacles(facts: ReadinessFacts): readonly string[] {
+/** @returns one sentence for each problem; empty if the host is ready */
+export function readinessProblems(facts: ReadinessFacts): readonly string[] {
   const { engine, leaderProblem, session, swarm } = facts;
   if (swarm.state === "inactive") return ["this host is not in a swarm"];
   if (swarm.state === "pending") return ["this host is joining or leaving a swarm"];

@@ -27,7 +27,7 @@ export function topicOf(path: string, paths: readonly string[]): string {
   return named.length === 1 && named[0] === path ? short : fullName(path);
 }
 
-/** Only pages have one, except those of the examples. */
+/** Returns the short name of a page. Other files, and the pages of the examples, have none. */
 export function shortName(path: string): string | undefined {
   if (path === CONTENTS_PATH) return undefined;
   return /^(?:docs\/(?:.*\/)?)?([^/]+)\.md$/.exec(path)?.[1]?.toLowerCase();
@@ -38,7 +38,7 @@ function fullName(path: string): string {
   return path.startsWith("docs/") ? path.replace(/^docs\/|\.md$/g, "") : path;
 }
 
-/** As GitHub names the section with this title, so that links work there too. */
+/** Names a section as GitHub does, so that links work there too. */
 export function sectionName(title: string): string {
   return title
     .toLowerCase()

@@ -11,7 +11,7 @@ import {
 } from "./setting.js";
 import { shortened } from "./syntax.js";
 
-/** More would hide the other output of a command. */
+/** More warnings would hide the other output of a command. */
 export const WARNINGS_MAX = 10;
 
 const HOW_TO_LABEL: Partial<Record<LabelPlace, string>> = {
@@ -53,7 +53,7 @@ export function labelWarnings(place: LabelPlace, labels: Labels = {}): string[] 
   ];
 }
 
-/** For several objects, each with its name. It ends with the object that reaches the limit. */
+/** Collects the warnings of several objects, each with its name, until one reaches the limit. */
 export function namedLabelWarnings(
   place: LabelPlace,
   objects: readonly { readonly Name?: string; readonly Labels?: Labels | undefined }[],

@@ -19,7 +19,7 @@ const WITH_VOLUME = /^([^.]+\.[^.]+)\.(?:.*\.)?([^.]*)$/s;
 const MISSPELT_PREFIX =
   /^(?:x-|com\.|io\.|org\.)?(?:skep|skepd|skeep|skpe|sekp|ksep|scep|skp|ske)[._/-]|^x-/i;
 
-/** By any spelling of its label. */
+/** Finds a setting by any spelling of its label. */
 export function settingOf(label: string): Setting | undefined {
   if (groupOf(label) === undefined) return undefined;
   return BY_LABEL.get(label) ?? BY_LABEL.get(withAnyVolume(label));
@@ -38,12 +38,15 @@ export function respelledSetting(label: string): Setting | undefined {
   return BY_LETTERS.get(lettersOf(own)) ?? BY_LETTERS.get(lettersOf(withAnyVolume(own)));
 }
 
-/** Also allows for typing errors. It compares with every setting, so call it for few labels. */
+/**
+ * Like `respelledSetting`, but allows for typing errors. It compares with every setting, so call it
+ * for few labels.
+ */
 export function similarSetting(label: string): Setting | undefined {
-  const [found = ""] = [label, withAnyVolume(label)].flatMap(
-    (spelling) => nearest(lettersOf(spelling), [...BY_LETTERS.keys()]) ?? [],
-  );
-  return respelledSetting(label) ?? BY_LETTERS.get(found);
+  const found = [label, withAnyVolume(label)]
+    .map((spelling) => nearest(lettersOf(spelling), [...BY_LETTERS.keys()]))
+    .find((letters) => letters !== undefined);
+  return respelledSetting(label) ?? BY_LETTERS.get(found ?? "");
 }
 
 /** The spelling that all releases read. */
@@ -53,13 +56,19 @@ export function storedLabel(label: string): string {
   return label.slice(0, label.lastIndexOf(".") + 1) + (setting.formerName ?? setting.name);
 }
 
-/** Another spelling takes precedence over the stored one, which an update sends back unchanged. */
+/**
+ * Rewrites the labels in their stored spelling. If a spec has both spellings, the other one takes
+ * precedence, because an update sends the stored one back unchanged.
+ */
 export function withStoredLabels<Spec extends { readonly Labels?: Labels }>(spec: Spec): Spec {
   const { Labels: given = {} } = spec;
   const others = Object.keys(given).filter((label) => storedLabel(label) !== label);
   if (others.length === 0) return spec;
   const labels = new Map(Object.entries(given));
-  for (const label of others) labels.set(storedLabel(label), given[label] ?? "").delete(label);
+  for (const label of others) {
+    labels.set(storedLabel(label), given[label] ?? "");
+    labels.delete(label);
+  }
   return { ...spec, Labels: Object.fromEntries(labels) };
 }
 

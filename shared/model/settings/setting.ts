@@ -22,11 +22,11 @@ export const COMPOSE_SECTIONS = {
 } as const;
 export type ComposeSection = keyof typeof COMPOSE_SECTIONS;
 
-/** In a label, it stands for the name of a volume. */
+/** In a label, this word stands for the name of a volume. */
 export const VOLUME = "VOLUME";
 
 interface Row<T> {
-  /** For `--help` and the reference. */
+  /** The text for `--help` and the reference. */
   readonly summary: string;
   readonly syntax: Syntax<T>;
   readonly default?: string;
@@ -51,7 +51,7 @@ interface Heading {
   readonly page: string;
   readonly place: LabelPlace;
   readonly labelPrefix: string;
-  /** Absent: the settings have no flags. */
+  /** The beginning of the flags' names. If it is absent, the settings have no flags. */
   readonly flagPrefix?: string;
   /** The mapping with the settings in a Compose file. Options of containers are keys of the service. */
   readonly compose?: {
@@ -65,7 +65,9 @@ interface Heading {
   };
   /** The row that switches the others on. Its label and its flag are the prefixes alone. */
   readonly main?: string;
-  /** In a group without a main row, the row whose flag removes all of these settings with the value 0. */
+  /**
+   * A group without a main row may name a row whose flag removes all its settings with the value 0.
+   */
   readonly switch?: string;
   /** What happens to other labels with the prefix. */
   readonly unknown: "refused" | "ignored";
@@ -78,13 +80,13 @@ interface Heading {
 export interface Setting<T = unknown> extends Omit<Row<T>, "flag" | "key"> {
   /** The row's key in the table, such as `maxDelay`. */
   readonly id: string;
-  /** `max-delay` */
+  /** The setting's name, such as `max-delay`. */
   readonly name: string;
-  /** As it is stored: `skep.schedule.max-delay`. */
+  /** The label as it is stored, such as `skep.schedule.max-delay`. */
   readonly label: string;
-  /** `schedule-max-delay` */
+  /** The flag, such as `schedule-max-delay`. */
   readonly flag: string | undefined;
-  /** `max_delay` */
+  /** The key in a Compose file, such as `max_delay`. */
   readonly key: string | undefined;
   readonly heading: Heading;
 }
@@ -141,7 +143,7 @@ export function valueProblem(setting: Setting, value: string | undefined): strin
   return text === undefined ? undefined : syntaxProblem(setting.syntax, text);
 }
 
-/** Undefined if the text of the label sets nothing. */
+/** Returns the text of a label, trimmed if its group says so; undefined if it sets nothing. */
 export function givenText({ heading }: Setting, text: string | undefined): string | undefined {
   const given = heading.isTrimmed ? text?.trim() : text;
   return given === "" && heading.emptyIsAbsent ? undefined : given;

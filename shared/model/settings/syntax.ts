@@ -3,9 +3,12 @@ import { SECOND_MS } from "../../core/time.js";
 import { parseDurationMs } from "../timestamp.js";
 
 export interface Syntax<T> {
-  /** Follows "must be". */
+  /** Describes the valid values, in a phrase that follows "must be". */
   readonly expected: string;
-  /** Undefined if the text is invalid. It runs whenever the setting is read, so it must be cheap. */
+  /**
+   * Returns undefined if the text is invalid. It runs whenever the setting is read, so it must be
+   * cheap.
+   */
   readonly parse: (text: string) => T | undefined;
   /** A further check, which runs only when a client sends the value. */
   readonly problem?: (text: string) => string | undefined;
@@ -14,7 +17,7 @@ export interface Syntax<T> {
   readonly mayHoldSecret?: true;
   /** All values, if there are only a few. */
   readonly words?: readonly string[];
-  /** For a list whose items need a role one by one. Undefined if the text is no list. */
+  /** Splits a list whose items each need a role. It returns undefined if the text is no list. */
   readonly items?: (text: string) => readonly string[] | undefined;
 }
 
@@ -31,7 +34,9 @@ export type Notation =
   | "secret"
   | "url";
 
-/** Longer than any real name or expression, and short enough for checks that are not linear. */
+/**
+ * This is longer than any real name or expression, and short enough for checks that are not linear.
+ */
 const CHECKED_LENGTH_MAX = 1024;
 const SHOWN_LENGTH_MAX = 120;
 
@@ -107,7 +112,7 @@ export function jsonList(item: Syntax<string>): Syntax<readonly string[]> {
   };
 }
 
-/** In milliseconds. */
+/** A duration within these bounds, which is parsed to milliseconds. */
 export function durationUpTo(maxMs: number, expected: string, minMs = SECOND_MS): Syntax<number> {
   return {
     expected,

@@ -10,10 +10,12 @@ export function awaitedPrimary({
   // While an update holds, only its canaries are observed.
   if (!primaryAlias(Spec, Spec.TaskTemplate) || UpdateStatus?.Canaries !== undefined)
     return undefined;
-  const statuses = tasks.flatMap((task) => (task.DesiredState === "running" ? task.Status : []));
+  const statuses = tasks
+    .filter((task) => task.DesiredState === "running")
+    .map((task) => task.Status);
   if (statuses.some(({ Role }) => Role === "superseded"))
     return "several tasks claim to be the primary";
   if (statuses.length === 0 || statuses.some(({ Role }) => Role === "primary")) return undefined;
-  const [detail] = statuses.flatMap(({ RoleDetail }) => RoleDetail ?? []);
+  const detail = statuses.find(({ RoleDetail }) => RoleDetail !== undefined)?.RoleDetail;
   return `no task is the primary yet${detail === undefined ? "" : `: ${detail}`}`;
 }

@@ -32,7 +32,7 @@ export interface Convergence {
   readonly replicas?: number | undefined;
   /** The tasks that have not been ready since the first observation. The change may yet repair them. */
   readonly earlierUnready?: ReadonlySet<string>;
-  /** The start of their time for that; undefined if it begins with the next observation. */
+  /** When the time for their repair began; undefined if it begins with the next observation. */
   readonly repairSinceMs?: number | undefined;
 }
 
@@ -158,7 +158,10 @@ function checkRebalance(observation: Observation, next: Convergence): Convergenc
   return { rows: shown(moved === 1 ? "1 task moved" : `${moved} tasks moved`), verdict, next };
 }
 
-/** An update that is about to roll back ends with the result of that. */
+/**
+ * Reports a task that is overdue, unless the update will roll back: the rollback then gives the
+ * result.
+ */
 function overdueMessage(
   { Spec, UpdateStatus }: Service,
   unready: readonly Task[],
@@ -223,7 +226,9 @@ function withoutPrimary(
   };
 }
 
-/** Docker's progress display waits for such a job forever. */
+/**
+ * Describes a job's task that will not be retried. Docker's progress display waits for it forever.
+ */
 function lossMessage({ Spec: { Labels, Name: name = "" } }: Service, task: Task): string {
   const { ID: id, NodeID: node = "", Slot: slot, Status: status } = task;
   const stack = Labels?.[STACK_LABEL];
@@ -263,7 +268,7 @@ function stable(
   const leftMs = since + monitorMs - nowMs;
   if (leftMs > 0) {
     const verify = { id: "verify", text: countdown(leftMs), plainText: countdown(monitorMs) };
-    // When the countdown changes.
+    // The next check is due when the countdown changes.
     const untilMs = nowMs + (leftMs % SECOND_MS === 0 ? SECOND_MS : leftMs % SECOND_MS);
     return { rows: [...rows, verify], verdict: { kind: "waiting", untilMs }, next };
   }

@@ -91,7 +91,10 @@ function numberedRows(tasks: readonly Task[], total: number): ProgressRow[] {
   });
 }
 
-/** Complete also without tasks: no node may be eligible. The monitor period covers their creation. */
+/**
+ * A global service is complete even without tasks, because it may have no eligible node. The
+ * monitor period covers their creation.
+ */
 function countGlobal(observation: Observation, direction: "forward" | "back"): TaskProgress {
   const tasks = [...newestBy((task) => task.NodeID ?? "", onLiveNodes(observation)).values()]
     .filter(isNeeded)
@@ -106,7 +109,7 @@ function countGlobal(observation: Observation, direction: "forward" | "back"): T
   };
 }
 
-/** False for the task of a node that is drained, or no longer meets the constraints. */
+/** Returns false if the task's node is drained, or no longer meets the constraints. */
 function isNeeded({ DesiredState: desired, Status: { State: state } }: Task): boolean {
   return stepOf(desired) <= COMPLETE_STEP || ["complete", "failed", "rejected"].includes(state);
 }
@@ -138,12 +141,12 @@ function countReplicatedJob(
       ...(total > TASK_ROWS_MAX ? reasonRows(reasonsIn(active)) : []),
     ],
     complete: completed === total,
-    ...(completed < total ? lostOf(tasks, total, slots.size) : {}),
+    ...(completed < total ? finalFailureOf(tasks, total, slots.size) : {}),
   };
 }
 
 /** A job is finished when every slot had a task and none will be retried. */
-function lostOf(
+function finalFailureOf(
   run: readonly Task[],
   places: number,
   filled: number,
@@ -166,7 +169,7 @@ function countGlobalJob(observation: Observation): TaskProgress {
   return {
     rows: [jobProgress(completed, tasks.length), ...nodeRows(tasks, COMPLETE_STEP)],
     complete: completed === tasks.length,
-    ...(completed < tasks.length ? lostOf(run, tasks.length, tasks.length) : {}),
+    ...(completed < tasks.length ? finalFailureOf(run, tasks.length, tasks.length) : {}),
   };
 }
 

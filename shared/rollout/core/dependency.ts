@@ -6,7 +6,7 @@ export interface Dependency {
   /** The service that must be ready first. */
   readonly name: string;
   readonly condition: Condition;
-  /** Whether an update of it restarts the dependent service. */
+  /** Whether an update of the dependency restarts the dependent service. */
   readonly restarts: boolean;
   /** If it is not required, its failure or its absence prevents nothing. */
   readonly isRequired: boolean;

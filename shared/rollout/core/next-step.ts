@@ -34,7 +34,8 @@ export function nextStep<T extends Dependent>(
   const failed = services.some(
     ({ name }) => stateOf(name).kind === "failed" || isBlocked.has(name),
   );
-  return { next, rows, verdict: open.length > 0 ? "waiting" : failed ? "failed" : "converged" };
+  if (open.length > 0) return { next, rows, verdict: "waiting" };
+  return { next, rows, verdict: failed ? "failed" : "converged" };
 }
 
 function isMet({ condition, isRequired }: Dependency, state: ServiceState): boolean {
@@ -88,7 +89,7 @@ function rowOf(
   }
 }
 
-/** Grows with every step towards the end, and only then. */
+/** Returns a number that grows with every step towards the end of the rollout, and only then. */
 export function progressMade(states: ServiceStates): number {
   return [...states.values()].reduce((steps, state) => {
     switch (state.kind) {

@@ -2,6 +2,7 @@
 import type { Service } from "../../docker-api/service-spec.js";
 import type { Task, TaskState } from "../../docker-api/task.js";
 import type { RestartPolicy } from "../../docker-api/task-spec.js";
+import { minAvailable } from "../../model/availability.js";
 import { awaitedPrimary } from "./awaited-primary.js";
 import {
   checkConvergence,
@@ -13,7 +14,6 @@ import {
 } from "./converge.js";
 import { countTasks, type Observation } from "./count-tasks.js";
 import type { Condition } from "./dependency.js";
-import { withoutSpareTasks } from "./spare-tasks.js";
 
 export type ServiceState =
   | { readonly kind: "waiting" }
@@ -49,7 +49,10 @@ export type ServiceState =
 
 export type ServiceStates = ReadonlyMap<string, ServiceState>;
 
-/** One or two can be bad luck. With the default restart delay, three take about 15 s. */
+/**
+ * A service fails after this many crashes in a row. One or two can be bad luck. With the default
+ * restart delay, three take about 15 s.
+ */
 const CRASHES_MAX = 3;
 
 const FAILURES: readonly TaskState[] = ["failed", "rejected"];
@@ -133,13 +136,15 @@ export function observed(
   switch (verdict.kind) {
     case "failed":
       return { kind: "failed", reason: joined(verdict.reason, lastError) };
-    case "converged":
+    case "converged": {
+      const stability = reduced ? "but it keeps its minimum" : "stable";
       return {
         kind: "converged",
-        progress: `${progress}, ${describeHold(observation.service) ?? (reduced ? "but it keeps its minimum" : "stable")}`,
+        progress: `${progress}, ${describeHold(observation.service) ?? stability}`,
         runningMax,
         met: observation.tasks.length === 0 ? ALL_CONDITIONS : met,
       };
+    }
     case "waiting":
       return {
         ...state,
@@ -209,7 +214,10 @@ export function withoutCrashing(states: ServiceStates): ServiceStates {
   );
 }
 
-/** Tasks that were not ready before the deployment may need another service, so their time begins after it. */
+/**
+ * Tasks that were not ready before the deployment may need another service, so the time for their
+ * repair begins once that service is up.
+ */
 function awaitingRepairs(states: ServiceStates): ServiceStates {
   const isOtherStarting = [...states.values()].some(
     (state) =>
@@ -230,7 +238,10 @@ function isRunning({ Status: { State: state } }: Task): boolean {
   return state === "running" || state === "complete";
 }
 
-/** Whether the last task of every place ended so, and the restart policy leaves it at that. */
+/**
+ * Whether the last task of every slot or node has this result, and the restart policy starts no
+ * other.
+ */
 function hasFinalResult(observation: Observation, result: "complete" | "failed"): boolean {
   const { service, tasks } = observation;
   if (service.UpdateStatus?.State === "updating") return false;
@@ -273,13 +284,11 @@ function metConditions(observation: Observation): Condition[] {
   const isJob = observation.service.JobStatus !== undefined;
   const hasStarted = isComplete || haveReached(observation, ["starting", "running", "complete"]);
   const hasEnded = isJob ? isComplete : haveReached(observation, ["complete"]);
-  return [
-    ...(hasStarted ? (["service_started"] as const) : []),
-    ...(isComplete && awaitedPrimary(observation) === undefined
-      ? (["service_healthy"] as const)
-      : []),
-    ...(hasEnded ? (["service_completed_successfully"] as const) : []),
-  ];
+  const met: Condition[] = [];
+  if (hasStarted) met.push("service_started");
+  if (isComplete && awaitedPrimary(observation) === undefined) met.push("service_healthy");
+  if (hasEnded) met.push("service_completed_successfully");
+  return met;
 }
 
 /** Whether a task of every slot, or of every node, is or was in one of `states`. */
@@ -313,4 +322,30 @@ function errorOf({ tasks }: Observation): string | undefined {
   const failed = tasks.filter(({ Status: { Err: error = "" } }) => error !== "");
   const [latest] = failed.toSorted((a, b) => (a.CreatedAt < b.CreatedAt ? 1 : -1));
   return latest === undefined ? undefined : latest.Status.Err?.replaceAll(/\s*\n\s*/g, " ");
+}
+
+/**
+ * Leaves out the slots that wait for a node, so that a database that has lost a host does not keep
+ * its application from being deployed or rolled back.
+ * @returns undefined if no slot waits, or if the service has no minimum or would fall below it
+ */
+function withoutSpareTasks(observation: Observation): Observation | undefined {
+  const { service, tasks } = observation;
+  const waiting = tasks.filter(
+    ({ DesiredState, Status }) =>
+      ["ready", "running"].includes(DesiredState) &&
+      (Status.NodeDown === true || (Status.State === "pending" && Status.Err !== undefined)),
+  );
+  const slots = new Set(waiting.map(({ Slot }) => Slot));
+  const replicas = (service.Spec.Mode?.Replicated?.Replicas ?? 0) - slots.size;
+  const minimum = minAvailable(service.Spec);
+  if (slots.size === 0 || minimum === 0 || replicas < minimum) return undefined;
+  return {
+    ...observation,
+    service: {
+      ...service,
+      Spec: { ...service.Spec, Mode: { Replicated: { Replicas: replicas } } },
+    },
+    tasks: tasks.filter(({ Slot }) => !slots.has(Slot)),
+  };
 }

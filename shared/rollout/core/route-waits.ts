@@ -40,7 +40,7 @@ export function areRoutesSettled(list: RouteList): boolean {
   return list.Routes.every(({ State }) => State !== "pending");
 }
 
-/** A route that is only not ready is no failure, because its DNS record may come later. */
+/** A route that is merely not ready is no failure, because its DNS record may come later. */
 export function routeFailures(list: RouteList): string[] {
   if (hasRouter(list, "failing") && !hasRouter(list, "ready"))
     return ["no router is ready", ...routerProblems(list)];

@@ -68,10 +68,16 @@ function utf8Length(text: string): number {
   // A pair of surrogates has four bytes in UTF-8; a single one becomes a character of three.
   for (let at = 0; at < text.length; at++) {
     const code = text.codePointAt(at) ?? 0;
-    bytes += code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
+    bytes += utf8BytesOf(code);
     if (code >= 0x10000) at++;
   }
   return bytes;
+}
+
+function utf8BytesOf(codePoint: number): number {
+  if (codePoint < 0x80) return 1;
+  if (codePoint < 0x800) return 2;
+  return codePoint < 0x10000 ? 3 : 4;
 }
 
 function indexed(value: unknown, key: unknown): unknown {

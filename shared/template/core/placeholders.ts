@@ -49,9 +49,9 @@ export function placeholderValues(
   const { serviceName, serviceLabels } = template;
   const slotOrNode = slot === 0 ? nodeId : String(slot);
   // A one-off task stands in for its service, also in the label of a volume that it creates.
-  const Name = serviceLabels[ONE_OFF_LABEL] ?? serviceName;
+  const name = serviceLabels[ONE_OFF_LABEL] ?? serviceName;
   return {
-    Service: { ID: serviceId, Name, Labels: serviceLabels },
+    Service: { ID: serviceId, Name: name, Labels: serviceLabels },
     Node: { ID: nodeId, Hostname: hostname, Platform: { Architecture, OS } },
     Task: { ID: taskId, Name: `${serviceName}.${slotOrNode}.${taskId}`, Slot: slotOrNode },
     budget: new TemplateBudget(PLACEHOLDER_CHARACTERS_MAX),

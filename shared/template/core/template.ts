@@ -21,7 +21,7 @@ import { entriesOf, formatValue, GoValue, isTrue, MAP_MODEL, type ObjectModel } 
 
 export interface RenderOptions {
   readonly model?: ObjectModel;
-  /** Default: those of Docker's command line. */
+  /** The default is the functions of Docker's command line. */
   readonly builtIns?: Readonly<Record<string, TemplateFunction>>;
   /** Replace built-in functions of the same name. */
   readonly functions?: Readonly<Record<string, TemplateFunction>>;

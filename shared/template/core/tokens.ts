@@ -114,8 +114,9 @@ function tokensOf(body: string): Token[] {
 function unquoted(quoted: string): string {
   const json = quoted.replace(/\\(a|v|'|x[\da-fA-F]{2})/g, (_whole, escape: string) => {
     if (escape === "'") return "'";
-    const code = escape === "a" ? "07" : escape === "v" ? "0b" : escape.slice(1);
-    return `\\u00${code}`;
+    if (escape === "a") return "\\u0007";
+    if (escape === "v") return "\\u000b";
+    return `\\u00${escape.slice(1)}`;
   });
   try {
     return JSON.parse(json) as string;

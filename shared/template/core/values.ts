@@ -1,4 +1,5 @@
 /** The semantics of values in Go templates: truth, equality, order and formatting. */
+import { compareText } from "../../core/compare-text.js";
 import { TemplateError } from "./syntax.js";
 
 /**
@@ -65,7 +66,7 @@ export function formatValue(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(formatValue).join(" ")}]`;
   if (value instanceof GoStruct) return value.format();
   if (typeof value === "object") {
-    const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
+    const entries = Object.entries(value).toSorted(([a], [b]) => compareText(a, b));
     return `map[${entries.map(([key, item]) => `${key}:${formatValue(item)}`).join(" ")}]`;
   }
   // Only numbers and booleans are left.
@@ -77,7 +78,7 @@ export function compare(first: unknown, second: unknown): number {
   const a = plain(first);
   const b = plain(second);
   if (typeof a === "number" && typeof b === "number") return a - b;
-  if (typeof a === "string" && typeof b === "string") return a < b ? -1 : a > b ? 1 : 0;
+  if (typeof a === "string" && typeof b === "string") return compareText(a, b);
   throw new TemplateError(
     `incompatible types for comparison: ${formatValue(a)} and ${formatValue(b)}`,
   );
@@ -109,7 +110,7 @@ export function entriesOf(value: unknown): [index: unknown, element: unknown][] 
   if (Array.isArray(value)) return value.map((element, index) => [index, element]);
   if (typeof value === "number") return Array.from({ length: value }, (_, index) => [index, index]);
   if (typeof value === "object") {
-    return Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
+    return Object.entries(value).toSorted(([a], [b]) => compareText(a, b));
   }
   throw new TemplateError(`range can't iterate over ${formatValue(value)}`);
 }

@@ -184,8 +184,8 @@ const BUGS: readonly Bug[] = [
   [
     "a task is reported running before it is healthy",
     "worker/agent/core/task-machine.ts",
-    "      return whileStarting(situation);",
-    "      return whileHealthy(situation);",
+    "      return whileStarting(input);",
+    "      return whileHealthy(input);",
   ],
   [
     "a task stays on a node that no longer satisfies its constraints",

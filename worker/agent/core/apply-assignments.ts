@@ -27,7 +27,10 @@ export interface Assignment {
   readonly template: TaskTemplate | undefined;
   /** Credentials to try for the pull of the image. Kept in memory only. */
   readonly registryAuths?: readonly string[];
-  /** What a task that should run needs; absent if that is nothing, or before the complete set. */
+  /**
+   * The task's secrets and configs. They are absent if it needs none or should not run, and before
+   * the complete set has arrived.
+   */
   readonly dependencies?: TaskDependencies;
 }
 
@@ -39,7 +42,7 @@ export interface Assignments {
   readonly tasks: ReadonlyMap<TaskId, Assignment>;
   /** The templates that this session has received, by `templateKey`. Each is sent only once. */
   readonly templates: ReadonlyMap<string, TaskTemplate>;
-  /** Those of `tasks`, and what has arrived for the next set. */
+  /** The secrets and configs of `tasks`, and those that have arrived for the next set. */
   readonly dependencies: KnownDependencies;
 }
 

@@ -8,7 +8,7 @@ import { localVolumes } from "../../../shared/model/volumes/local-volumes.js";
 import { fillPlaceholders, placeholderValues } from "../../../shared/template/core/placeholders.js";
 import type { Assignment } from "./apply-assignments.js";
 
-/** The helpers of backups are never held. */
+/** Whether the task mounts one of the `held` volumes. The helpers of backups are never held. */
 export function mountsHeldVolume(
   { task, template }: Assignment,
   held: readonly string[],
@@ -29,7 +29,10 @@ export function mountsHeldVolume(
   }
 }
 
-/** The command that placed the successor has shut such a task down, even if that order is still to come. */
+/**
+ * Whether `successor` replaces `task` in its slot. The command that placed the successor has also
+ * shut `task` down, even if that order has not reached this node yet.
+ */
 export function precedes(task: Task, successor: Task): boolean {
   const { run, serviceId, slot, version } = successor;
   if (task.serviceId !== serviceId || task.slot !== slot || task.run !== run) return false;

@@ -27,7 +27,7 @@ export function addDependencies(
 }
 
 /**
- * Those of the task's dependencies that are known.
+ * Returns the task's secrets and configs, as far as they are known.
  * @returns undefined if the task needs none, or should not run
  */
 export function dependenciesOf(
@@ -38,8 +38,12 @@ export function dependenciesOf(
   const { Secrets = [], Configs = [] } = template?.template.ContainerSpec ?? {};
   if (!shouldRun(task.desired) || Secrets.length + Configs.length === 0) return undefined;
   return {
-    secrets: Secrets.flatMap(({ SecretID: id }) => known.secrets.get(id as SecretId) ?? []),
-    configs: Configs.flatMap(({ ConfigID: id }) => known.configs.get(id as ConfigId) ?? []),
+    secrets: Secrets.map(({ SecretID: id }) => known.secrets.get(id as SecretId)).filter(
+      (secret) => secret !== undefined,
+    ),
+    configs: Configs.map(({ ConfigID: id }) => known.configs.get(id as ConfigId)).filter(
+      (config) => config !== undefined,
+    ),
   };
 }
 
@@ -54,7 +58,7 @@ export function isIncomplete(
   return found.secrets.length < Secrets.length || found.configs.length < Configs.length;
 }
 
-/** Exactly these. */
+/** Builds the index of the dependencies that tasks still need, which drops all others. */
 export function onlyDependencies(
   needed: Iterable<TaskDependencies | undefined>,
 ): KnownDependencies {

@@ -17,9 +17,9 @@ export interface DescriptionOverrides {
   readonly hostname?: string;
   /** Replace the engine's generic resources of the same kind. */
   readonly generics?: readonly GenericResource[];
-  /** What runs on this host. */
+  /** The release of Skep that runs on this host. */
   readonly release?: ReleaseDescription;
-  /** Undefined while there is space. */
+  /** The disks that are short of space; undefined if none is. */
   readonly disk?: DiskDescription | undefined;
   readonly rebootDueSince?: string | undefined;
   readonly ports?: PortsDescription | undefined;
@@ -60,11 +60,8 @@ function withGenerics(
   if (overrides.length === 0) return described;
   const known = new Set(overrides.map(kindOf));
   const others = described.Resources?.GenericResources ?? [];
-  const GenericResources = [
-    ...overrides,
-    ...others.filter((resource) => !known.has(kindOf(resource))),
-  ];
-  return { ...described, Resources: { ...described.Resources, GenericResources } };
+  const generics = [...overrides, ...others.filter((resource) => !known.has(kindOf(resource)))];
+  return { ...described, Resources: { ...described.Resources, GenericResources: generics } };
 }
 
 function kindOf({ NamedResourceSpec, DiscreteResourceSpec }: GenericResource): string {

@@ -23,6 +23,7 @@ export interface AttachmentPlan<Container extends ObservedContainer> {
 
 export interface Release {
   readonly attachmentId: TaskId;
+  /** The networks that the container has left. The list is empty if the container is gone. */
   readonly networkIds: readonly NetworkId[];
 }
 
@@ -33,15 +34,18 @@ export function planAttachments<Container extends ObservedContainer>(
   busy: ReadonlySet<TaskId>,
 ): AttachmentPlan<Container> {
   const present = new Map(seen.map((container) => [container.attachmentId, container]));
-  const release = [...registeredNetworks]
-    .filter(([attachmentId]) => !busy.has(attachmentId))
-    .flatMap(([attachmentId, registered]) => {
-      const container = present.get(attachmentId);
-      if (container === undefined) return [{ attachmentId, networkIds: [] }];
-      const connected = networksOf(container);
-      const networkIds = [...registered].filter((id) => !connected.has(id)) as NetworkId[];
-      return networkIds.length === 0 ? [] : [{ attachmentId, networkIds }];
-    });
+  const release: Release[] = [];
+  for (const [attachmentId, registered] of registeredNetworks) {
+    if (busy.has(attachmentId)) continue;
+    const container = present.get(attachmentId);
+    if (container === undefined) {
+      release.push({ attachmentId, networkIds: [] });
+      continue;
+    }
+    const connected = networksOf(container);
+    const networkIds = [...registered].filter((id) => !connected.has(id)) as NetworkId[];
+    if (networkIds.length > 0) release.push({ attachmentId, networkIds });
+  }
   const claim = seen.filter((container) => {
     if (busy.has(container.attachmentId)) return false;
     const registered = registeredNetworks.get(container.attachmentId) ?? new Set();

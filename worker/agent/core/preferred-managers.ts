@@ -1,6 +1,6 @@
 /**
- * The addresses that an agent tries once before all others. The own manager of a host that is pointed to a
- * restored cluster may still lead the former one, and would welcome the agent for good.
+ * The addresses that an agent tries once before all others. When a host is pointed to a restored
+ * cluster, its own manager may still lead the former cluster, and would keep the agent there.
  */
 export class PreferredManagers {
   readonly #untried: Set<string>;

@@ -17,11 +17,14 @@ export type Readiness =
 /** Most programs listen within this time, and need no report. */
 const QUIET_MS = 2_000;
 const NEW_REASON_AFTER_MS = 5_000;
-/** The output of a command may differ each time. */
+/** A changed detail alone is reported rarely, because a command's output may differ each time. */
 const NEW_DETAIL_AFTER_MS = 60_000;
-/** An update waits for the first success, so these checks are closer than the interval. */
+/**
+ * An update waits for the first success, so a starting task is checked more often than its interval
+ * says.
+ */
 const WHILE_STARTING = { firstMs: 50, limitMs: 1_000 };
-const CLOSE_CHECKS_MAX = 120;
+const FAST_CHECKS_MAX = 120;
 
 export class ReadinessTracker {
   current: Readiness;
@@ -36,13 +39,14 @@ export class ReadinessTracker {
   constructor(check: ReadinessCheck, { error = "", notReady, state }: TaskStatus) {
     this.#check = check;
     this.#isStarting = state !== "running";
-    this.current = notReady ? { notReady, error } : this.#isStarting ? "unknown" : "ready";
+    if (notReady) this.current = { notReady, error };
+    else this.current = this.#isStarting ? "unknown" : "ready";
   }
 
   /** The time until the next check. */
   get delayMs(): number {
-    const isClose = this.#isStarting && this.#failures < CLOSE_CHECKS_MAX;
-    return isClose ? backOffMs(WHILE_STARTING, this.#failures) : this.#check.intervalMs;
+    const isFast = this.#isStarting && this.#failures < FAST_CHECKS_MAX;
+    return isFast ? backOffMs(WHILE_STARTING, this.#failures) : this.#check.intervalMs;
   }
 
   passed(): void {
@@ -56,7 +60,9 @@ export class ReadinessTracker {
     if (this.#failures++ === 0) this.#failingSinceMs = nowMs;
     if (this.#reason?.name !== reason) this.#reason = { name: reason, sinceMs: nowMs };
     const { deadlineMs } = this.#check;
-    const limitMs = deadlineMs ?? OVERDUE_AFTER_MS[reason] ?? Infinity;
+    // The check's own deadline counts from the first failure, a default from the reason's start.
+    const defaultLimitMs = OVERDUE_AFTER_MS[reason] ?? Infinity;
+    const limitMs = deadlineMs ?? defaultLimitMs;
     const sinceMs = deadlineMs === undefined ? this.#reason.sinceMs : this.#failingSinceMs;
     const before = typeof this.current === "string" ? undefined : this.current.notReady;
     const isOverdue = nowMs - sinceMs >= limitMs || (before?.reason === reason && before.isOverdue);

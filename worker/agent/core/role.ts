@@ -1,6 +1,7 @@
 /**
- * Turns the results of a task's primary check into the role that the agent reports. An answer counts at once.
- * Silence takes the role away only when it repeats, because that resets all connections of a busy primary.
+ * Turns the results of a task's primary check into the role that the agent reports. An answer
+ * counts at once. A check without an answer takes the role away only when it repeats, because
+ * losing the role resets all connections of a busy primary.
  */
 import { backOffMs } from "../../../shared/core/back-off.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
@@ -8,7 +9,10 @@ import type { Check } from "../../../shared/model/readiness.js";
 import type { TaskRole, TaskStatus } from "../../../shared/model/task.js";
 import type { ProbeFailure } from "../../engine/core/probe-failure.js";
 
-/** A standby fails the check for months, possibly with another output each time. Each report is a write. */
+/**
+ * A changed detail is reported less and less often, because each report is a write. A standby fails
+ * the check for months, possibly with another output each time.
+ */
 const NEW_DETAIL = { firstMs: 2_000, limitMs: HOUR_MS };
 
 export class RoleTracker {

@@ -8,14 +8,16 @@ import { READY } from "../../../shared/model/settings/table/ready.js";
 
 export interface RouteRequest {
   readonly address: string;
-  /** As a visitor would write it. */
+  /** The URL as a visitor would write it. */
   readonly url: string;
   /** Every status fails this probe, so that the failure tells which one it was. */
   readonly probe: PortProbe;
 }
 
 const WILDCARD_SUBDOMAIN = "skep-ready";
-/** An application that warms up answers with these, and so does a proxy in its container. */
+/**
+ * An application that warms up answers with these statuses, and so does a proxy in its container.
+ */
 const UNAVAILABLE = [502, 503, 504];
 
 /** Routes with `h2c` are left out, because servers of gRPC may reset a GET. */
@@ -45,7 +47,10 @@ export function routeRequests({
   return requests.slice(0, ASKED_ROUTES_MAX);
 }
 
-/** What the version before answered. A route with a new host name takes the answer of its former name. */
+/**
+ * Returns the status that the previous version answered. A route with a new host name takes the
+ * answer of its former name.
+ */
 export function formerStatus(
   { address }: RouteRequest,
   requests: readonly RouteRequest[],

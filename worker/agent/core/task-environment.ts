@@ -6,9 +6,9 @@ import type { Task } from "../../../shared/model/task.js";
 export function withTaskEnvironment(ofService: TaskTemplate, { environment }: Task): TaskTemplate {
   if (environment === undefined) return ofService;
   const { template } = ofService;
-  const Env = [...(template.ContainerSpec?.Env ?? []), ...environment];
+  const env = [...(template.ContainerSpec?.Env ?? []), ...environment];
   return {
     ...ofService,
-    template: { ...template, ContainerSpec: { ...template.ContainerSpec, Env } },
+    template: { ...template, ContainerSpec: { ...template.ContainerSpec, Env: env } },
   };
 }

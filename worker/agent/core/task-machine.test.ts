@@ -15,7 +15,7 @@ import {
   nextStep,
   refusedStatus,
   type Step,
-  type TaskSituation,
+  type TaskStepInput,
 } from "./task-machine.js";
 
 const ABSENT: TaskObservation = { kind: "absent" };
@@ -154,7 +154,7 @@ describe("for every situation", () => {
     fc.constantFrom(...HEALTH_STATES).map(runningWith),
     fc.nat(255).map((code) => exitedWith(code)),
   );
-  const anySituation: fc.Arbitrary<TaskSituation> = fc.record({
+  const anySituation: fc.Arbitrary<TaskStepInput> = fc.record({
     desired: fc.constantFrom<DesiredTaskState[]>(...DESIRED_STATES, "gone"),
     reported: fc.constantFrom(...OBSERVED_STATES),
     isReportedUnhealthy: fc.boolean(),
@@ -203,7 +203,7 @@ describe("for every situation", () => {
   test("with a working engine the steps converge", () => {
     fc.assert(
       fc.property(anySituation, (start) => {
-        let at: TaskSituation = { ...start, launches: "allow" };
+        let at: TaskStepInput = { ...start, launches: "allow" };
         for (let steps = 0; steps < 12; steps++) {
           const step = nextStep(at);
           if (step.kind === "wait" || step.kind === "forget") return;
@@ -215,7 +215,7 @@ describe("for every situation", () => {
   });
 });
 
-function obey(at: TaskSituation, step: Step): TaskSituation {
+function obey(at: TaskStepInput, step: Step): TaskStepInput {
   switch (step.kind) {
     case "report": {
       const { state, container } = step.change;

@@ -37,7 +37,7 @@ import type { Readiness } from "./readiness.js";
  */
 export type DesiredTaskState = DesiredState | "gone";
 
-export interface TaskSituation {
+export interface TaskStepInput {
   readonly desired: DesiredTaskState;
   /** The last reported state. */
   readonly reported: ObservedState;
@@ -52,10 +52,10 @@ export interface TaskSituation {
   readonly wasFoundExited?: boolean;
   /** Absent if the task has nothing to check. */
   readonly readiness?: Readiness | undefined;
-  /** The latest result of its primary check, and the one in the last report. */
+  /** The latest result of the task's primary check, and the result in the last report. */
   readonly role?: TaskRole | undefined;
   readonly reportedRole?: TaskRole | undefined;
-  /** What its routes have answered, and what the last report said of that. */
+  /** The answers of the task's routes, and the answers in the last report. */
   readonly answers?: readonly RouteAnswer[] | undefined;
   readonly reportedAnswers?: readonly RouteAnswer[] | undefined;
   /**
@@ -91,14 +91,14 @@ export type Step =
 
 const WAIT: Step = { kind: "wait" };
 
-export function nextStep(situation: TaskSituation): Step {
-  const { desired: desired, reported, observed } = situation;
+export function nextStep(input: TaskStepInput): Step {
+  const { desired, reported, observed } = input;
   if (desired === "gone") return stepTowardsRemoval(observed);
   if (isTerminal(reported)) {
     // The task's end has been reported, so a container that still runs is left over.
     return observed.kind === "running" ? { kind: "stop" } : WAIT;
   }
-  return shouldRun(desired) ? stepTowardsRunning(situation) : stepTowardsShutdown(observed);
+  return shouldRun(desired) ? stepTowardsRunning(input) : stepTowardsShutdown(observed);
 }
 
 function stepTowardsRemoval(observed: TaskObservation): Step {
@@ -121,23 +121,23 @@ function stepTowardsShutdown(observed: TaskObservation): Step {
   return report({ state: "shutdown", message: "shutdown", ...containerOf(observed) });
 }
 
-function stepTowardsRunning(situation: TaskSituation): Step {
-  const { observed } = situation;
+function stepTowardsRunning(input: TaskStepInput): Step {
+  const { observed } = input;
   switch (observed.kind) {
     case "exited":
-      return report(exitStatus(situation, observed));
+      return report(exitStatus(input, observed));
     case "running":
-      return whileRunning(situation, observed);
+      return whileRunning(input, observed);
     case "created":
-      return whileCreated(situation);
+      return whileCreated(input);
     case "absent":
-      return whileAbsent(situation);
+      return whileAbsent(input);
     default:
       return assertNever(observed);
   }
 }
 
-function whileAbsent({ reported, launches }: TaskSituation): Step {
+function whileAbsent({ reported, launches }: TaskStepInput): Step {
   if (observedRank(reported) < observedRank("accepted")) {
     return report({ state: "accepted", message: "accepted" });
   }
@@ -151,7 +151,7 @@ function whileAbsent({ reported, launches }: TaskSituation): Step {
   return { kind: "prepare" };
 }
 
-function whileCreated({ reported, desired: desired, launches, observed }: TaskSituation): Step {
+function whileCreated({ reported, desired, launches, observed }: TaskStepInput): Step {
   if (observedRank(reported) < observedRank("ready")) {
     return report({ state: "ready", message: "prepared", ...containerOf(observed) });
   }
@@ -171,40 +171,37 @@ function whileCreated({ reported, desired: desired, launches, observed }: TaskSi
  * task is reported before it is stopped, so that no traffic is routed to it during its grace
  * period, and so that the cause of its end is known afterwards.
  */
-function whileRunning(
-  situation: TaskSituation,
-  observed: TaskObservation & { kind: "running" },
-): Step {
-  const { reported, isReportedUnhealthy } = situation;
+function whileRunning(input: TaskStepInput, observed: TaskObservation & { kind: "running" }): Step {
+  const { reported, isReportedUnhealthy } = input;
   switch (observed.health) {
     case "unhealthy":
       if (isReportedUnhealthy) return { kind: "stop" };
       return report({
         state: reported === "running" ? "running" : "starting",
         message: "unhealthy",
-        error: withDetail(UNHEALTHY, situation.healthOutput),
+        error: withDetail(UNHEALTHY, input.healthOutput),
         ...containerOf(observed),
       });
     case "starting":
-      return whileStarting(situation);
+      return whileStarting(input);
     case "none":
     case "healthy":
-      return whileHealthy(situation);
+      return whileHealthy(input);
     default:
       return assertNever(observed.health);
   }
 }
 
-function whileStarting({ observed, reported }: TaskSituation): Step {
+function whileStarting({ observed, reported }: TaskStepInput): Step {
   if (observedRank(reported) >= observedRank("starting")) return WAIT;
   return report({ state: "starting", message: "starting", ...containerOf(observed) });
 }
 
 /** The task stays `starting` until it is ready, so that Docker's clients wait for it too. */
-function whileHealthy(situation: TaskSituation): Step {
-  const { isReportedUnhealthy, observed, readiness = "ready", reported, reportedError } = situation;
-  if (readiness === "unknown") return whileStarting(situation);
-  const { answers, reportedAnswers, reportedRole, role } = situation;
+function whileHealthy(input: TaskStepInput): Step {
+  const { isReportedUnhealthy, observed, readiness = "ready", reported, reportedError } = input;
+  if (readiness === "unknown") return whileStarting(input);
+  const { answers, reportedAnswers, reportedRole, role } = input;
   const error = readiness === "ready" ? undefined : readiness.error;
   const isReported =
     reportedError === error &&
@@ -222,7 +219,7 @@ function whileHealthy(situation: TaskSituation): Step {
 
 /** The end of a task that was not ordered to stop, in Docker's wording. */
 function exitStatus(
-  { isReportedUnhealthy, reportedError = UNHEALTHY, wasFoundExited = false }: TaskSituation,
+  { isReportedUnhealthy, reportedError = UNHEALTHY, wasFoundExited = false }: TaskStepInput,
   observed: TaskObservation & { kind: "exited" },
 ): StatusChange {
   const exit = withDetail(nonZeroExit(observed.exitCode), observed.reason);

@@ -5,7 +5,10 @@ import type { DiskUsage } from "../../../shared/docker-api/cluster-usage.js";
 import { describeRoom, type DiskRoom, type GuardedWork } from "../../../shared/model/disk-room.js";
 import type { DiskLimits } from "../../disk/core/disk-space.js";
 
-/** A writer goes on for a moment after it was found, and a database writes until the scratch data is gone. */
+/**
+ * The smallest reserve. It must absorb what a writer adds before it has stopped, and what a
+ * database writes until the scratch data is removed.
+ */
 const RESERVE_MIN_BYTES = 512 * MIB;
 /** The work stops this many percentage points before its node would take no new tasks. */
 const DISTANCE_TO_FULL = 2;
@@ -21,11 +24,18 @@ export interface Floor {
 }
 
 export function roomOf(usage: DiskUsage, limits: DiskLimits): DiskRoom {
-  const FreeBytes = freeOf(usage).bytes;
-  return { Path: usage.Path, FreeBytes, ReserveBytes: reserveOf(usage, limits).bytes };
+  return {
+    Path: usage.Path,
+    FreeBytes: freeOf(usage).bytes,
+    ReserveBytes: reserveOf(usage, limits).bytes,
+  };
 }
 
-/** @param usage at the start of the work */
+/**
+ * A writer is stopped at the reserve. Other work may go on to half of the reserve, or to half of
+ * the free space if that is less.
+ * @param usage is measured at the start of the work
+ */
 export function floorOf(work: GuardedWork, usage: DiskUsage, limits: DiskLimits): Floor {
   const reserve = reserveOf(usage, limits);
   if (work === "writer") return reserve;
@@ -36,7 +46,9 @@ export function floorOf(work: GuardedWork, usage: DiskUsage, limits: DiskLimits)
   };
 }
 
-/** Undefined unless the disk is below the floor. */
+/**
+ * Describes the shortage in a sentence, or returns undefined if the disk is not below the floor.
+ */
 export function describeShortage(
   hostname: string,
   usage: DiskUsage,
@@ -50,7 +62,10 @@ export function describeShortage(
   return `node ${hostname} has ${free.inodes} free inodes in ${usage.Path}, and Skep leaves ${inodes} to the services`;
 }
 
-/** The fastest writer cannot pass the floor by much within this time. */
+/**
+ * Returns the time until the next reading, within which the fastest writer cannot get far below the
+ * floor.
+ */
 export function nextReadingMs(usage: DiskUsage, floor: Floor): number {
   const untilFloorMs = (freeOf(usage).bytes - floor.bytes) / FASTEST_BYTES_PER_MS;
   return Math.min(PERIOD.maxMs, Math.max(PERIOD.minMs, untilFloorMs));

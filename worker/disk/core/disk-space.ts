@@ -1,9 +1,9 @@
 /** How full a disk is, and what follows from it. */
 import type { DiskUsage } from "../../../shared/docker-api/cluster-usage.js";
 
-/** Percentages; 100: never. */
+/** The limits are percentages of a disk's usage. A limit of 100 never applies. */
 export interface DiskLimits {
-  /** From here on kept logs and unused images are removed. */
+  /** From this usage on, the logs of ended tasks and unused images are removed. */
   readonly cleanAbove: number;
   /** Above this usage, the node takes no new tasks. */
   readonly fullAbove: number;
@@ -11,7 +11,10 @@ export interface DiskLimits {
 
 export const DEFAULT_DISK_LIMITS: DiskLimits = { cleanAbove: 85, fullAbove: 95 };
 
-/** Below the limits again by this much, or a node would change its state with every log line. */
+/**
+ * A state ends only this many percentage points below its limit. Otherwise a node could change its
+ * state with every log line.
+ */
 const MARGIN = { clean: 5, full: 2 } as const;
 
 /** A disk is nearly full this many percentage points before it is full. */
@@ -22,7 +25,7 @@ type DiskCounts = Readonly<
   Record<"bsize" | "blocks" | "bfree" | "bavail" | "files" | "ffree", number>
 >;
 
-/** As for `df`, blocks that are reserved for root are neither used nor available. */
+/** Blocks that are reserved for root count as neither used nor available, as in `df`. */
 export function usageOf(path: string, counts: DiskCounts): DiskUsage {
   const usedBlocks = counts.blocks - counts.bfree;
   return {

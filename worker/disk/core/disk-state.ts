@@ -31,7 +31,8 @@ function nextLevel(
   if (isFull(percent, limits, level === "full" ? "full" : "not full")) return "full";
   const before = level === "full" || level === "nearly-full" ? "nearly full" : "not nearly full";
   if (isNearlyFull(percent, limits, before)) return "nearly-full";
-  // Without the second day, a rate that varies would open and close the problem again and again.
+  // A filling disk stays so until it has two days left. Otherwise a rate that varies would open and
+  // close the problem again and again.
   const horizonMs = level === "filling" ? 2 * DAY_MS : DAY_MS;
   return timeUntilFullMs(samples, now, now.total) < horizonMs ? "filling" : "fine";
 }

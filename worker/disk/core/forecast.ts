@@ -5,14 +5,14 @@
 import { MINUTE_MS } from "../../../shared/core/time.js";
 
 export interface Sample {
-  /** Wall clock. */
+  /** The time on the wall clock. */
   readonly atMs: number;
-  /** Bytes or inodes. */
+  /** The used bytes or inodes. */
   readonly used: number;
 }
 
 const INTERVAL_MS = 10 * MINUTE_MS;
-/** Six hours, so that a dump may take almost three. */
+/** The samples cover six hours, so that a dump of almost three hours does not count as a trend. */
 const INTERVALS = 36;
 /** Growth has ended when this many intervals had none. */
 const RECENT_INTERVALS = 3;

@@ -22,7 +22,7 @@ export interface BuiltImage {
 export interface ImageRecords {
   /** When each image was last pulled or used for a task, by name. */
   readonly pulled: ReadonlyMap<string, number>;
-  /** The keys are short ids. */
+  /** The images that Skep's builds have created, by their short ids. */
   readonly built: ReadonlyMap<string, BuiltImage>;
 }
 
@@ -43,7 +43,9 @@ const KEPT = {
   all: { pulledImages: 0, buildMs: HOUR_MS },
 };
 
-/** Tags first: with the last one the engine removes the digests, too. */
+/**
+ * Lists the tags before the digests, because with the last tag the engine removes the digests, too.
+ */
 export function namesOf({ RepoTags, RepoDigests }: LocalImage): readonly string[] {
   return [...(RepoTags ?? []), ...(RepoDigests ?? [])].filter((name) => !name.includes("<none>"));
 }
@@ -53,7 +55,10 @@ export function shortId({ Id }: LocalImage): string {
   return Id.replace("sha256:", "").slice(0, 12);
 }
 
-/** What users have built, loaded or tagged is theirs, and may be the only copy. */
+/**
+ * Whether Skep has pulled or built the image, and given it all its names. An image that a user has
+ * built, loaded or tagged may be the only copy.
+ */
 export function isOwnImage(image: LocalImage, { built, pulled }: ImageRecords): boolean {
   const names = namesOf(image);
   const tags = built.get(shortId(image))?.tags;
@@ -87,7 +92,7 @@ export function removableImages(images: readonly LocalImage[], input: CleaningIn
   return childrenFirst(candidates, images);
 }
 
-/** A candidate with a child that stays is left out. */
+/** Orders each candidate before its parent. A candidate with a child that stays is left out. */
 function childrenFirst(
   candidates: readonly LocalImage[],
   all: readonly LocalImage[],

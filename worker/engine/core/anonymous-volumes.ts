@@ -8,10 +8,16 @@ import {
   mountAt,
 } from "../../../shared/model/volumes/anonymous-volumes.js";
 
-/** On a mount, it tells a volume that was taken over from one that the user has mounted by its name. */
+/**
+ * This label on a mount marks a volume that was taken over, as opposed to one that the user has
+ * mounted by its name.
+ */
 export const INHERITED_LABEL = "skep.inherited";
 
-/** The managers look for the active tasks of a slot, and the task history may have no limit. */
+/**
+ * A volume remembers only its last few tasks: the managers look for the active tasks of a slot, and
+ * the task history may have no limit.
+ */
 const TASKS_MAX = 4;
 /** The unused copies of a slot and path that are kept for being recent: a release's, and its rollback's. */
 const RECENT_COPIES = 2;
@@ -45,8 +51,8 @@ export function followUses(
 }
 
 /**
- * The copy that was in use for the longest time stays beside the recent ones. Otherwise a few restarts
- * of a database that has started empty would remove the data of months.
+ * The copy that was in use for the longest time is kept in addition to the recent ones. Otherwise a
+ * few restarts of a database that has started empty would remove the data of months.
  * @param unused the volumes that have content and no container
  */
 export function surplusCopies(unused: readonly AnonymousVolume[]): AnonymousVolume[] {
@@ -76,9 +82,9 @@ export function withInherited(
       ? isAnonymousMount(given)
       : imagePaths.some((path) => isSamePath(path, Target));
     if (!isAnonymous) continue;
-    const VolumeOptions = { ...given?.VolumeOptions, Labels: { [INHERITED_LABEL]: "" } };
+    const options = { ...given?.VolumeOptions, Labels: { [INHERITED_LABEL]: "" } };
     result = result.filter((mount) => mount !== given);
-    result.push({ ...given, Type: "volume", Source: Name, Target, VolumeOptions });
+    result.push({ ...given, Type: "volume", Source: Name, Target, VolumeOptions: options });
   }
   return result;
 }

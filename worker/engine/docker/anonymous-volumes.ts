@@ -56,9 +56,12 @@ interface HostMounts {
 export class AnonymousVolumes {
   readonly #options: AnonymousVolumesOptions;
   readonly #refreshes = new Limiter(1);
-  /** Undefined before the first refresh. */
+  /** The tracked volumes; undefined before the first refresh. */
   #known: readonly AnonymousVolume[] | undefined;
-  /** By the id and the state of the container, so that it is inspected once in each state. */
+  /**
+   * The uses of volumes, by the id and the state of the container. So each container is inspected
+   * once in each state.
+   */
   #usesOfContainers = new Map<string, readonly VolumeUse[]>();
   /** The volumes whose containers are being started. */
   readonly #starting = new Set<string>();
@@ -67,7 +70,10 @@ export class AnonymousVolumes {
     this.#options = options;
   }
 
-  /** Beyond the limit, the volumes without a container are left out first, beginning with the oldest. */
+  /**
+   * The volumes for the node's description. If they exceed the limit, the volumes without a
+   * container are left out first, beginning with the oldest.
+   */
   get reported(): AnonymousVolume[] {
     const known = this.#known ?? [];
     const unused = this.#unused(known).sort(compareUse).reverse();
@@ -81,7 +87,10 @@ export class AnonymousVolumes {
     return reported;
   }
 
-  /** Also removes the unused volumes that are empty or surplus. @throws EngineUnavailableError */
+  /**
+   * Reads the containers again, and removes the unused volumes that are empty or surplus.
+   * @throws EngineUnavailableError
+   */
   refresh(signal: AbortSignal): Promise<void> {
     return this.#refreshes.run(() => this.#refresh(signal), signal);
   }
@@ -111,8 +120,8 @@ export class AnonymousVolumes {
     const paths = Object.keys(inspect.Config?.Volumes ?? {}).filter(
       (path) => !isCovered(path, host),
     );
-    const Mounts = withInherited(host.Mounts ?? [], inherited, paths);
-    return { ...config, HostConfig: { ...host, Mounts } };
+    const mounts = withInherited(host.Mounts ?? [], inherited, paths);
+    return { ...config, HostConfig: { ...host, Mounts: mounts } };
   }
 
   /**
@@ -152,8 +161,9 @@ export class AnonymousVolumes {
 
   async #refresh(signal: AbortSignal): Promise<void> {
     const { logger, path } = this.#options;
-    const before =
-      this.#known ?? (await readReplaceableJson<AnonymousVolume[]>(path, logger)) ?? [];
+    const readFile = async (): Promise<AnonymousVolume[]> =>
+      (await readReplaceableJson<AnonymousVolume[]>(path, logger)) ?? [];
+    const before = this.#known ?? (await readFile());
     await this.#readContainers(signal);
     const followed = followUses(before, this.#uses);
     const gone = await this.#clean(this.#unused(followed), signal);
@@ -262,7 +272,9 @@ function isCovered(path: string, { Binds = [], Tmpfs = {} }: HostMounts): boolea
   return targets.some((target) => isSamePath(target, path));
 }
 
-/** It is false wherever this daemon cannot see the content. */
+/**
+ * Whether the volume has no files. It returns false wherever this daemon cannot see the content.
+ */
 async function isEmpty({ Driver, Mountpoint, Options }: EngineVolume): Promise<boolean> {
   if (Driver !== "local" || Object.keys(Options ?? {}).length > 0) return false;
   try {

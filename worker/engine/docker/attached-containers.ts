@@ -107,12 +107,11 @@ export class AttachedContainers {
     const { client, identity } = this.#options;
     const docker = dockerodeOf(client, signal);
     const networks = await docker.listNetworks({ filters: { label: [...ownLabels(identity)] } });
-    const networkIds = new Map(
-      networks.flatMap(({ Name, Labels }): [string, string][] => {
-        const networkId = networkOf(Labels);
-        return networkId === undefined ? [] : [[Name, networkId]];
-      }),
-    );
+    const networkIds = new Map<string, string>();
+    for (const { Name, Labels } of networks) {
+      const networkId = networkOf(Labels);
+      if (networkId !== undefined) networkIds.set(Name, networkId);
+    }
     if (networkIds.size === 0) return [];
     const filters = { network: [...networkIds.keys()] };
     const found = await docker.listContainers({ all: true, filters });
@@ -158,22 +157,23 @@ export class AttachedContainers {
     const labels = inspect.Config?.Labels;
     const aliasesByNetwork = aliasesOf(labels, identity);
     const { Name, State, HostConfig, NetworkSettings } = inspect;
+    const networks = [];
+    for (const [engineName, endpoint] of Object.entries(NetworkSettings?.Networks ?? {})) {
+      const networkId = networkIds.get(engineName);
+      if (networkId === undefined) continue;
+      const { IPv4Address, IPv6Address } = endpoint.IPAMConfig ?? {};
+      const addresses = [IPv4Address, IPv6Address].filter((address) => address !== undefined);
+      // A container that was connected after its creation has no label with its aliases.
+      const aliases = aliasesByNetwork[networkId] ?? endpoint.Aliases;
+      networks.push({ networkId, engineName, addresses, aliases: aliases ?? [] });
+    }
     return {
       attachmentId: attachmentOf(labels, identity) ?? attachmentOfContainer(inspect.Id),
       containerId: inspect.Id,
       name: Name.replace(/^\//, ""),
       pid: State.Running ? State.Pid : 0,
       resolvers: HostConfig?.Dns ?? [],
-      networks: Object.entries(NetworkSettings?.Networks ?? {}).flatMap(
-        ([engineName, endpoint]) => {
-          const networkId = networkIds.get(engineName);
-          if (networkId === undefined) return [];
-          const { IPv4Address, IPv6Address } = endpoint.IPAMConfig ?? {};
-          const addresses = [IPv4Address, IPv6Address].filter((address) => address !== undefined);
-          const aliases = aliasesByNetwork[networkId] ?? endpoint.Aliases ?? [];
-          return [{ networkId, engineName, addresses, aliases }];
-        },
-      ),
+      networks,
     };
   }
 }

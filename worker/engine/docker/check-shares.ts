@@ -15,7 +15,8 @@ import { usesPlugin } from "../../../shared/model/volumes/shared-volumes.js";
 import type { ContainerConfig } from "./container-config.js";
 
 /**
- * Only for volumes with the label, because other services may rely on Docker's behaviour.
+ * Refuses a shared volume that exists with other options. Only volumes with the label are checked,
+ * because other services may rely on Docker's behaviour.
  * @throws TaskRefusedError
  */
 export async function checkShares(docker: Docker, config: ContainerConfig): Promise<void> {

@@ -85,7 +85,7 @@ export function containerConfig(input: ContainerConfigInput): ContainerConfig {
     Hostname: { Hostname: fillPlaceholders(container.Hostname ?? "", values) || undefined },
     Labels: { Labels: { ...container.Labels, ...input.labels } },
     TTY: { Tty: container.TTY },
-    // Only with `StdinOnce` does the end of a client's input reach the program.
+    // The end of a client's input reaches the program only with `StdinOnce`.
     OpenStdin: { OpenStdin: container.OpenStdin, StdinOnce: isOneOff(container) || undefined },
     StopSignal: { StopSignal: container.StopSignal },
     StopGracePeriod: { StopTimeout: stopTimeoutSeconds(container) },
@@ -94,7 +94,7 @@ export function containerConfig(input: ContainerConfigInput): ContainerConfig {
   return compact({
     ...(Object.assign({}, ...Object.values(byField)) as ContainerConfig),
     ExposedPorts: hostPorts.length === 0 ? undefined : exposedPorts(hostPorts),
-    // A parameter of the query.
+    // dockerode sends the platform as a parameter of the query.
     platform: containerOptions(container).platform,
     HostConfig: hostConfig(input, container),
     ...input.network?.endpoints,
@@ -165,21 +165,23 @@ function relabelledBind(
   { Source = "", Target = "", ReadOnly, BindOptions }: Mount,
   label: string,
 ): string {
-  const options = [ReadOnly === true ? "ro" : "rw", label, BindOptions?.Propagation ?? []].flat();
+  const options = [ReadOnly === true ? "ro" : "rw", label];
+  if (BindOptions?.Propagation !== undefined) options.push(BindOptions.Propagation);
   return `${Source}:${Target}:${options.join()}`;
 }
 
 /** Options without a name are for the engine's default driver. */
 function logConfig({ LogDriver: driver = {} }: TaskSpec): ContainerConfig | undefined {
-  const { Name: Type = "", Options: Config = {} } = driver;
-  return Type === "" && Object.keys(Config).length === 0 ? undefined : { Type, Config };
+  const { Name: name = "", Options: options = {} } = driver;
+  if (name === "" && Object.keys(options).length === 0) return undefined;
+  return { Type: name, Config: options };
 }
 
-function fileMount({ source: Source, target: Target }: FileMount): ContainerConfig {
-  return { Type: "bind", Source, Target, ReadOnly: true };
+function fileMount({ source, target }: FileMount): ContainerConfig {
+  return { Type: "bind", Source: source, Target: target, ReadOnly: true };
 }
 
-/** Otherwise the engine would generate a resolv.conf with its own resolver. */
+/** Mounts Skep's resolv.conf. Otherwise the engine would generate one with its own resolver. */
 function namesMount(network: ConfiguredNetwork | undefined): ContainerConfig[] {
   if (network === undefined) return [];
   return [fileMount({ source: network.resolvConf, target: "/etc/resolv.conf" })];
@@ -252,12 +254,12 @@ function withMarks(
   const [name] = localVolumes({ ContainerSpec: { Mounts: [mount] } });
   if (name === undefined) return volume;
   const isGlobal = Task.Slot === Node.ID;
-  const Labels = {
+  const labels = {
     ...volume?.Labels,
     [VOLUME_COPY_LABEL]: derivedCopyId(Task.ID, name),
     ...(!isGlobal && { [VOLUME_SLOT_LABEL]: `${Service.Name}.${Task.Slot}` }),
   };
-  return { ...volume, Labels };
+  return { ...volume, Labels: labels };
 }
 
 function filledMap(
@@ -310,12 +312,14 @@ function exposedPorts(ports: readonly EndpointPortConfig[]): ContainerConfig {
   return Object.fromEntries(ports.map((port) => [portKey(port.TargetPort, port.Protocol), {}]));
 }
 
-/** Without a published port the engine chooses one. */
+/** The engine chooses a number for a port that has none. */
 function portBindings(ports: readonly HostPortConfig[]): ContainerConfig {
   const bindings: Record<string, { HostPort: string; HostIp?: string }[]> = {};
   for (const { HostAddresses, Protocol, PublishedPort = 0, TargetPort } of ports) {
-    const HostPort = PublishedPort === 0 ? "" : String(PublishedPort);
-    const bound = HostAddresses?.map((HostIp) => ({ HostIp, HostPort })) ?? [{ HostPort }];
+    const hostPort = PublishedPort === 0 ? "" : String(PublishedPort);
+    const bound = HostAddresses?.map((address) => ({ HostIp: address, HostPort: hostPort })) ?? [
+      { HostPort: hostPort },
+    ];
     (bindings[portKey(TargetPort, Protocol)] ??= []).push(...bound);
   }
   return bindings;

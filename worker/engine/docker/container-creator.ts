@@ -21,7 +21,10 @@ import { LogLimits } from "./log-limits.js";
 import type { TaskContainers } from "./task-containers.js";
 import type { VolumeList } from "./volume-list.js";
 
-/** Separate from that of starts, so that the first containers start while the last are created. */
+/**
+ * This limit is separate from the limit of starts, so that the first containers start while the
+ * last are created.
+ */
 const CONCURRENT_CREATES = 4;
 
 export class ContainerCreator {
@@ -82,7 +85,8 @@ export class ContainerCreator {
   /** Anonymous volumes are removed with the container, as in Swarm, unless this host tracks them. */
   async remove(taskId: TaskId, containerId: string, signal: AbortSignal): Promise<void> {
     const keepsVolumes = (await this.#volumes?.anonymous?.areMountedBy(taskId, signal)) === true;
-    // Only the container knows until when the volumes were used.
+    // The list is refreshed first, because only the container knows until when the volumes were
+    // used.
     if (keepsVolumes) await this.#volumes?.refresh(signal);
     try {
       await dockerodeOf(this.#client, signal)
@@ -109,9 +113,9 @@ export class ContainerCreator {
       (await this.#volumes?.anonymous?.mountIn(given, inheritedVolumes, signal)) ?? given;
     try {
       const create = (): Promise<string> => this.#createBounded(name, config, signal);
-      const Id = await this.#creates.run(create, signal);
-      const created = { kind: "created", containerId: Id } as const;
-      this.#containers.observed(taskId, Id, created);
+      const containerId = await this.#creates.run(create, signal);
+      const created = { kind: "created", containerId } as const;
+      this.#containers.observed(taskId, containerId, created);
       return created;
     } catch (cause) {
       if (isConflict(cause)) return this.#adopt(taskId, name, cause, signal);

@@ -121,7 +121,10 @@ export function taskOf(
   return isOwn(labels, identity) ? (labels?.[TASK] as TaskId | undefined) : undefined;
 }
 
-/** It includes the tasks that this host had as another node, before it joined again. */
+/**
+ * Whether a container is a task of the cluster. That includes the tasks that this host had as
+ * another node, before it joined again.
+ */
 export function isTaskOfCluster(
   labels: Readonly<Record<string, string>> | null | undefined,
   clusterId: ClusterId,

@@ -1,4 +1,5 @@
 /** Reads the log of a container through the engine's API. */
+import { SECOND_MS } from "../../../shared/core/time.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import type { LogLines, LogOptions } from "../../../shared/model/task-log.js";
@@ -8,7 +9,7 @@ import { advance, formatCursor, parseCursor, type Position, unreadAfter } from "
 import type { ContainerInspect } from "./container-state.js";
 import { FrameParser, TerminalParser } from "./log-entries.js";
 
-/** Before the log of a running container is requested again. */
+/** The pause before the log of a running container is requested again. */
 const REOPEN_DELAY_MS = 500;
 
 export async function* readContainerLog(
@@ -64,5 +65,5 @@ function queryOf(
 /** @param time RFC 3339 with nine decimals, which a `Date` would cut to three */
 function unixSeconds(time: string): string {
   const [second = "", decimals = ""] = time.replace("Z", "").split(".");
-  return `${Date.parse(`${second}Z`) / 1000}.${decimals}`;
+  return `${Date.parse(`${second}Z`) / SECOND_MS}.${decimals}`;
 }

@@ -31,7 +31,7 @@ interface PortBinding {
   readonly HostPort: string;
 }
 
-/** 128 and the number of SIGKILL. */
+/** The exit code after SIGKILL: 128 plus the signal's number. */
 const KILLED_EXIT_CODE = 137;
 
 export function observationOf(inspect: ContainerInspect): TaskObservation {
@@ -84,17 +84,20 @@ function healthOf(status: string | undefined): Health {
   return HEALTH_STATES.find((known) => known === status) ?? "none";
 }
 
-/** One per container port: the engine lists IPv4 and IPv6 separately, with the same number. */
+/**
+ * Lists each published port once: the engine lists IPv4 and IPv6 separately, with the same number.
+ */
 function portsOf({ NetworkSettings }: ContainerInspect): PublishedPort[] {
-  return Object.entries(NetworkSettings?.Ports ?? {}).flatMap(([key, bindings]) => {
+  const ports: PublishedPort[] = [];
+  for (const [key, bindings] of Object.entries(NetworkSettings?.Ports ?? {})) {
     const [target, protocol] = key.split("/");
     const known = PORT_PROTOCOLS.find((name) => name === protocol);
-    if (known === undefined) return [];
+    if (known === undefined) continue;
     const published = new Set((bindings ?? []).map(({ HostPort }) => Number(HostPort)));
-    return [...published].map((publishedPort) => {
-      return { protocol: known, targetPort: Number(target), publishedPort };
-    });
-  });
+    for (const publishedPort of published)
+      ports.push({ protocol: known, targetPort: Number(target), publishedPort });
+  }
+  return ports;
 }
 
 export interface InspectedContainer extends Omit<

@@ -11,7 +11,7 @@ import type { TaskUsage } from "../engine.js";
 const CONCURRENT_REQUESTS = 8;
 
 interface ContainerStats {
-  /** Absent, as the other fields, in the stats of a container that has ended. */
+  /** This field and the others are absent in the stats of a container that has ended. */
   readonly cpu_stats?: { readonly cpu_usage?: { readonly total_usage?: number } };
   readonly memory_stats?: {
     readonly usage?: number;
@@ -34,19 +34,22 @@ export async function readContainerUsage(
   const read = (id: string): Promise<ContainerStats | undefined> =>
     docker.getContainer(id).stats({ stream: false, "one-shot": true }).catch(undefinedIfMissing);
   const usages = await Promise.all(
-    [...containers].map(async ([taskId, id]) => {
-      const usage = usageOf(await requests.run(() => read(id), signal));
-      return usage === undefined ? [] : ([[taskId, usage]] as const);
-    }),
+    [...containers].map(async ([taskId, id]) => ({
+      taskId,
+      usage: usageOf(await requests.run(() => read(id), signal)),
+    })),
   );
-  return new Map(usages.flat());
+  const byTask = new Map<TaskId, TaskUsage>();
+  for (const { taskId, usage } of usages) if (usage !== undefined) byTask.set(taskId, usage);
+  return byTask;
 }
 
 function usageOf(stats: ContainerStats | undefined): TaskUsage | undefined {
   const cpuNs = stats?.cpu_stats?.cpu_usage?.total_usage;
   const memory = stats?.memory_stats;
   if (cpuNs === undefined || memory?.usage === undefined) return undefined;
-  // As for `docker stats`, the page cache that the kernel can drop is not in use (cgroup v1, then v2).
+  // The page cache that the kernel can drop does not count, as in `docker stats`. The first name is
+  // from cgroup v1, and the second from v2.
   const cacheBytes = memory.stats?.["total_inactive_file"] ?? memory.stats?.["inactive_file"] ?? 0;
   return { cpuMs: cpuNs / NS_PER_MS, memoryBytes: Math.max(0, memory.usage - cacheBytes) };
 }

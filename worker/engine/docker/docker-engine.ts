@@ -92,7 +92,7 @@ export interface DockerEngineOptions {
   /** Records what is pulled. Absent: images are never removed. */
   readonly pulledImages?: PulledImages;
   readonly clusterImages?: ClusterImages | undefined;
-  /** Kept up to date. Absent: the managers do not know where volumes are. */
+  /** The engine keeps this list current. It tells the managers where volumes are. */
   readonly volumes?: VolumeList;
   readonly confiner?: Confiner | undefined;
   readonly clock: Clock;
@@ -173,8 +173,8 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const api = await this.#client.negotiate(signal);
     const info = await this.#client.request<EngineInfo>({ method: "GET", path: "/info" }, signal);
     const described = describeNetwork(descriptionOf(info, this.#privilegedTasks), this.#network);
-    const Network = await this.#networks?.plane.describe();
-    this.#description = { ...described, ...(Network && { Network }) };
+    const network = await this.#networks?.plane.describe();
+    this.#description = { ...described, ...(network && { Network: network }) };
     this.#containerRoot = containerRoot(info);
     this.#dataFolders = dataFolders(info);
     await this.#confiner?.engineDescribed(info);
@@ -209,7 +209,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     const created = await this.#creator
       .create(run, name, config, signal)
       .catch(async (cause: unknown) => {
-        // Otherwise the container may exist, and needs them.
+        // Unless the engine has refused, the container may exist and need its files.
         const isRefused = !signal.aborted && !(cause instanceof EngineUnavailableError);
         if (isRefused) await this.#files.remove(run.taskId);
         throw cause;
@@ -257,7 +257,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
       throw new TaskRefusedError(`starting container failed: ${cause.message}`, { cause });
     }
     const observation = await this.#inspect(taskId, containerId, signal);
-    // Once it is reachable and can reach others.
+    // The start is complete once the task is reachable and can reach others.
     if (observation.kind === "running")
       await this.#networks?.plane.waitUntilProgrammed(taskId, observation.pid, signal);
     return observation;

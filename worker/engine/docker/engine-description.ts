@@ -20,7 +20,7 @@ export interface EngineInfo {
   readonly Plugins?: Readonly<Record<string, readonly string[] | null>> | null;
   readonly SecurityOptions?: readonly string[] | null;
   readonly Runtimes?: Readonly<Record<string, unknown>> | null;
-  /** Since Docker 28.2. */
+  /** Docker lists the devices since release 28.2. */
   readonly DiscoveredDevices?: readonly { readonly Source: string; readonly ID: string }[] | null;
   readonly DockerRootDir?: string;
   readonly DriverStatus?: readonly (readonly [string, string])[] | null;
@@ -34,15 +34,15 @@ export function descriptionOf(
   privileged: PrivilegedTasks = "deny",
 ): NodeDescription {
   const found = (info.DiscoveredDevices ?? []).filter(({ Source }) => Source === "cdi");
-  const Devices = found.map(({ ID }) => ID).sort();
-  const GenericResources = withGpus(info.GenericResources ?? [], Devices);
+  const devices = found.map(({ ID }) => ID).sort();
+  const generics = withGpus(info.GenericResources ?? [], devices);
   return {
     Hostname: info.Name,
     Platform: { Architecture: info.Architecture, OS: info.OSType },
     Resources: {
       NanoCPUs: info.NCPU * NANO_CPUS_PER_CPU,
       MemoryBytes: info.MemTotal,
-      ...(GenericResources.length > 0 && { GenericResources }),
+      ...(generics.length > 0 && { GenericResources: generics }),
     },
     Engine: {
       EngineVersion: info.ServerVersion,
@@ -52,7 +52,7 @@ export function descriptionOf(
     ContainerOptions: {
       Privileged: privileged === "allow",
       Runtimes: Object.keys(info.Runtimes ?? {}).sort(),
-      Devices,
+      Devices: devices,
     },
   };
 }
@@ -63,7 +63,7 @@ function withGpus(declared: GenericResources, devices: readonly string[]): Gener
     (resource) => (resource.NamedResourceSpec ?? resource.DiscreteResourceSpec)?.Kind,
   );
   const gpus = kinds.includes(GPU) ? [] : gpusAmong(devices);
-  return [...declared, ...gpus.map((Value) => ({ NamedResourceSpec: { Kind: GPU, Value } }))];
+  return [...declared, ...gpus.map((name) => ({ NamedResourceSpec: { Kind: GPU, Value: name } }))];
 }
 
 /**

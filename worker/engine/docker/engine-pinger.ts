@@ -22,7 +22,7 @@ export class EnginePinger {
   }
 
   /**
-   * One at a time, and without a deadline.
+   * Only one ping may run at a time. It has no deadline.
    * @param signal also closes the connection, which is reused while the signal stays the same
    * @throws EngineUnavailableError, EngineResponseError, or the signal's reason
    */

@@ -160,8 +160,9 @@ export class ImagePuller implements Images {
   }
 
   /**
-   * Tries the credentials in turn, and none at the end: an expired login must not prevent the pull of
-   * a public image. If all are refused, the first refusal is thrown: that of the newest credential.
+   * Tries the credentials in turn, and none at the end: an expired login must not prevent the pull
+   * of a public image. If all are refused, the refusal of the first and newest credential is
+   * thrown.
    */
   async #pullWithAny(
     [auth, ...others]: readonly string[],

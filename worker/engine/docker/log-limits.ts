@@ -30,8 +30,8 @@ export class LogLimits {
 
   withLimits(config: ContainerConfig): ContainerConfig {
     if (hasLogConfig(config) || this.#defaults.get(driverOf(config)) !== "unbounded") return config;
-    const LogConfig = { ...LIMITS, Config: { ...LIMITS.Config, ...logConfigOf(config)?.Config } };
-    return { ...config, HostConfig: { ...(config["HostConfig"] as object), LogConfig } };
+    const limited = { ...LIMITS, Config: { ...LIMITS.Config, ...logConfigOf(config)?.Config } };
+    return { ...config, HostConfig: { ...(config["HostConfig"] as object), LogConfig: limited } };
   }
 
   /**

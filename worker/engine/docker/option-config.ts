@@ -8,7 +8,7 @@ import type { GenericShare } from "../../../shared/model/task.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Docker's CLI translates this one; engines do not know it. */
+/** Docker's CLI translates this option, which engines do not know. */
 const UNMASKED = "systempaths=unconfined";
 
 export interface TaskDevices {
@@ -17,7 +17,10 @@ export interface TaskDevices {
   readonly hostDevices?: readonly string[];
 }
 
-/** Without `SecurityOpt` and `Binds`, to which the spec contributes too. */
+/**
+ * Returns the fields for the options, except `SecurityOpt` and `Binds`, to which the spec
+ * contributes too.
+ */
 export function optionFields(options: ContainerOptions, task: TaskDevices): Fields {
   const { "shm-size": shmSize, "security-opt": security, tmpfs } = options;
   const paths = (options.devices ?? []).filter((device) => !isCdiName(device));
@@ -55,17 +58,17 @@ function deviceRequests(
 ): Fields[] {
   const reserved = generics.flatMap(({ names = [] }) => names);
   const shared = gpus === "all" ? gpusAmong(hostDevices) : [];
-  const DeviceIDs = [...new Set([...devices, ...reserved, ...shared].filter(isCdiName))];
+  const cdiNames = [...new Set([...devices, ...reserved, ...shared].filter(isCdiName))];
   const others = gpus === "reserved" ? generics.filter(({ kind }) => kind === GPU) : [];
   return [
-    ...(DeviceIDs.length === 0 ? [] : [{ Driver: "cdi", DeviceIDs }]),
+    ...(cdiNames.length === 0 ? [] : [{ Driver: "cdi", DeviceIDs: cdiNames }]),
     ...others.flatMap(gpuRequest),
   ];
 }
 
 /** GPUs that the host has declared by UUID or by number are requested as by `docker run --gpus`. */
 function gpuRequest({ count, names }: GenericShare): Fields[] {
-  const DeviceIDs = names?.filter((name) => !isCdiName(name));
-  if (DeviceIDs?.length === 0) return [];
-  return [{ Capabilities: [[GPU]], ...(DeviceIDs ? { DeviceIDs } : { Count: count }) }];
+  const ids = names?.filter((name) => !isCdiName(name));
+  if (ids?.length === 0) return [];
+  return [{ Capabilities: [[GPU]], ...(ids ? { DeviceIDs: ids } : { Count: count }) }];
 }

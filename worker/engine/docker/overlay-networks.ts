@@ -139,7 +139,7 @@ export class OverlayNetworks {
       try {
         await network.connect(body);
       } catch (cause) {
-        // Connected before this daemon was killed.
+        // An earlier daemon may have connected the container before it was killed.
         if (!(cause instanceof EngineResponseError) || !/already exists/.test(cause.message))
           throw cause;
       }
@@ -165,7 +165,8 @@ export class OverlayNetworks {
     const found = await docker.listNetworks({ filters: { label: [...ownLabels(this.#identity)] } });
     for (const id of this.#present)
       if (!wanted.has(id) && !this.plane.networkIds().has(id)) this.#present.delete(id);
-    for (const id of found.flatMap(({ Labels }) => networkOf(Labels) ?? [])) this.#present.add(id);
+    const foundIds = found.map(({ Labels }) => networkOf(Labels)).filter((id) => id !== undefined);
+    for (const id of foundIds) this.#present.add(id);
     this.#hasListed = true;
     for (const { Id, Labels } of found) {
       const networkId = networkOf(Labels);
@@ -355,6 +356,8 @@ function endpointsConfig(
 }
 
 function endpointConfig({ addresses, mac }: NetworkAttachment, api: ApiVersion): ContainerConfig {
-  const IPAMConfig = staticAddresses(addresses);
-  return { IPAMConfig, ...(api.minor >= ENDPOINTS_SINCE_MINOR && { MacAddress: mac }) };
+  return {
+    IPAMConfig: staticAddresses(addresses),
+    ...(api.minor >= ENDPOINTS_SINCE_MINOR && { MacAddress: mac }),
+  };
 }

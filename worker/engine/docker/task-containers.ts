@@ -61,12 +61,12 @@ export class TaskContainers {
   /** The ids of the running containers. */
   async running(signal: AbortSignal): Promise<ReadonlyMap<TaskId, string>> {
     const summaries = await this.#list(ownLabels(this.#identity), signal, "running");
-    return new Map(
-      summaries.flatMap(({ Id, Labels }) => {
-        const taskId = taskOf(Labels, this.#identity);
-        return taskId === undefined ? [] : [[taskId, Id] as const];
-      }),
-    );
+    const ids = new Map<TaskId, string>();
+    for (const { Id, Labels } of summaries) {
+      const taskId = taskOf(Labels, this.#identity);
+      if (taskId !== undefined) ids.set(taskId, Id);
+    }
+    return ids;
   }
 
   /** The tasks whose containers differ from their last observation, or are gone. */

@@ -31,11 +31,13 @@ const HEALTH_CHECK = `vrrp_script router {
 
 /** Another host takes over after three to four of these periods. */
 const ADVERTISEMENT_S = 0.5;
-/** 255 is reserved for a host whose own address it is. */
+/** VRRP reserves the priority 255 for a host that owns the address. */
 const PRIORITY_MAX = 254;
 
 export function keepalivedConfig(groups: readonly FloatingGroup[], nodeId: NodeId): string {
-  const instances = groups.flatMap((group) => instanceOf(group, nodeId) ?? []);
+  const instances = groups
+    .map((group) => instanceOf(group, nodeId))
+    .filter((instance) => instance !== undefined);
   return [GLOBALS, ...(instances.length > 0 ? [HEALTH_CHECK] : []), ...instances, ""].join("\n");
 }
 
@@ -51,11 +53,11 @@ function instanceOf({ address, id, members }: FloatingGroup, nodeId: NodeId): st
   const peers = new Set(
     members.map((member) => member.address).filter((address) => address !== own.address),
   );
-  // Without any peer, keepalived would use multicast, and disturb other users of the id.
+  // If it had no peer, keepalived would use multicast, and disturb other users of the id.
   if (peers.size === 0) peers.add(address);
   // The wait before a takeover depends on the priority, so hosts with distant ones do not act at once.
   const priority = PRIORITY_MAX - Math.floor((rank * PRIORITY_MAX) / members.length);
-  // In these forms, the kernel does not choose the address as the source of a connection.
+  // These forms keep the kernel from choosing the address as the source of a connection.
   const assignment = isIpv6(address)
     ? `${address}/128 dev ${own.interfaceName} preferred_lft 0`
     : `${address}/32 dev ${own.interfaceName}`;

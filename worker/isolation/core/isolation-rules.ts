@@ -2,6 +2,7 @@
  * The nftables table that isolates a host. Its rules apply while a set has its elements, and the kernel
  * removes these after their timeout, so the isolation begins and ends without any process.
  */
+import { SECOND_MS } from "../../../shared/core/time.js";
 import { isEngineInterface } from "../../../shared/model/interface-names.js";
 import {
   HEALTH_CHECK_ADDRESS,
@@ -10,7 +11,10 @@ import {
   SSH_PORT,
 } from "../../../shared/model/isolation.js";
 
-/** Without neighbour discovery and its leases, the host would lose the ports that stay open. */
+/**
+ * Neighbour discovery and DHCP always pass. Otherwise the host would lose its addresses, and with
+ * them the ports that stay open.
+ */
 const ADDRESS_TRAFFIC = [
   "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert }",
   "udp dport { 67, 68, 546, 547 }",
@@ -30,6 +34,9 @@ const REFUSE_HEALTH_CHECK = [
   "}",
 ];
 
+/** The chains come before connection tracking and NAT on the way in, and after them on the way out. */
+const PRIORITY = { prerouting: -450, postrouting: 450 };
+
 export const REMOVE_ISOLATION = `add table ${ISOLATION_TABLE}\ndelete table ${ISOLATION_TABLE}\n`;
 
 /**
@@ -46,10 +53,9 @@ export function isolationRules(
   const set = (name: string, timeoutMs: number): string => {
     // nft takes only a few digits for each unit.
     const wholeMs = Math.round(timeoutMs);
-    const timeout = `timeout ${Math.floor(wholeMs / 1000)}s${wholeMs % 1000}ms`;
+    const timeout = `timeout ${Math.floor(wholeMs / SECOND_MS)}s${wholeMs % SECOND_MS}ms`;
     return `set ${name} { type nf_proto; flags timeout; elements = { ipv4 ${timeout}, ipv6 ${timeout} }; }`;
   };
-  // These hooks come before connection tracking and NAT on the way in, and after them on the way out.
   const chain = (hook: string, priority: number, device: string, port: string): string[] => [
     `chain ${hook} {`,
     `type filter hook ${hook} priority ${priority}; policy accept;`,
@@ -64,8 +70,8 @@ export function isolationRules(
     `${REMOVE_ISOLATION}table ${ISOLATION_TABLE} {`,
     set("delay", ISOLATION_DELAY_MS),
     set("isolated", ISOLATION_DELAY_MS + durationMs),
-    ...chain("prerouting", -450, "iifname", "dport"),
-    ...chain("postrouting", 450, "oifname", "sport"),
+    ...chain("prerouting", PRIORITY.prerouting, "iifname", "dport"),
+    ...chain("postrouting", PRIORITY.postrouting, "oifname", "sport"),
     ...REFUSE_HEALTH_CHECK,
     "}\n",
   ].join("\n");

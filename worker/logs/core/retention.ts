@@ -7,7 +7,7 @@ import type { EarlierTask } from "../../../shared/model/task-log.js";
 export interface EndedTask extends EarlierTask {
   readonly taskId: TaskId;
   readonly revision: number;
-  /** Wall clock. */
+  /** The time of the task's end, on the wall clock. */
   readonly endedAtMs: number;
   readonly hasFailed: boolean;
 }
@@ -30,7 +30,7 @@ export const DEFAULT_ARCHIVE_LIMITS: ArchiveLimits = { bytes: GIB, files: 5_000 
 const RETENTION_MS = 7 * DAY_MS;
 /** A failure after this time without one begins a new crash loop. */
 const CRASH_LOOP_GAP_MS = HOUR_MS;
-/** A log is in memory while it is copied. */
+/** The size of one log is limited, because the log is in memory while it is copied. */
 const LOG_BYTES_MAX = 16 * MIB;
 /** The archive holds at least this many of the largest logs. */
 const LARGEST_LOGS = 8;
@@ -65,8 +65,8 @@ export function exceededLimit(
 }
 
 /**
- * The service that uses most of what is scarce gives up a log, so no service can take another's share.
- * Among equal services, it is the service with the oldest log.
+ * The service that uses most of the scarce resource gives up a log, so no service can take
+ * another's share. Among equal services, it is the service with the oldest log.
  */
 export function nextToRemove(
   logs: readonly KeptLog[],
@@ -86,7 +86,9 @@ export function nextToRemove(
 function leastUseful(oldestFirst: readonly KeptLog[]): KeptLog | undefined {
   // The middle of a crash loop repeats what its first and last crashes say.
   const repeated = oldestFirst.slice(0, -1).find((log) => log.hasFailed && !log.isFirstFailure);
-  return repeated ?? oldestFirst.find((log) => !log.isFirstFailure) ?? oldestFirst[0];
+  if (repeated !== undefined) return repeated;
+  // The first failure of a crash loop shows its cause, so it is kept longest.
+  return oldestFirst.find((log) => !log.isFirstFailure) ?? oldestFirst[0];
 }
 
 function diskBytes({ fileBytes }: KeptLog): number {

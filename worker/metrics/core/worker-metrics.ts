@@ -9,7 +9,7 @@ export interface WorkerFigures {
   /** Whether the agent has a session with a manager. */
   readonly isConnected: boolean;
   readonly engineAnswers: boolean;
-  /** Absent if the engine did not answer. */
+  /** What the tasks use. It is absent if the engine did not answer. */
   readonly services?: UsageByService;
   /** Responses by code; absent on a host that needs no DNS server. */
   readonly dns?: readonly Sample[] | "down";

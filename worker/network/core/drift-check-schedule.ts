@@ -10,9 +10,12 @@ const MIN_INTERVAL_MS = 2_000;
 const LOOK_INTERVAL_MS = 1_000;
 /** Interval of periodic checks, for drift that no monitor reports. */
 const FULL_CHECK_INTERVAL_MS = 15_000;
-/** Every so many periodic checks also read what the monitors report on. */
+/** One in this many periodic checks also reads the parts that the monitors report on. */
 const ROUNDS_PER_HOST_CHECK = 4;
-/** A task with routes costs about a millisecond of CPU time. */
+/**
+ * A periodic check reads this many tasks. Each task with routes costs about a millisecond of CPU
+ * time.
+ */
 const TASKS_PER_CHECK = 30;
 
 export interface DueChecks {
@@ -60,8 +63,7 @@ export class DriftCheckSchedule {
   /** Marks what is due as checked now. @param running tasks that can be checked */
   takeDue(nowMs: number, running: readonly TaskId[]): DueChecks {
     const isFullCheck = nowMs >= this.#lastFullCheckMs + FULL_CHECK_INTERVAL_MS;
-    const periodic = this.#round % ROUNDS_PER_HOST_CHECK === 0 ? "due" : "unmonitored";
-    const host = this.#isHostHinted ? "due" : isFullCheck ? periodic : "not-due";
+    const host = this.#hostCheck(isFullCheck);
     const batch = isFullCheck ? this.#nextBatch(running) : [];
     const taskIds = running.filter((taskId) => this.#hinted.has(taskId) || batch.includes(taskId));
     this.#isHostHinted = false;
@@ -69,6 +71,12 @@ export class DriftCheckSchedule {
     this.#lastCheckMs = nowMs;
     if (isFullCheck) this.#lastFullCheckMs = nowMs;
     return { host, taskIds };
+  }
+
+  #hostCheck(isFullCheck: boolean): DueChecks["host"] {
+    if (this.#isHostHinted) return "due";
+    if (!isFullCheck) return "not-due";
+    return this.#round % ROUNDS_PER_HOST_CHECK === 0 ? "due" : "unmonitored";
   }
 
   #nextBatch(running: readonly TaskId[]): readonly TaskId[] {

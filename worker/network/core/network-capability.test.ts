@@ -55,7 +55,7 @@ describe("network capability", () => {
       { encryptionRefusal: "Error: Requested type not found." },
       {
         kind: "available",
-        encryptionObstacle: "its kernel lacks IPsec ESP (Requested type not found)",
+        encryptionProblem: "its kernel lacks IPsec ESP (Requested type not found)",
       },
     ],
     ["no Linux", { effectiveCapabilities: undefined }, unavailable("not a Linux kernel")],
@@ -83,7 +83,7 @@ describe("the node's description", () => {
   });
 
   test("says why networks cannot be encrypted", () => {
-    const network = { kind: "available", encryptionObstacle: "no ESP" } as const;
+    const network = { kind: "available", encryptionProblem: "no ESP" } as const;
     expect(describeNetwork({ Engine: { Labels: { rack: "7" } } }, network).Engine).toEqual({
       Labels: { rack: "7", "skep.network.encrypted": "unavailable: no ESP" },
       Plugins: [overlay],

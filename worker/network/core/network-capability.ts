@@ -14,7 +14,7 @@ export type NetworkCapability =
   | {
       readonly kind: "available";
       /** Why networks cannot be encrypted, for the operator; absent: they can. */
-      readonly encryptionObstacle?: string;
+      readonly encryptionProblem?: string;
     }
   /** `reason`: for the operator. */
   | { readonly kind: "unavailable"; readonly reason: string };
@@ -26,7 +26,7 @@ export interface NetworkFindings {
   readonly missingPrograms: readonly string[];
   /** The error for a test configuration; undefined if it was accepted. */
   readonly refusal: string | undefined;
-  /** The same for a configuration with encryption. */
+  /** The error for a test configuration with encryption; undefined if it was accepted. */
   readonly encryptionRefusal: string | undefined;
 }
 
@@ -63,7 +63,7 @@ export function assessNetwork(findings: NetworkFindings): NetworkCapability {
     return unavailable(`this host refuses the configuration of networks: ${refusal}`);
   if (encryptionRefusal === undefined) return { kind: "available" };
   const why = encryptionRefusal.replace(/^Error: /, "").replace(/\.$/, "");
-  return { kind: "available", encryptionObstacle: `its kernel lacks IPsec ESP (${why})` };
+  return { kind: "available", encryptionProblem: `its kernel lacks IPsec ESP (${why})` };
 }
 
 export function unavailable(reason: string): NetworkCapability {
@@ -83,13 +83,20 @@ export function describeNetwork(
     const labels = { ...engine.Labels, [NETWORK_LABEL]: `${UNAVAILABLE_PREFIX}${network.reason}` };
     return { ...description, Engine: { ...engine, Labels: labels, Plugins: others } };
   }
-  const { encryptionObstacle: obstacle } = network;
-  const labels = { ...engine.Labels, [ENCRYPTION_LABEL]: `${UNAVAILABLE_PREFIX}${obstacle}` };
-  const own = obstacle === undefined ? ["overlay", ENCRYPTION_PLUGIN] : ["overlay"];
-  const Plugins = insertPlugins(others, own);
+  const { encryptionProblem } = network;
+  const labels = {
+    ...engine.Labels,
+    [ENCRYPTION_LABEL]: `${UNAVAILABLE_PREFIX}${encryptionProblem}`,
+  };
+  const own = encryptionProblem === undefined ? ["overlay", ENCRYPTION_PLUGIN] : ["overlay"];
+  const plugins = insertPlugins(others, own);
   return {
     ...description,
-    Engine: { ...engine, ...(obstacle !== undefined && { Labels: labels }), Plugins },
+    Engine: {
+      ...engine,
+      ...(encryptionProblem !== undefined && { Labels: labels }),
+      Plugins: plugins,
+    },
   };
 }
 
@@ -98,7 +105,7 @@ function insertPlugins(
   others: readonly PluginDescription[],
   names: readonly string[],
 ): PluginDescription[] {
-  const added = names.map((Name) => ({ Type: "Network", Name }));
+  const added = names.map((name) => ({ Type: "Network", Name: name }));
   const after = others.findIndex(({ Type = "", Name = "" }) => `${Type}/${Name}` > OVERLAY_KEY);
   return others.toSpliced(after === -1 ? others.length : after, 0, ...added);
 }

@@ -26,16 +26,16 @@ export function refusedRulesFault(reason: string): NetworkFault {
 
 /** @param table such as `inet filter` */
 export function blockedForwardingFault(table: string, chain: string): NetworkFault {
-  const Cause = `drops the traffic of its tasks in the chain ${chain} of the nftables table ${table}`;
+  const cause = `drops the traffic of its tasks in the chain ${chain} of the nftables table ${table}`;
   if (table === "inet firewalld")
     return {
-      Cause,
+      Cause: cause,
       Remedy: `Restart Docker on the host with \`sudo systemctl restart docker\`, so that it registers its networks with firewalld. Also open the cluster's ports: see ${docsCommand("firewall")}.`,
     };
   const accept = (match: string): string =>
     `\`sudo nft insert rule ${table} ${chain} ${match} '"skep*"' accept\``;
   return {
-    Cause,
+    Cause: cause,
     Remedy: `Run ${accept("iifname")} and ${accept("oifname")} on the host. To keep these rules, see ${docsCommand("firewall")}.`,
   };
 }

@@ -15,10 +15,12 @@ export interface Attachment {
 
 /** The task's networks, in the order of the node's list. */
 export function attachmentsOf({ networks }: NodeNetworks, taskId: TaskId): readonly Attachment[] {
-  return networks.flatMap((network) => {
-    const endpoint = network.endpoints.find((endpoint) => endpoint.taskId === taskId);
-    return endpoint === undefined ? [] : [{ network, endpoint }];
-  });
+  const attachments: Attachment[] = [];
+  for (const network of networks) {
+    const endpoint = network.endpoints.find((candidate) => candidate.taskId === taskId);
+    if (endpoint !== undefined) attachments.push({ network, endpoint });
+  }
+  return attachments;
 }
 
 /**
@@ -35,7 +37,10 @@ export function isIngressOnly(attachments: readonly Attachment[]): boolean {
   );
 }
 
-/** The same for many tasks, in one pass over the endpoints. Tasks without networks are left out. */
+/**
+ * Finds the networks of many tasks in one pass over the endpoints. Tasks without networks are left
+ * out.
+ */
 export function attachmentsByTask(
   { networks }: NodeNetworks,
   tasks: { readonly has: (taskId: TaskId) => boolean },

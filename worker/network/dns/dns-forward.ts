@@ -151,9 +151,13 @@ function overTcp(
   });
 }
 
-/** Same id, and the QR bit is set (RFC 1035 §4.1.1). */
+const HEADER_BYTES = 12;
+const FLAGS_AT = 2;
+const QR_FLAG = 0x8000;
+
+/** Whether a message is a response, and has the id of the query (RFC 1035 §4.1.1). */
 function isAnswerTo(query: Buffer, answer: Buffer): boolean {
-  const isAnswer = answer.length >= 12 && (answer.readUInt8(2) & 0x80) !== 0;
+  const isAnswer = answer.length >= HEADER_BYTES && (answer.readUInt16BE(FLAGS_AT) & QR_FLAG) !== 0;
   return isAnswer && answer.readUInt16BE(0) === query.readUInt16BE(0);
 }
 

@@ -19,9 +19,15 @@ import { STATISTICS_SOCKET } from "./dns-statistics.js";
 import { openSockets } from "./namespace-sockets.js";
 import { TaskSockets } from "./task-sockets.js";
 
-/** The period without inotify: name changes must take effect within a second. */
+/**
+ * How often the file is read if inotify is not available. Changes of names must take effect within
+ * a second.
+ */
 const POLL_PERIOD_MS = 500;
-/** With inotify, only a folder that was moved or replaced goes unnoticed. */
+/**
+ * The file is read rarely while inotify works, which misses only a folder that was moved or
+ * replaced.
+ */
 const WATCHED_POLL_PERIOD_MS = 10_000;
 const DNS_PORT = 53;
 const NEVER_ABORTED = new AbortController().signal;

@@ -29,7 +29,7 @@ const ANSWER_COUNT_AT = 6;
 const ADDITIONAL_COUNT_AT = 10;
 /** Compression pointer to the question's name, which follows the 12-byte header. */
 const TO_QUESTION = 0xc00c;
-const TYPE = { A: 1, AAAA: 28 } as const;
+const TYPE = { A: 1, AAAA: 28, OPT: 41 } as const;
 const CLASS_INTERNET = 1;
 const RECORD_HEAD_BYTES = 12;
 
@@ -94,7 +94,19 @@ function udpLimit(query: packets.DecodedPacket): number {
 function optionsFor(query: packets.DecodedPacket): Buffer {
   if (optionsOf(query) === undefined) return Buffer.alloc(0);
   // Root name, type OPT, our UDP payload size; no flags, no options.
-  return Buffer.from([0, 0, 41, UDP_BYTES.most >> 8, UDP_BYTES.most & 0xff, 0, 0, 0, 0, 0, 0]);
+  return Buffer.from([
+    0,
+    0,
+    TYPE.OPT,
+    UDP_BYTES.most >> 8,
+    UDP_BYTES.most & 0xff,
+    0,
+    0,
+    0,
+    0,
+    0,
+    0,
+  ]);
 }
 
 function optionsOf({ additionals = [] }: packets.DecodedPacket): packets.OptAnswer | undefined {

@@ -36,7 +36,10 @@ const PROTOCOLS = ["udp", "tcp"] as const;
 const DNS_PORT = 53;
 /** A program that hangs would keep the task's namespace alive. */
 const CONNTRACK_LIMIT_MS = 30_000;
-/** Each walks the flows of the whole host, and a new DNS server needs one for every busy task. */
+/**
+ * Few runs of `conntrack` are allowed at once. Each walks the flows of the whole host, and a new
+ * DNS server needs one for every busy task.
+ */
 const conntracks = new Limiter(2);
 
 /**
@@ -116,6 +119,6 @@ async function forgetQueries(namespace: Namespace): Promise<void> {
   const notRedirected = ["-p", "udp", "--dport", "53", "--reply-port-src", "53"];
   const command = [`--net=${namespace}`, "--", "conntrack", "-D", ...notRedirected];
   const program = spawn("nsenter", command, { stdio: "ignore", timeout: CONNTRACK_LIMIT_MS });
-  // Without the program the client's next query is answered.
+  // If `conntrack` is missing, the client's next query is still answered.
   await once(program, "exit").catch(() => undefined);
 }

@@ -10,7 +10,10 @@ import type { openSockets, TaskSocket } from "./namespace-sockets.js";
 
 /** Delay before a failed namespace is tried again, doubled each time. */
 const RETRY = { firstMs: 500, limitMs: 60_000 };
-/** An attempt opens up to four, and all attempts fail where the kernel refuses the rules. */
+/**
+ * Limits the sockets that failed attempts leave open. Each opens up to four, and all attempts fail
+ * where the kernel refuses the rules.
+ */
 const SOCKETS_MAX = 16;
 
 export interface TaskSocketsOptions {
@@ -139,7 +142,7 @@ function isRunning(client: DnsClient): client is RunningClient {
   return client.process !== undefined;
 }
 
-/** Whether the same sockets serve both. */
+/** Whether the same sockets serve both clients. */
 function isSame(first: RunningClient, other: RunningClient): boolean {
   return JSON.stringify(first.process) === JSON.stringify(other.process);
 }

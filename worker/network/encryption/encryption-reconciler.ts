@@ -49,7 +49,7 @@ export class EncryptionReconciler {
   }
 
   /**
-   * Before the devices of new networks exist.
+   * Adds the associations and policies. Call it before the devices of new networks exist.
    * @throws KernelRefusedError after which the kernel's state is read again
    */
   async apply(node: NodeNetworks): Promise<Repairs> {

@@ -18,9 +18,11 @@ import {
   restoreCommands,
 } from "./core/engine-rules.js";
 
-/** An engine changes many rules at once. */
+/** A check waits this long after a change, because an engine changes many rules at once. */
 const SETTLE_MS = 100;
-/** The end of a fault does not always come with a notification. */
+/**
+ * A fault is checked again at this interval, because its end does not always cause a notification.
+ */
 const RECHECK_MS = 5_000;
 const BRIDGE_FILTERING = "/proc/sys/net/bridge/bridge-nf-call-iptables";
 
@@ -38,7 +40,10 @@ export interface FirewallKeeperOptions {
 
 export class FirewallKeeper {
   readonly #options: FirewallKeeperOptions;
-  /** By program. They are not stored, because they would be outdated after a time without skepd. */
+  /**
+   * Docker's rules for `iptables` and for `ip6tables`. They are not stored, because they would be
+   * outdated after a time without skepd.
+   */
   readonly #engineRules = new Map<string, EngineRules>();
   #settling: Timer | undefined;
   #recheck: Timer | undefined;

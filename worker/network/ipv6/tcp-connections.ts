@@ -44,8 +44,11 @@ export class TcpConnections {
     for (const socket of sockets) {
       socket.on("error", () => sockets.forEach(reset));
       socket.on("timeout", () => sockets.forEach(reset));
-      socket.on("end", () => sockets.forEach((socket) => socket.setTimeout(halfClosedMs)));
-      socket.on("close", () => --open === 0 && this.#add(port, -1));
+      socket.on("end", () => sockets.forEach((side) => side.setTimeout(halfClosedMs)));
+      socket.on("close", () => {
+        open--;
+        if (open === 0) this.#add(port, -1);
+      });
     }
     client.pipe(upstream).pipe(client);
   }

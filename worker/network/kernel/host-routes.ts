@@ -32,9 +32,11 @@ export class HostRoutes {
 
   async describe(): Promise<NetworkDescription> {
     const { dataPath, kernel } = this.#options;
-    const Routes = [...hostRoutes(await kernel.routes())];
-    const Addresses = hostAddresses(await kernel.links());
-    return { Routes, Addresses, ...(dataPath !== undefined && { DataPathAddr: dataPath }) };
+    return {
+      Routes: [...hostRoutes(await kernel.routes())],
+      Addresses: hostAddresses(await kernel.links()),
+      ...(dataPath !== undefined && { DataPathAddr: dataPath }),
+    };
   }
 
   /** The routes may have changed. */

@@ -19,8 +19,13 @@ import type { ProgramOutcome } from "./shell-session.js";
 
 /** Length of an error output in the log. */
 const ERROR_CHARS = 500;
-/** Each collision ends one of the few deletions that run at once. */
+/**
+ * A deletion fails if another one removes its entry first. Each such collision ends one of the few
+ * deletions that run at once, so a few attempts are enough.
+ */
 const DELETE_ATTEMPTS = 5;
+/** The shell's exit status for a program that is not installed. */
+const COMMAND_NOT_FOUND = 127;
 /** A daemon's PATH often lacks the sbin folders. */
 const SYSTEM_FOLDERS = "/usr/sbin:/sbin:/usr/bin:/bin";
 
@@ -127,7 +132,7 @@ export class Kernel {
     });
     const deleted = /(\d+) flow entries have been deleted/.exec(stderr)?.[1];
     if (deleted !== undefined) return Number(deleted);
-    if (status === 127) return "absent";
+    if (status === COMMAND_NOT_FOUND) return "absent";
     // The program gives up at an entry that has expired or been deleted since it listed it.
     if (stderr.includes("such conntrack does") && attempts > 1)
       return await this.deleteConntrackEntries(argv, namespace, attempts - 1);
@@ -144,8 +149,8 @@ export class Kernel {
   }
 
   async setSysctl(name: string, value: string): Promise<void> {
-    // In a child process, because `/proc/sys` shows the network namespace of the process that reads
-    // it.
+    // A child process writes the setting, because `/proc/sys` shows the network namespace of the
+    // process that reads it.
     const script = '[ "$(cat "$1")" = "$2" ] || echo "$2" > "$1"';
     await this.runOrThrow(["sh", "-c", script, "sh", sysctlPath(name), value]);
   }

@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 
 /**
- * Synchronous, because no disk is involved, and passing five calls to other threads costs more than they do.
+ * The read is synchronous, because no disk is involved, and passing five calls to other threads
+ * costs more than they do.
  * @returns undefined if the process has ended, or the kernel has no such table
  */
 export function readNetworkTable(pid: number, name: string): string | undefined {

@@ -13,7 +13,10 @@ export type Repairs = readonly string[];
 export interface Ruleset<Wanted extends Table> {
   /** @returns undefined if there is no such table */
   read(table: Wanted): Promise<PresentTable | undefined>;
-  /** One transaction. Without `present`, it replaces any table of that name. */
+  /**
+   * Makes the change in one transaction. If `present` is undefined, it replaces any table of that
+   * name.
+   */
   change(present: PresentTable | undefined, wanted: Wanted): Promise<void>;
 }
 

@@ -1,7 +1,7 @@
 /** Runs programs in a few shells that stay open, see `ShellSession`. */
 import { type ProgramOutcome, ShellSession } from "./shell-session.js";
 
-/** So many programs run at a time: most of their time they wait for the kernel. */
+/** This many programs may run at a time: most of their time they wait for the kernel. */
 const SHELLS_MAX = 16;
 /** These programs take milliseconds; the limit keeps a hanging one from blocking the rest. */
 const PROGRAM_LIMIT_MS = 20_000;

@@ -102,7 +102,7 @@ export class OverlayReconciler {
   async #read({ networks, underlay }: NodeNetworks): Promise<KnownState> {
     const hasIpv6 = networks.some(({ subnets }) => subnets.some(({ cidr }) => isIpv6(cidr)));
     const listing = await this.#kernel.listOverlay(hasIpv6 ? "both" : "ipv4");
-    const link = listing.links.find((link) => hasAddress(link, underlay.address));
+    const link = listing.links.find((candidate) => hasAddress(candidate, underlay.address));
     if (link === undefined && networks.length > 0) {
       // Passes must fail too, so that the node reports it. A host without peers works all the same.
       const peers = networks.flatMap((network) => network.peers);

@@ -12,10 +12,10 @@ import { probeConfiguration } from "./core/probe-configuration.js";
 const OBSTACLE = obstacle();
 
 test("the probe matches this host's capabilities", async () => {
-  const encryptionObstacle = expect.stringContaining("its kernel lacks IPsec ESP") as string;
+  const encryptionProblem = expect.stringContaining("its kernel lacks IPsec ESP") as string;
   expect(await probeNetwork(process.env["PATH"] ?? "")).toEqual(
     OBSTACLE === undefined
-      ? { kind: "available", ...(!hasEsp() && { encryptionObstacle }) }
+      ? { kind: "available", ...(!hasEsp() && { encryptionProblem }) }
       : { kind: "unavailable", reason: expect.stringMatching(OBSTACLE.inReason) as string },
   );
 });

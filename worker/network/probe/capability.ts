@@ -101,7 +101,10 @@ function tryConfiguration(
     execFile("unshare", args, { env, timeout: timeoutMs }, (error, _stdout, stderr) => {
       if (error === null) resolve({});
       else if (error.killed === true) resolve("timed-out");
-      else resolve({ refusal: firstLine(stderr) ?? firstLine(error.message) ?? "no answer" });
+      else {
+        const reason = firstLine(stderr) ?? firstLine(error.message);
+        resolve({ refusal: reason ?? "no answer" });
+      }
     });
   });
 }

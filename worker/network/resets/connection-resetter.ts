@@ -90,12 +90,11 @@ export class ConnectionResetter {
     const ofClients = gone.filter(({ isIngress }) => !isIngress).map(({ address }) => address);
     const isPublished = ports.some(({ protocol }) => protocol === "tcp");
     const ofRouter = gone.filter(({ isRouted }) => isRouted).map(({ address }) => address);
+    const clientPids = ofClients.length === 0 ? [] : [...this.#options.pids().values()];
     this.#inBackground([
       this.#destroySockets([], ofRouter),
       this.#resetPublished(gone.filter(({ isIngress }) => isIngress && isPublished)),
-      ...(ofClients.length === 0 ? [] : [...this.#options.pids().values()]).map((pid) =>
-        this.#resetInside(pid, ofClients),
-      ),
+      ...clientPids.map((pid) => this.#resetInside(pid, ofClients)),
     ]);
   }
 
@@ -104,7 +103,8 @@ export class ConnectionResetter {
       ...aliased.flatMap((connections) => {
         const pids = this.#options.pids();
         return connections.clients
-          .flatMap((taskId) => pids.get(taskId) ?? [])
+          .map((taskId) => pids.get(taskId))
+          .filter((pid) => pid !== undefined)
           .map((pid) => this.#resetAliased(namespaceOf(pid), connections));
       }),
       ...published.map((address) => this.#resetFlows(address)),

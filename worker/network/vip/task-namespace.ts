@@ -42,7 +42,10 @@ export class TaskNamespace {
 
   async apply(links: TaskLinks, tables: TaskTables): Promise<void> {
     if (JSON.stringify(links) !== this.#links) await this.#configureLinks(links);
-    for (const table of tables) await (await this.#open()).tables[table.family].apply(table);
+    for (const table of tables) {
+      const rules = await this.#open();
+      await rules.tables[table.family].apply(table);
+    }
     this.#applied = tables;
   }
 
@@ -56,8 +59,10 @@ export class TaskNamespace {
     await this.#configureLinks(links);
     if (!(await this.mayHaveDrifted())) return [];
     const repairs: string[] = [];
-    for (const table of tables)
-      repairs.push(...(await (await this.#open()).tables[table.family].repair(table)));
+    for (const table of tables) {
+      const rules = await this.#open();
+      repairs.push(...(await rules.tables[table.family].repair(table)));
+    }
     this.#mayHaveDrifted = false;
     return repairs;
   }
@@ -73,7 +78,7 @@ export class TaskNamespace {
     this.#flushed = applied;
   }
 
-  /** Its socket would keep the namespace alive. */
+  /** Closes the netlink socket, which would keep the namespace alive. */
   close(): void {
     this.#isClosed = true;
     this.#rules?.ruleset[Symbol.dispose]();

@@ -70,7 +70,7 @@ export class VipReconciler {
   }
 
   /** The tasks in whose namespaces another program has changed rules. */
-  async suspects(): Promise<readonly TaskId[]> {
+  async changedTasks(): Promise<readonly TaskId[]> {
     const found: TaskId[] = [];
     await this.#each(async (taskId, task) => {
       if (await task.mayHaveDrifted()) found.push(taskId);

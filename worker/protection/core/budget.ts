@@ -4,12 +4,15 @@ import { DAY_MS } from "../../../shared/core/time.js";
 
 /** A manager with Docker and a router needs about 350 MiB. */
 const BASE_RESERVE_BYTES = 384 * MIB;
-/** Larger hosts have more containers and larger tables in the kernel. */
+/**
+ * The reserve grows by this share of the memory, because larger hosts have more containers and
+ * larger tables in the kernel.
+ */
 const RESERVE_SHARE = 0.05;
-/** A smaller group could not even start the router. */
+/** Tasks get at least this much memory. Less would not even start the router. */
 const MIN_TASK_BYTES = 64 * MIB;
 const TASK_PIDS_SHARE = 0.75;
-/** It outlasts a drain for repairs. */
+/** Unused promised memory stays on offer this long, which outlasts a drain for repairs. */
 const PROMISE_KEPT_MS = 7 * DAY_MS;
 
 export interface HostSize {
@@ -31,7 +34,7 @@ export interface Budget {
  */
 export interface PromisedMemory {
   readonly bytes: number;
-  /** Wall clock. Since then, the tasks have reserved less. */
+  /** The time on the wall clock since which the tasks have reserved less than `bytes`. */
   readonly unusedSinceMs?: number;
 }
 

@@ -6,7 +6,10 @@
 
 /** The memory that a task has had since its start-up counts this much. Growth counts fully. */
 const SETTLED_WEIGHT = 0.25;
-/** It is not zero, because a database can leak too. */
+/**
+ * The excess of an essential task counts this much. It is not zero, because a database can leak
+ * too.
+ */
 const ESSENTIAL_WEIGHT = 0.25;
 /** A start-up has ended when the task grows by less than this factor between two samples. */
 const SETTLED_GROWTH = 1.02;
@@ -15,13 +18,13 @@ export interface MemoryUser {
   /** The id of its service, or the cgroup of a container that is no task. */
   readonly owner: string;
   readonly usedBytes: number;
-  /** What it used at the end of its start-up; 0 before that. */
+  /** The memory that the container used at the end of its start-up; 0 before that. */
   readonly settledBytes: number;
   readonly reservedBytes: number;
   readonly isEssential: boolean;
 }
 
-/** @returns its `owner`; undefined if all stay within their reservations */
+/** @returns the `owner` with the largest excess; undefined if all stay within their reservations */
 export function findCulprit(users: readonly MemoryUser[]): string | undefined {
   const byOwner = new Map<string, number>();
   for (const user of users) byOwner.set(user.owner, (byOwner.get(user.owner) ?? 0) + blameOf(user));

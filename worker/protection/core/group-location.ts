@@ -5,7 +5,7 @@ export type Controller = (typeof CONTROLLERS)[number];
 
 export interface GroupLocation {
   readonly driver: "cgroupfs" | "systemd";
-  /** From the root of the hierarchy. */
+  /** The group's path from the root of the hierarchy. */
   readonly path: string;
   /** The engine's `CgroupParent`. For systemd, it is the name of a slice. */
   readonly name: string;
@@ -23,7 +23,10 @@ export interface LocationInput {
 
 export interface LocatedGroup {
   readonly location?: GroupLocation;
-  /** Why the host is not protected. Beside a location, it names the controllers that are absent. */
+  /**
+   * Why the host is not protected. If there is a location too, this names the controllers that are
+   * absent.
+   */
   readonly missing?: string;
 }
 
@@ -54,7 +57,7 @@ export function isWithin(path: string, group: string): boolean {
   return `${path}/`.startsWith(`${group}/`);
 }
 
-/** The root comes first. */
+/** Lists the cgroups above `path`, beginning with the root. */
 export function ancestorsOf(path: string): string[] {
   const names = path.split("/").slice(1);
   return names.map((_, depth) => `/${names.slice(0, depth).join("/")}`);

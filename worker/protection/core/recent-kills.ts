@@ -2,15 +2,15 @@
 import { HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import type { MemoryKill } from "../../../shared/docker-api/node-spec.js";
 
-/** A slow leak stays one problem from one kill to the next. */
+/** A service's kill is reported this long, so a slow leak stays one problem from kill to kill. */
 const SERVICE_KEPT_MS = HOUR_MS;
-/** A build or a helper is not restarted. */
+/** The kill of a build or a helper is reported only briefly, because these are not restarted. */
 const OTHER_KEPT_MS = 2 * MINUTE_MS;
-/** It bounds the node's description. */
+/** This limit bounds the size of the node's description. */
 const MAX_KILLS = 32;
 
 export class RecentKills {
-  /** The oldest comes first. */
+  /** The kills, oldest first. */
   readonly #kills = new Map<string, { readonly kill: MemoryKill; readonly untilMs: number }>();
 
   add(kill: MemoryKill, nowMs: number): void {

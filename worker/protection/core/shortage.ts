@@ -7,12 +7,17 @@ const SHORTEST_PERIOD_MS = 100;
 /** The next reading comes before a leak of this speed has taken the remaining memory. */
 const FAST_LEAK_BYTES_PER_MS = GIB / SECOND_MS;
 const SCARCE_SHARE = 0.7;
-/** With less page cache than this, programs no longer fit into it. */
+/**
+ * Memory is exhausted when less than a margin is left for the page cache, because programs then no
+ * longer fit into it.
+ */
 const MAX_MARGIN_BYTES = 128 * MIB;
 const MARGIN_SHARE = 0.1;
-/** A disk that spins delivers about so many pages. */
+/** A spinning disk delivers about this many pages a second. */
 const THRASHING_FAULTS_PER_S = 100;
-/** The start of a program also reads many pages, but not for so long. */
+/**
+ * Thrashing must last this long, because a program that starts also reads many pages for a moment.
+ */
 const THRASHING_MS = 3_000;
 
 export interface MemoryReading {
@@ -25,7 +30,7 @@ export interface MemoryReading {
   readonly majorFaults: number;
 }
 
-/** From here on, the kernel must know whom to kill. */
+/** Whether so much memory is used that the OOM killer's victim must be marked. */
 export function isScarce({ limitBytes, usedBytes }: MemoryReading): boolean {
   return usedBytes >= limitBytes * SCARCE_SHARE;
 }
@@ -43,7 +48,10 @@ export function nextReadingMs({ limitBytes, usedBytes }: MemoryReading): number 
   return Math.min(Math.max(untilFullMs, SHORTEST_PERIOD_MS), SAMPLE_PERIOD_MS);
 }
 
-/** The kernel kills nothing while it can drop a page, even if all tasks only wait for the disk. */
+/**
+ * Detects tasks that thrash. The kernel kills nothing while it can drop a page, even if all tasks
+ * only wait for the disk.
+ */
 export class ThrashingDetector {
   #last: { readonly atMs: number; readonly majorFaults: number } | undefined;
   #thrashedMs = 0;

@@ -12,7 +12,6 @@ import {
 } from "./caddy-affinity.js";
 import { onNotFound, otherVersionRoute, tryOtherVersion } from "./caddy-assets.js";
 import { COUNT_ATTEMPT_ROUNDS } from "./caddy-h2c.js";
-import { bodyLimitRoute, limitBody } from "./caddy-limits.js";
 import { LOG_FAILED_CLIENT, logRoute } from "./caddy-logging.js";
 import { showMaintenance } from "./caddy-maintenance.js";
 import {
@@ -193,4 +192,26 @@ function strip(path: string): Json {
     { group: "strip", handle: [{ ...toSlash("^/?"), strip_path_prefix: path }] },
   ];
   return { handler: "subroute", routes };
+}
+
+const CONTENT_LENGTH = "{http.request.header.Content-Length}";
+
+function limitBody(maxBytes: number): Json {
+  return { handler: "invoke", name: bodyLimitRouteName(maxBytes) };
+}
+
+/** A body that announces its size reaches no task. Any other body is cut off at the limit. */
+function bodyLimitRoute(maxBytes: number): [name: string, route: Json] {
+  const isTooLarge = {
+    expression: `${CONTENT_LENGTH} != "" && double(${CONTENT_LENGTH}) > ${maxBytes}.0`,
+  };
+  const routes = [
+    { match: [isTooLarge], handle: [answer(413, "The body of this request is too large.")] },
+    { handle: [{ handler: "request_body", max_size: maxBytes }] },
+  ];
+  return [bodyLimitRouteName(maxBytes), { handle: [{ handler: "subroute", routes }] }];
+}
+
+function bodyLimitRouteName(maxBytes: number): string {
+  return `limit body ${maxBytes}`;
 }

@@ -21,7 +21,7 @@ import {
   type Network,
   networkName,
 } from "../../../../shared/model/network.js";
-import { encryptionObstacle, type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { encryptionProblem, type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -122,7 +122,7 @@ function attachableNetwork(
 }
 
 function checkEncryption(network: Network, node: Node | undefined): void {
-  const reason = node && isEncrypted(network) ? encryptionObstacle(node) : undefined;
+  const reason = node && isEncrypted(network) ? encryptionProblem(node) : undefined;
   if (reason === undefined || node === undefined) return;
   throw new FailedPreconditionError(
     `network ${networkName(network.spec)} is encrypted, and node ${nodeHostname(node)} ${reason}`,

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import type { NetworkId, NodeId } from "../../../../shared/model/ids.js";
-import { ENCRYPTION_PLUGIN, encryptionObstacle } from "../../../../shared/model/node.js";
+import { ENCRYPTION_PLUGIN, encryptionProblem } from "../../../../shared/model/node.js";
 import { type NodeNetworks, withoutOwnPeers } from "../../../../shared/model/node-networks.js";
 import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
@@ -168,7 +168,7 @@ describe("the network state of the nodes, after any sequence of changes", () => 
             expect(names).toEqual(names.length === 0 ? [] : ["w2"]);
             expect(networks?.keys).toEqual(names.length === 0 ? undefined : keys);
             if (names.length === 0) continue;
-            expect(encryptionObstacle(node)).toBeUndefined();
+            expect(encryptionProblem(node)).toBeUndefined();
             encrypting++;
           }
         });

@@ -17,7 +17,7 @@ import {
   overlayTargets,
   type ServiceEndpoint,
 } from "../../../../shared/model/network.js";
-import { encryptionObstacle, hasNetworkPlugin, type Node } from "../../../../shared/model/node.js";
+import { encryptionProblem, hasNetworkPlugin, type Node } from "../../../../shared/model/node.js";
 import { portKey } from "../../../../shared/model/port-key.js";
 import { PRIMARY_FORMAT } from "../../../../shared/model/primary.js";
 import { primaryAlias } from "../../../../shared/model/primary-alias.js";
@@ -184,7 +184,7 @@ function networksServedBy(view: StoreView, node: Node): readonly Network[] {
   );
   for (const id of networksOfRouter(view, node)) ids.add(id);
   for (const { id } of ingressNetworks(view)) ids.add(id);
-  const canEncrypt = encryptionObstacle(node) === undefined;
+  const canEncrypt = encryptionProblem(node) === undefined;
   return [...ids]
     .sort()
     .map((id) => view.network(id))

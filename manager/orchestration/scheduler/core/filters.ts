@@ -7,7 +7,7 @@ import type { ServiceId } from "../../../../shared/model/ids.js";
 import {
   cannotApplyNetworks,
   describeNodeState,
-  encryptionObstacle,
+  encryptionProblem,
   hasNetworkPlugin,
   nodeAvailability,
   readableFormat,
@@ -166,11 +166,11 @@ const encryption: Filter = {
   accepts: ({ node }, { features }) =>
     !features.includes("encrypted networks") ||
     !hasNetworkPlugin(node, "overlay") || // that filter has rejected it
-    encryptionObstacle(node) === undefined,
+    encryptionProblem(node) === undefined,
   explain: (refused) => `kernel lacks IPsec ESP on ${nodes(refused)}`,
   failure: ({ node }) => ({
     filter: "encryption",
-    reason: encryptionObstacle(node) ?? "",
+    reason: encryptionProblem(node) ?? "",
     shortfall: COMPLETE,
   }),
 };

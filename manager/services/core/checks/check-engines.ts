@@ -21,7 +21,7 @@ import {
   nodeAvailability,
   nodeHostname,
 } from "../../../../shared/model/node.js";
-import { managersObstacle } from "../../../../shared/model/option-support.js";
+import { managersSupportProblem } from "../../../../shared/model/option-support.js";
 import { matchesPlatform, platformsOf } from "../../../../shared/model/platform.js";
 import { hasPrimaryCheck, PRIMARY_FORMAT } from "../../../../shared/model/primary.js";
 import { hasReadinessSettings, READINESS_FORMAT } from "../../../../shared/model/readiness.js";
@@ -63,7 +63,7 @@ function hasOptions({ ContainerSpec }: TaskSpec): boolean {
 
 function checkManagers(view: StoreView): void {
   const managers = view.nodes().filter((node) => effectiveRole(node) === "manager");
-  const refusalReason = managersObstacle(managers.map(({ description = {} }) => description));
+  const refusalReason = managersSupportProblem(managers.map(({ description = {} }) => description));
   if (refusalReason !== undefined) throw new InvalidArgumentError(refusalReason);
 }
 

@@ -8,7 +8,7 @@ import { CRON, TIME_ZONE } from "./schedule.js";
 export const DEFAULT_KEEP = "10 last, 7 daily, 4 weekly, 12 monthly";
 const KEEP_RULE = /^([1-9]\d{0,5})(?:\s+(last|hourly|daily|weekly|monthly|yearly))?$/;
 
-/** As flags of `restic forget`; empty if all backups are kept. */
+/** The rules are parsed to flags of `restic forget`. There are none if all backups are kept. */
 const RETENTION: Syntax<readonly string[]> = {
   expected:
     'all, a number, or rules such as "7 daily, 4 weekly" with last, hourly, daily, weekly, monthly and yearly, each at most once',
@@ -26,15 +26,18 @@ const RETENTION: Syntax<readonly string[]> = {
 /** Timers hold no more than 24 days. */
 const TIME_LIMIT = durationUpTo(500 * HOUR_MS, "a duration from 1s to 500h, such as 10m");
 
-/** Enough to copy some tens of gigabytes on one disk. */
+/** The default is enough to copy some tens of gigabytes on one disk. */
 const DEFAULT_STOP_MS = 15 * MINUTE_MS;
 
-/** In milliseconds; 0 for `false`. */
+/** How long the services may be stopped, in milliseconds; 0 for `false`. */
 const STOP_LIMIT: Syntax<number> = {
   expected: `true, false or ${TIME_LIMIT.expected}`,
   notation: "boolean-or-text",
-  parse: (text) =>
-    text === "true" ? DEFAULT_STOP_MS : text === "false" ? 0 : TIME_LIMIT.parse(text),
+  parse(text) {
+    if (text === "true") return DEFAULT_STOP_MS;
+    if (text === "false") return 0;
+    return TIME_LIMIT.parse(text);
+  },
 };
 
 const COMMAND: Syntax<string> = { ...anyText("a shell command"), mayHoldSecret: true };

@@ -2,7 +2,7 @@
 import { group } from "../setting.js";
 import { DURATION, numeric, PERCENTAGE, type Syntax } from "../syntax.js";
 
-/** A matcher of Caddy reads neither `*` nor braces as text. */
+/** The value has neither `*` nor braces, because a matcher of Caddy would not read them as text. */
 const NAME_AND_VALUE = /^(?<name>[A-Za-z0-9][\w-]{0,63})(?:=|: ?)(?<value>[\w.~@+=:/-]{1,128})$/;
 
 const HEADER: Syntax<{ readonly name: string; readonly value: string }> = {

@@ -37,7 +37,11 @@ export interface BoundPort {
 /** An invalid entry does not undo the others, whose ports would then be open. */
 const BOUND_PORTS: Syntax<readonly BoundPort[]> = {
   expected: "a list of addresses with ports, such as 127.0.0.1:5432,10.0.0.5:53/udp",
-  parse: (text) => text.split(",").flatMap((word) => parseBoundPort(word) ?? []),
+  parse: (text) =>
+    text
+      .split(",")
+      .map(parseBoundPort)
+      .filter((port) => port !== undefined),
   problem: (text) =>
     text.split(",").every(parseBoundPort) ? undefined : `must be ${BOUND_PORTS.expected}`,
 };

@@ -14,7 +14,7 @@ import {
 
 const WORDS = jsonList(anyText("words"));
 
-/** As in a Dockerfile, a list in JSON needs no shell. */
+/** A list in JSON runs without a shell, as in a Dockerfile. */
 export const COMMAND: Syntax<readonly string[]> = {
   expected: "a command for the shell, or a list of a program and its arguments",
   notation: "command",
@@ -33,7 +33,7 @@ export const PORT: Syntax<number> = {
   parse: (text) => (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined),
 };
 
-/** Its query may have a token. */
+/** A path counts as a secret, because its query may have a token. */
 export const PATH: Syntax<string> = {
   ...matching(/^\/[!-~]{0,255}$/, "a path such as /up, without a host or spaces"),
   mayHoldSecret: true,

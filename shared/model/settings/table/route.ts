@@ -2,7 +2,9 @@
 import { group } from "../setting.js";
 import type { Syntax } from "../syntax.js";
 
-/** Caddy compares a request with one route after the other. */
+/**
+ * The number of routes is limited, because Caddy compares a request with one route after the other.
+ */
 export const ROUTES_MAX = 5_000;
 
 /** Each route is checked when it is added, against the others of the cluster. */

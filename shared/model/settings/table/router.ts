@@ -21,7 +21,7 @@ const HTTPS_URL: Syntax<string> = {
   notation: "url",
 };
 
-/** In the strict forms that Caddy reads. */
+/** Accepts a range only in the strict forms that Caddy reads. */
 export const ADDRESS_RANGE = named(
   "a range of addresses, such as 10.0.0.0/16 or 192.0.2.1/32",
   (text) => {
@@ -37,7 +37,7 @@ const HOST_ADDRESS = named(
   isHostAddress,
 );
 
-/** The provider `manual` waits for a person. */
+/** The provider `manual` is refused, because it waits for a person. */
 const DNS_PROVIDER = named(
   "the code of an automatic DNS provider of lego, such as cloudflare",
   (text) => /^[a-z\d][a-z\d-]*$/.test(text) && text !== "manual",
@@ -195,7 +195,7 @@ export function routerSettings({ Labels }: Pick<SwarmSpec, "Labels"> = {}): Rout
   return ROUTER.read(Labels);
 }
 
-/** Undefined if the routers have the cluster's default image, which the managers know. */
+/** Returns undefined if the routers have the cluster's default image, which the managers know. */
 export function chosenRouterImage({ Labels }: Pick<SwarmSpec, "Labels"> = {}): string | undefined {
   return givenText(ROUTER.rows.image, Labels?.[ROUTER_LABELS.image]);
 }

@@ -80,7 +80,10 @@ export const SCHEDULE = group(
   },
 );
 
-/** It is checked with the schedule, because it has no effect without `enable`. */
+/**
+ * swarm-cronjob's expression is checked with the schedule, because it has no effect without
+ * `enable`.
+ */
 const UNCHECKED_CRON = checked(CRON.expected, () => undefined);
 
 export const CRONJOB = group(

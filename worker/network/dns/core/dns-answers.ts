@@ -30,7 +30,7 @@ export type DnsAnswer =
  */
 export const UNREACHABLE = "255.255.255.255";
 
-/** Of so many answers for a name, one has its occasional addresses. */
+/** One in this many answers for a name also has its occasional addresses. */
 export const OCCASIONAL_PERIOD = 20;
 
 interface Client {
@@ -56,7 +56,9 @@ export class NameIndex {
   constructor({ networks, clients }: DnsState) {
     const byId = new Map(networks.map((network) => [network.networkId, indexed(network)]));
     for (const client of clients) {
-      const own = client.networkIds.flatMap((networkId) => byId.get(networkId) ?? []);
+      const own = client.networkIds
+        .map((networkId) => byId.get(networkId))
+        .filter((network) => network !== undefined);
       for (const address of client.addresses) this.#clients.set(address, { client, networks: own });
     }
   }

@@ -22,7 +22,10 @@ export const GATEWAY_PORT = 61_053;
 /** The engine's resolver in each container. */
 export const ENGINE_RESOLVER = "127.0.0.11";
 
-/** Next to the server's state: the process that serves, and the one that it replaces. */
+/**
+ * This file lies next to the server's state. It names the process that serves, and the one that it
+ * replaces.
+ */
 export const PROCESS_FILE = "dns-server.json";
 
 export interface DnsState {
@@ -30,14 +33,14 @@ export interface DnsState {
   readonly listen: readonly string[];
   readonly networks: readonly NetworkNames[];
   readonly clients: readonly DnsClient[];
-  /** For the IPv6 proxy, which runs in the same process. Absent before release 0.3.0. */
+  /** The ports of the IPv6 proxy, which runs in the same process. Absent before release 0.3.0. */
   readonly ipv6Ports?: readonly ProxiedPort[];
 }
 
 export interface NetworkNames {
   readonly networkId: string;
   readonly name: string;
-  /** Lower case, each with its addresses; service names first. */
+  /** The names in lower case, each with its addresses. The names of services come first. */
   readonly names: readonly (readonly [string, readonly string[]])[];
   /** Reverse lookup: one name for each address. */
   readonly pointers: readonly (readonly [string, string])[];
@@ -76,7 +79,7 @@ export interface ClientProcess {
 
 /** What is known of a task besides its networks. */
 export interface TaskDns extends Pick<DnsClient, "namespace"> {
-  /** Chosen by the user. */
+  /** The resolvers that the user has chosen. */
   readonly resolvers: readonly string[];
   readonly process?: Omit<ClientProcess, "gateways">;
 }
@@ -102,13 +105,15 @@ export function dnsState(
   tasks: ReadonlyMap<TaskId, TaskDns>,
   networks: readonly NetworkNames[] = networkNames(node),
 ): DnsState {
+  const clients: DnsClient[] = [];
+  for (const [taskId, attachments] of attachmentsByTask(node, tasks)) {
+    const task = tasks.get(taskId);
+    if (task !== undefined) clients.push(clientOf(attachments, task));
+  }
   return {
     listen: node.networks.flatMap(({ subnets }) => subnets.map(({ gateway }) => gateway)),
     networks,
-    clients: [...attachmentsByTask(node, tasks)].flatMap(([taskId, attachments]) => {
-      const task = tasks.get(taskId);
-      return task === undefined ? [] : [clientOf(attachments, task)];
-    }),
+    clients,
   };
 }
 
@@ -119,11 +124,12 @@ export function networkNames({ networks }: NodeNetworks): readonly NetworkNames[
     name: network.name.toLowerCase(),
     names: [...namesOf(network)],
     pointers: pointersOf(network),
-    withheld: network.endpoints.flatMap(({ node, withheldName }) =>
-      withheldName === undefined
-        ? []
-        : { name: withheldName.toLowerCase(), isDown: node === "down" },
-    ),
+    withheld: network.endpoints
+      .filter(({ withheldName }) => withheldName !== undefined)
+      .map(({ node, withheldName = "" }) => ({
+        name: withheldName.toLowerCase(),
+        isDown: node === "down",
+      })),
   }));
 }
 
@@ -162,14 +168,12 @@ function pointersOf({ services, endpoints, name: network }: OverlayNetwork): [st
   const pointers = services.flatMap(({ name, vips }) =>
     vips.map((vip): [string, string] => [vip, `${name}.${network}`]),
   );
-  const tasks = endpoints
-    .filter(isServing)
-    .flatMap(({ names: [name], addresses }) =>
-      name === undefined
-        ? []
-        : addresses.map((address): [string, string] => [address, `${name}.${network}`]),
-    );
-  return [...pointers, ...tasks];
+  for (const { names, addresses } of endpoints.filter(isServing)) {
+    const [name] = names;
+    if (name === undefined) continue;
+    for (const address of addresses) pointers.push([address, `${name}.${network}`]);
+  }
+  return pointers;
 }
 
 function isServing({ state }: Endpoint): boolean {
@@ -198,10 +202,9 @@ function clientOf(attachments: readonly Attachment[], task: TaskDns): DnsClient 
 
 /** The name servers of a task: this node's gateway on each of its networks. */
 export function gatewaysOf(attachments: readonly Attachment[]): readonly string[] {
-  return attachments.flatMap(({ network, endpoint }) => {
-    const [subnet] = subnetsOf(network, endpoint);
-    return subnet === undefined ? [] : [subnet.gateway];
-  });
+  return attachments
+    .map(({ network, endpoint }) => subnetsOf(network, endpoint)[0]?.gateway)
+    .filter((gateway) => gateway !== undefined);
 }
 
 /** A virtual address exists only in the tasks' namespaces. */

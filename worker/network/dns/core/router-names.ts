@@ -27,7 +27,10 @@ export const ROUTER_RESOLVER = `${ADDRESS}:${GATEWAY_PORT}`;
 /** The source address of queries from the host itself. */
 const ROUTER = "127.0.0.1";
 const ZONE = "routes";
-/** Each task of a service has such a name during an update, so their size must not grow with the service. */
+/**
+ * The name of `otherVersionName` leads to at most this many tasks. Each task has such a name during
+ * an update, so its size must not grow with the service.
+ */
 const OTHER_TASKS_MAX = 4;
 
 /** @param pool may be a placeholder of Caddy */
@@ -136,17 +139,16 @@ function addressesOf(tasks: readonly Endpoint[]): string[] {
 
 function otherVersionNames(all: readonly RoutedEndpoint[]): [name: string, addresses: string[]][] {
   const tasks = all.filter(({ node }) => node !== "down");
-  return [...new Set(tasks.map(({ routed }) => versionOf(routed)))].flatMap((version) => {
+  const names: [name: string, addresses: string[]][] = [];
+  for (const version of new Set(tasks.map(({ routed }) => versionOf(routed)))) {
     const own = tasks.filter(({ routed }) => versionOf(routed) === version);
     const others = tasks.filter(({ routed }) => versionOf(routed) !== version);
     const serving = others.filter(isServing);
     // A former version runs for a moment after its last page. A later one may have served its first page
     // through a router whose network state is newer.
     const chosen = addressesOf(serving.length > 0 ? serving : others).slice(0, OTHER_TASKS_MAX);
-    if (chosen.length === 0) return [];
-    return addressesOf(own).map((address): [string, string[]] => [
-      otherVersionName(address),
-      chosen,
-    ]);
-  });
+    if (chosen.length === 0) continue;
+    for (const address of addressesOf(own)) names.push([otherVersionName(address), chosen]);
+  }
+  return names;
 }

@@ -11,9 +11,9 @@ import {
 export type RoutedEndpoint = Endpoint & { readonly routed: RoutedTask };
 
 export interface Version {
-  /** As `versionOf` gives it. */
+  /** The version's number, as `versionOf` gives it. */
   readonly id: number;
-  /** The ones that serve. */
+  /** The tasks of this version that serve. */
   readonly tasks: readonly RoutedEndpoint[];
 }
 
@@ -27,7 +27,10 @@ export interface VersionSplit {
   readonly initial: Version;
 }
 
-/** Open pages stay with their version, and the last tasks of a large service could not serve them all. */
+/**
+ * A version keeps its visitors only while it has this share of the tasks. Open pages stay with
+ * their version, and the last tasks of a large service could not serve them all.
+ */
 const HOLDING_SHARE_MIN = 1 / 4;
 
 /** @returns undefined if all visitors get the same tasks, which `visitedTasks` gives */

@@ -19,26 +19,25 @@ export interface PresentXfrm extends XfrmState {
  * @param policies output of `ip xfrm policy list`
  */
 export function parseXfrm(states: string, policies: string): PresentXfrm {
-  const associations = entriesOf(states).flatMap((text) => {
-    const { source, destination, spi } = ASSOCIATION.exec(text)?.groups ?? {};
-    if (source === undefined) return [];
-    const id = `src ${source} dst ${destination} proto esp spi ${spi}`;
-    const key = KEY.exec(text)?.groups?.["key"] ?? "";
-    return [{ id, key, sent: Number(SENT.exec(text)?.groups?.["sent"] ?? 0) }];
-  });
-  return {
-    associations: new Map(associations.map(({ id, key }) => [id, key])),
-    sent: new Map(associations.map(({ id, sent }) => [id, sent])),
-    policies: new Map(
-      entriesOf(policies).flatMap((text) => {
-        const { ends, ports, dir } = POLICY.exec(text)?.groups ?? {};
-        if (ends === undefined) return [];
-        return [
-          [`${ends} proto ${UDP} ${ports} dir ${dir}`, TEMPLATE.exec(text)?.groups?.["spi"] ?? ""],
-        ];
-      }),
-    ),
+  const present = {
+    associations: new Map<string, string>(),
+    sent: new Map<string, number>(),
+    policies: new Map<string, string>(),
   };
+  for (const text of entriesOf(states)) {
+    const { source, destination, spi } = ASSOCIATION.exec(text)?.groups ?? {};
+    if (source === undefined) continue;
+    const id = `src ${source} dst ${destination} proto esp spi ${spi}`;
+    present.associations.set(id, KEY.exec(text)?.groups?.["key"] ?? "");
+    present.sent.set(id, Number(SENT.exec(text)?.groups?.["sent"] ?? 0));
+  }
+  for (const text of entriesOf(policies)) {
+    const { ends, ports, dir } = POLICY.exec(text)?.groups ?? {};
+    if (ends === undefined) continue;
+    const selector = `${ends} proto ${UDP} ${ports} dir ${dir}`;
+    present.policies.set(selector, TEMPLATE.exec(text)?.groups?.["spi"] ?? "");
+  }
+  return present;
 }
 
 /** Each entry begins with a line that is not indented. */

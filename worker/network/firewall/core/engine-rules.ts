@@ -10,7 +10,7 @@ interface TableRules {
   readonly rules: readonly string[];
 }
 
-/** By the name of the table. */
+/** Docker's rules, by the name of their table. */
 export type EngineRules = ReadonlyMap<string, TableRules>;
 
 const BRIDGE = String.raw`(?:docker0|docker_gwbridge|br-[0-9a-f]{12}|skep[\dx]+)`;

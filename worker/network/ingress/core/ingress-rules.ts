@@ -48,6 +48,8 @@ const DNAT_HOOKS = "priority -110; policy accept;";
 /** This follows the source NAT of Docker and of the user at 100, which takes precedence. */
 const OUTBOUND_HOOK = "type nat hook postrouting priority 110; policy accept;";
 const DNS_PORT = 53;
+/** The VNI of a VXLAN packet: the 24 bits that begin 96 bits after the start of its UDP header. */
+const VNI = "@th,96,24";
 /** The lowest VNI of a cluster that was created with release 0.1.0. */
 const VNI_MIN = 4096;
 
@@ -177,7 +179,7 @@ function encryptedVnis({
 
 function vxlanMatch({ port }: Underlay, networks: readonly OverlayNetwork[]): string {
   const vnis = networks.map(({ vni }) => vni).toSorted((a, b) => a - b);
-  return `udp dport ${port} @th,96,24 { ${vnis.join(", ")} }`;
+  return `udp dport ${port} ${VNI} { ${vnis.join(", ")} }`;
 }
 
 /** IPv6 has network isolation only: a proxy answers on the published ports. */
@@ -207,7 +209,7 @@ export function hostTable6(node: NodeNetworks): NftTable {
 function vxlanForwardRules(family: NftTable["family"], node: NodeNetworks): string[] {
   if (!isUnderlay(family, node)) return [];
   const { port } = node.underlay;
-  return [`udp dport ${port} @th,96,24 >= ${VNI_MIN} ${family} daddr @peers drop`];
+  return [`udp dport ${port} ${VNI} >= ${VNI_MIN} ${family} daddr @peers drop`];
 }
 
 function peersOf(networks: readonly OverlayNetwork[]): string[] {

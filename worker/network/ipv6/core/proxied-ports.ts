@@ -46,8 +46,15 @@ export function listenersFor(
 ): ProxiedPort[] {
   if (host.length === 0) return [];
   const own = host.filter(({ isLinkLocal }) => !isLinkLocal).map(({ address }) => address);
-  return ports.flatMap((port) => {
-    if (port.address !== EVERY_ADDRESS) return own.includes(port.address) ? [port] : [];
-    return port.protocol === "tcp" ? [port] : own.map((address) => ({ ...port, address }));
-  });
+  const listeners: ProxiedPort[] = [];
+  for (const port of ports) {
+    if (port.address !== EVERY_ADDRESS) {
+      if (own.includes(port.address)) listeners.push(port);
+    } else if (port.protocol === "tcp") {
+      listeners.push(port);
+    } else {
+      listeners.push(...own.map((address) => ({ ...port, address })));
+    }
+  }
+  return listeners;
 }

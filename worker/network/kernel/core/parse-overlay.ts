@@ -128,7 +128,7 @@ export function parseOverlay(listing: OverlayListing): OverlayState {
   const ours = links.filter(({ ifname }) => LINK_NAME.test(ifname));
   const bridges = ours.filter(({ linkinfo }) => linkinfo?.info_kind === "bridge");
   const tunnels = ours.filter(({ linkinfo }) => linkinfo?.info_kind === "vxlan");
-  const strays = links.filter(
+  const conflicting = links.filter(
     ({ ifname, linkinfo }) => BRIDGE_ALT_NAME.test(ifname) && linkinfo?.info_kind === "bridge",
   );
   return {
@@ -136,15 +136,15 @@ export function parseOverlay(listing: OverlayListing): OverlayState {
     tunnels: new Map(tunnels.map((link) => [link.ifname, tunnelOf(link)])),
     forwarding: byDevice(
       tunnels,
-      forwarding.flatMap(({ mac, ifname = "", dst }) =>
-        dst === undefined ? [] : [[ifname, mac, dst]],
-      ),
+      forwarding
+        .filter(({ dst }) => dst !== undefined)
+        .map(({ mac, ifname = "", dst = "" }) => [ifname, mac, dst]),
     ),
     neighbours: byDevice(
       tunnels,
       neighbours.map(({ dst, dev, lladdr = "" }) => [dev, dst, lladdr]),
     ),
-    conflictingBridges: strays.map(({ ifname }) => ifname),
+    conflictingBridges: conflicting.map(({ ifname }) => ifname),
   };
 }
 

@@ -60,19 +60,21 @@ export interface TableDrops {
  * @param lines of all files, prefixed with the file's path and a colon, as `grep -H` prints them
  */
 export function parseTableDrops(lines: readonly string[]): TableDrops[] {
-  return TABLES.flatMap(({ file, column, others, table, setting }) => {
+  const drops: TableDrops[] = [];
+  for (const { file, column, others, table, setting } of TABLES) {
     const [head = "", ...rows] = lines
       .filter((line) => line.startsWith(`${file}:`))
       .map((line) => line.slice(file.length + 1).trim());
     const columns = head.split(/\s+/);
-    if (!columns.includes(column)) return [];
+    if (!columns.includes(column)) continue;
     const dropped = sumOf(rows, columns.indexOf(column));
     const otherwise = others === undefined ? 0 : sumOf(rows, columns.indexOf(others));
-    return [{ table, dropped: dropped - otherwise, setting }];
-  });
+    drops.push({ table, dropped: dropped - otherwise, setting });
+  }
+  return drops;
 }
 
-/** One row per CPU, in hexadecimal. */
+/** Adds up a column. Each CPU has a row, with numbers in hexadecimal. */
 function sumOf(rows: readonly string[], at: number): number {
   const counts = rows.map((row) => Number.parseInt(row.split(/\s+/)[at] ?? "0", 16));
   return counts.reduce((sum, count) => sum + count, 0);
@@ -82,9 +84,10 @@ export function droppedSince(
   before: readonly TableDrops[],
   now: readonly TableDrops[],
 ): TableDrops[] {
-  return now.flatMap((current) => {
-    const known = before.find(({ table }) => table === current.table);
-    const dropped = current.dropped - (known?.dropped ?? current.dropped);
-    return dropped > 0 ? [{ ...current, dropped }] : [];
-  });
+  return now
+    .map((current) => {
+      const known = before.find(({ table }) => table === current.table) ?? current;
+      return { ...current, dropped: current.dropped - known.dropped };
+    })
+    .filter(({ dropped }) => dropped > 0);
 }

@@ -238,11 +238,11 @@ function changeLinks(present: OverlayState, wanted: OverlayState): string[] {
 
 /** Bridges that Docker created at boot under the name of a missing altname. */
 function conflictingBridges(
-  { conflictingBridges: strays }: OverlayState,
+  { conflictingBridges: candidates }: OverlayState,
   { bridges }: OverlayState,
 ): string[] {
   const names = new Set([...bridges.values()].flatMap(({ altNames }) => altNames));
-  return strays.filter((name) => names.has(name));
+  return candidates.filter((name) => names.has(name));
 }
 
 function changeBridge(name: string, present: BridgeLink | undefined, wanted: BridgeLink): string[] {
@@ -250,7 +250,7 @@ function changeBridge(name: string, present: BridgeLink | undefined, wanted: Bri
   if (present === undefined) lines.push(`link add ${name} type bridge`);
   if (present?.alias !== wanted.alias) lines.push(`link set ${name} alias "${wanted.alias}"`);
   if (present?.mac !== wanted.mac) lines.push(`link set ${name} address ${wanted.mac}`);
-  // Without an explicit MTU, a bridge follows the smallest of its ports.
+  // A bridge that has no explicit MTU takes the smallest MTU of its ports.
   if (present?.mtu !== wanted.mtu) lines.push(`link set ${name} mtu ${wanted.mtu}`);
   if (present?.isUp !== true) lines.push(`link set ${name} up`);
   for (const further of present?.altNames ?? []) {

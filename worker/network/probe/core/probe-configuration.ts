@@ -1,6 +1,6 @@
 /**
  * A small configuration with everything that networks need of a kernel and its tools: devices,
- * published ports, isolation and a virtual address. Whoever accepts it accepts any other.
+ * published ports, isolation and a virtual address. A host that accepts it accepts any other.
  */
 import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../../shared/model/node-networks.js";
@@ -79,7 +79,7 @@ export function probeTaskTable(): TaskTable {
   return vipTable("ip", [SERVICE]);
 }
 
-/** The same with encryption, which fewer kernels accept. */
+/** The configuration with encryption, which fewer kernels accept. */
 export function encryptionProbe(): ProbeConfiguration {
   const { additions } = diffXfrm(
     NO_XFRM,

@@ -1,11 +1,15 @@
 /** Which TCP connections lead to tasks that are gone, from the listings of `ss` and `conntrack`. */
-import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
+import {
+  type Endpoint,
+  isIpv6,
+  type NodeNetworks,
+} from "../../../../shared/model/node-networks.js";
 
 export interface GoneAddress {
   readonly address: string;
   /** `ended`: its own kernel has usually closed its connections. `down`: nothing will. */
   readonly how: "ended" | "down";
-  /** Published ports may lead to it. */
+  /** Published ports may lead to the address. */
   readonly isIngress: boolean;
   /** A router on this host may be connected to it. */
   readonly isRouted?: true;
@@ -19,25 +23,30 @@ export function goneAddresses(
   before: NodeNetworks | undefined,
   after: NodeNetworks,
 ): GoneAddress[] {
-  return after.networks.flatMap(({ endpoints, kind, networkId }) => {
-    const former = before?.networks.find((network) => network.networkId === networkId)?.endpoints;
+  const gone: GoneAddress[] = [];
+  for (const { endpoints, kind, networkId } of after.networks) {
     const now = new Map(
       endpoints.flatMap((endpoint) => endpoint.addresses.map((address) => [address, endpoint])),
     );
-    const alive = former?.filter(({ node }) => node !== "down") ?? (before ? [] : endpoints);
-    return alive
-      .flatMap(({ addresses, routed }) => addresses.map((address) => ({ address, routed })))
-      .flatMap(({ address, routed }) => {
+    const candidates = before === undefined ? endpoints : liveEndpoints(before, networkId);
+    for (const { addresses, routed } of candidates)
+      for (const address of addresses) {
         const endpoint = now.get(address);
-        if (endpoint !== undefined && endpoint.node !== "down") return [];
-        return {
+        if (endpoint !== undefined && endpoint.node !== "down") continue;
+        gone.push({
           address,
           how: endpoint ? "down" : "ended",
           isIngress: kind === "ingress",
           ...(routed && { isRouted: true }),
-        } as const;
-      });
-  });
+        });
+      }
+  }
+  return gone;
+}
+
+function liveEndpoints({ networks }: NodeNetworks, networkId: string): Endpoint[] {
+  const { endpoints = [] } = networks.find((network) => network.networkId === networkId) ?? {};
+  return endpoints.filter(({ node }) => node !== "down");
 }
 
 /** A connection whose destination was translated, as its client sees it. */
@@ -55,12 +64,14 @@ const FLOW = / src=(\S+) dst=(\S+) sport=(\d+) dport=(\d+) .*?src=(\S+) /;
 
 /** Closed connections are left out: their clients know already. */
 export function parseFlows(listing: string): Flow[] {
-  return listing.split("\n").flatMap((line) => {
+  const flows: Flow[] = [];
+  for (const line of listing.split("\n")) {
     const [, client = "", address = "", clientPort, port, backend] = FLOW.exec(line) ?? [];
     if (backend === undefined || backend === address || !/ (ESTABLISHED|SYN_SENT) /.test(line))
-      return [];
-    return { client, clientPort: Number(clientPort), address, port: Number(port), backend };
-  });
+      continue;
+    flows.push({ client, clientPort: Number(clientPort), address, port: Number(port), backend });
+  }
+  return flows;
 }
 
 /** A filter of `ss` for the sockets of these flows, and all that are connected to these addresses. */

@@ -33,7 +33,9 @@ export function formerPrimaries(
     const former = before?.networks.find(({ networkId }) => networkId === network.networkId);
     const standbys = network.endpoints.filter(({ role }) => role === "standby");
     const demoted = before === undefined ? standbys : formerTargets(former, standbys);
-    const unrouted = new Set(standbys.flatMap((standby) => (standby.routed ? [] : standby.taskId)));
+    const unrouted = new Set(
+      standbys.filter((standby) => !standby.routed).map(({ taskId }) => taskId),
+    );
     routed.push(...demoted.filter((endpoint) => endpoint.routed && unrouted.has(endpoint.taskId)));
     if (network.kind === "ingress") {
       published.push(...demoted);
@@ -41,7 +43,9 @@ export function formerPrimaries(
     }
     const backends = [...addressesOf(demoted), ...endedPrimaries(former, network)];
     if (backends.length === 0) continue;
-    const vips = network.services.flatMap((service) => (service.primaryOf ? service.vips : []));
+    const vips = network.services
+      .filter((service) => service.primaryOf !== undefined)
+      .flatMap((service) => service.vips);
     aliased.push({ clients: network.endpoints.map(({ taskId }) => taskId), vips, backends });
   }
   return { aliased, published: addressesOf(published), routed: addressesOf(routed) };
@@ -63,7 +67,8 @@ function endedPrimaries(
   { endpoints }: OverlayNetwork,
 ): string[] {
   return (former?.services ?? [])
-    .flatMap(({ backends, primaryOf }) => (primaryOf ? backends : []))
+    .filter(({ primaryOf }) => primaryOf !== undefined)
+    .flatMap(({ backends }) => backends)
     .filter((address) => !endpoints.some(({ addresses }) => addresses.includes(address)));
 }
 

@@ -57,9 +57,13 @@ interface RequiredMac {
  * request below API 1.54. Tasks get theirs when they are created.
  */
 function requiredMacs(attachments: readonly Attachment[]): readonly RequiredMac[] {
-  return attachments.flatMap(({ endpoint: { kind, addresses, mac } }) =>
-    kind === "attachment" ? addresses.slice(0, 1).map((address) => ({ address, mac })) : [],
-  );
+  const macs: RequiredMac[] = [];
+  for (const { endpoint } of attachments) {
+    const [address] = endpoint.addresses;
+    if (endpoint.kind === "attachment" && address !== undefined)
+      macs.push({ address, mac: endpoint.mac });
+  }
+  return macs;
 }
 
 /** Replies from this address leave through this gateway. */
@@ -68,15 +72,17 @@ interface ReplyRoute {
   readonly gateway: string;
 }
 
-/** Empty for a task on one network only. */
+/** A task on only one network needs no such route. */
 function replyRoutesOf(attachments: readonly Attachment[]): readonly ReplyRoute[] {
   if (attachments.length < 2) return [];
   const ingress = attachments.filter(({ network }) => network.kind === "ingress");
-  return ingress.flatMap(({ network, endpoint }) => {
+  const routes: ReplyRoute[] = [];
+  for (const { network, endpoint } of ingress) {
     const [from] = endpoint.addresses;
     const [subnet] = subnetsOf(network, endpoint);
-    return from === undefined || subnet === undefined ? [] : [{ from, gateway: subnet.gateway }];
-  });
+    if (from !== undefined && subnet !== undefined) routes.push({ from, gateway: subnet.gateway });
+  }
+  return routes;
 }
 
 /** Number of the routing table and priority of the rules, before those of the main table. */
@@ -87,14 +93,15 @@ export function routeRequests(
   { replies, routes }: TaskLinks,
   indexes: ReadonlyMap<string, number>,
 ): Uint8Array[] {
-  const direct = routes.flatMap(({ cidr, from }) => {
+  const requests: Uint8Array[] = [];
+  for (const { cidr, from } of routes) {
     const link = indexes.get(from);
-    return link === undefined ? [] : [replaceDirectRoute(cidr, link, from)];
-  });
-  const ofReplies = replies.flatMap(({ from, gateway }) => {
+    if (link !== undefined) requests.push(replaceDirectRoute(cidr, link, from));
+  }
+  for (const { from, gateway } of replies) {
     const link = indexes.get(from);
-    if (link === undefined) return [];
-    return [
+    if (link === undefined) continue;
+    requests.push(
       replaceDefaultRoute(gateway, link, REPLY_TABLE),
       // All routes of the main table come first, except the default one.
       addRoutingRule({
@@ -104,7 +111,7 @@ export function routeRequests(
         skipsDefaultRoute: true,
       }),
       addRoutingRule({ priority: REPLY_TABLE, from, table: REPLY_TABLE }),
-    ];
-  });
-  return [...direct, ...ofReplies];
+    );
+  }
+  return requests;
 }

@@ -15,7 +15,8 @@ import type { Rule, TaskChain, TaskSet, TaskTable } from "../../netlink/core/tas
 const VIP_TABLE = "skep_vip";
 
 /**
- * Unused ones above this limit are deleted: each is a map, a chain and a rule in every namespace.
+ * Unused backend counts are dropped above this limit, because each takes a map, a chain and a rule
+ * in every namespace.
  */
 const UNUSED_COUNTS_MAX = 64;
 
@@ -113,7 +114,9 @@ function balancingChain(count: number): TaskChain {
 }
 
 function previousCounts(before: TaskTable | undefined): number[] {
-  const counts = [...(before?.sets.keys() ?? [])].flatMap((name) => countOf(name) ?? []);
+  const counts = [...(before?.sets.keys() ?? [])]
+    .map(countOf)
+    .filter((count) => count !== undefined);
   return counts.length > UNUSED_COUNTS_MAX ? [] : counts;
 }
 

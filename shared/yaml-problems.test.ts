@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { isNestedTooDeeply } from "./yaml-nesting.js";
+import { isNestedTooDeeply } from "./yaml-problems.js";
 
 const nested = (depth: number): string =>
   Array.from({ length: depth }, (_, level) => `${" ".repeat(level)}a:\n`).join("");
