@@ -23,6 +23,7 @@ export interface TaskSketch {
   readonly version?: number;
   readonly createdAtMs?: number;
   readonly restartsAtMs?: readonly number[];
+  readonly holdId?: string;
 }
 
 export function sampleTask(sketch: TaskSketch = {}): Task {
@@ -39,6 +40,7 @@ export function sampleTask(sketch: TaskSketch = {}): Task {
     desired: sketch.desired ?? "running",
     status: { state: sketch.state ?? "running", atMs: createdAtMs, message: "" },
     ...(sketch.restartsAtMs === undefined ? {} : { restartsAtMs: sketch.restartsAtMs }),
+    ...(sketch.holdId === undefined ? {} : { holdId: sketch.holdId }),
   };
 }
 

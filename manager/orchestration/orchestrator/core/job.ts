@@ -27,8 +27,6 @@ export function planReplicatedJobSlots(
   const kept = open.slice(0, Math.max(0, total - done.length));
   const active = kept.filter((slot) => slot.active.length > 0).length;
   const missing = total - done.length - kept.length;
-  // A task can complete just after a stop of its volumes has given it a successor.
-  const needlessSuccessors = done.flatMap((slot) => slot.active.filter(waitsForHold));
   return {
     slots: run,
     vacant: vacantNumbers(held, Math.min(missing, concurrent - active)),
@@ -36,7 +34,7 @@ export function planReplicatedJobSlots(
     updatable: [],
     actions: [
       ...earlier.map(remove),
-      ...needlessSuccessors.map(remove),
+      ...needlessSuccessors(done).map(remove),
       ...open.slice(kept.length).flatMap(removeSlot),
     ],
   };
@@ -50,8 +48,20 @@ export function planGlobalJobSlots(
 ): SlotPlan {
   const { run, earlier } = separateRuns(slots, context);
   const slotPlan = planGlobalSlots(nodes, run, context);
-  const actions = [...earlier.map(remove), ...slotPlan.actions];
-  return { ...slotPlan, updatable: [], actions };
+  const done = slotPlan.kept.filter((slot) => isDone(slot, context));
+  const kept = slotPlan.kept.filter((slot) => !isDone(slot, context));
+  const removed = [...earlier, ...needlessSuccessors(done)];
+  return {
+    ...slotPlan,
+    kept,
+    updatable: [],
+    actions: [...removed.map(remove), ...slotPlan.actions],
+  };
+}
+
+/** A task can complete just after a stop of its volumes has given it a successor. */
+function needlessSuccessors(done: readonly Slot[]): Task[] {
+  return done.flatMap((slot) => slot.active.filter(waitsForHold));
 }
 
 interface Runs {

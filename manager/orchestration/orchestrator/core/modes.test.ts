@@ -198,6 +198,15 @@ describe("global job", () => {
   test.each<[string, NodeSketch, TaskSketch[], string[]]>([
     ["every node runs it", {}, [], ["create n1 complete"]],
     ["once", {}, [done], []],
+    [
+      "a task that completes as its volume is stopped needs no successor",
+      {},
+      [
+        done,
+        { ...done, id: "t2", desired: "ready", state: "assigned", holdId: "stop", createdAtMs: 1 },
+      ],
+      ["remove t2"],
+    ],
     ["what a drained node has completed stays completed", { availability: "drain" }, [done], []],
     ["what it runs is stopped", { availability: "drain" }, [runs], ["stop t1"]],
     [
