@@ -3,6 +3,7 @@ import { ClusterError } from "../shared/errors/cluster-error.js";
 import type { Clock } from "../shared/ports/clock.js";
 import { SKEP_VERSION } from "../shared/skep-version.js";
 import { decodeText } from "../shared/text-file.js";
+import { AdviceWatcher } from "./advice-watcher.js";
 import type { Command, CommandGroup } from "./command.js";
 import { COMMAND_TREE, findSubcommand } from "./command-tree.js";
 import type { CommandContext, OutputStream } from "./context.js";
@@ -13,7 +14,7 @@ import { waitForSocket } from "./daemon/wait-for-socket.js";
 import { exitStatusOf, UsageError } from "./errors.js";
 import { type FlagSet, text } from "./flags/flag.js";
 import { toggle } from "./flags/numbers.js";
-import { parseLine } from "./flags/parse-line.js";
+import { type ParsedLine, parseLine } from "./flags/parse-line.js";
 import { withNextStep } from "./help/next-steps.js";
 import { commandHelp, nounHelp, programHelp } from "./help/pages.js";
 import { unknownCommand } from "./help/suggestions.js";
@@ -56,13 +57,17 @@ export async function runProgram(
   words: readonly string[],
   process: ProgramContext,
 ): Promise<number> {
+  const advice = new AdviceWatcher();
   const program: ProgramContext = {
     ...process,
-    stdout: printableOutput(process.stdout, words),
-    stderr: printableOutput(process.stderr, words),
+    stdout: advice.watch(printableOutput(process.stdout, words)),
+    stderr: advice.watch(printableOutput(process.stderr, words)),
   };
+  let choice: DaemonChoice = {};
   try {
-    await dispatch(words, program);
+    const line = parseGlobalFlags(words);
+    choice = line.flags;
+    await dispatch(line, program);
     // A command that stops waiting has not seen its change succeed.
     return program.interrupted.aborted ? EXIT_INTERRUPTED : 0;
   } catch (error) {
@@ -73,18 +78,28 @@ export async function runProgram(
     if (!(error instanceof ClusterError)) throw error;
     if (error.message !== "") program.stderr.write(`${withNextStep(error.message)}\n`);
     return exitStatusOf(error);
+  } finally {
+    const reminder = advice.reminder(choice);
+    // Only a person follows advice.
+    if (reminder !== undefined && program.stdout.isTerminal) program.stderr.write(`${reminder}\n`);
   }
 }
 
 /** 128 + SIGINT, as a shell reports a program that Ctrl-C ended. */
 const EXIT_INTERRUPTED = 130;
 
-async function dispatch(words: readonly string[], program: ProgramContext): Promise<void> {
-  const line = parseLine(words, {
+function parseGlobalFlags(words: readonly string[]): ParsedLine<typeof GLOBAL_FLAGS> {
+  return parseLine(words, {
     flags: GLOBAL_FLAGS,
     flagPosition: "before-arguments",
     commandPath: PROGRAM,
   });
+}
+
+async function dispatch(
+  line: ParsedLine<typeof GLOBAL_FLAGS>,
+  program: ProgramContext,
+): Promise<void> {
   if (line.flags.version === true) {
     program.stdout.write(`Skep version ${SKEP_VERSION}\n`);
     return;

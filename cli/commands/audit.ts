@@ -57,10 +57,8 @@ export const auditCommand = defineCommand({
   flags: FLAGS,
   async run({ client, clock, stdout }, { flags }) {
     const { format, object, since, until, user } = flags;
-    const limitMs = (name: string, value: string | undefined, absent: number): number =>
-      value === undefined ? absent : Number(unixTime(name, value, clock.wallMs())) * SECOND_MS;
-    const fromMs = limitMs("since", since, 0);
-    const toMs = limitMs("until", until, Infinity);
+    const fromMs = Number((await unixTime("since", since, clock.wallMs())) ?? 0) * SECOND_MS;
+    const toMs = Number((await unixTime("until", until, clock.wallMs())) ?? Infinity) * SECOND_MS;
     const all = await client.request("GET /skep/v1/audit");
     const rows = all.filter((entry) => {
       const atMs = Date.parse(entry.Time);

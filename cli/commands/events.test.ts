@@ -84,8 +84,14 @@ test("times are sent as seconds, and filters as Docker sends them", async () => 
   );
 });
 
+test("times can be typed as for a restore", async () => {
+  respond = (response) => response.end();
+  await skepEvents("--since", "yesterday 11pm UTC", "--until", "10 minutes ago");
+  expect(daemon.requests.at(-1)).toContain("since=1767222000.000000000&until=1767225000.000000000");
+});
+
 test.each([
-  [["--since", "soon"], /^invalid value for --since: "soon" is neither a time/],
+  [["--since", "soon"], /^invalid value for --since: "soon" is not a time/],
   [["--format", "{{.Nope}}"], /no field "Nope"/],
 ])("%j is refused without a request", async (args, message) => {
   const before = daemon.requests.length;

@@ -51,10 +51,8 @@ export const eventsCommand = defineCommand({
   flags: FLAGS,
   async run({ client, clock, stdout }, { flags }) {
     const lineOf = await eventFormatter(flags.format);
-    const [since, until] = (["since", "until"] as const).map((name) => {
-      const value = flags[name] ?? "";
-      return value === "" ? undefined : unixTime(name, value, clock.wallMs());
-    });
+    const since = await unixTime("since", flags.since, clock.wallMs());
+    const until = await unixTime("until", flags.until, clock.wallMs());
     const query = { since, until, filters: filterQuery(flags.filter ?? {}) };
     for await (const json of await client.lines("GET /events", { query })) {
       printLine(stdout, lineOf(json));

@@ -126,6 +126,7 @@ function completionOf({ syntax }: Setting): CompletionSource | undefined {
 function editedLines(name: string, text: string | undefined, flags: Values): string {
   const added = (flags[`${name}-add`] ?? []) as string[];
   const removed = (flags[`${name}-rm`] ?? []) as string[];
+  if (added.includes("")) throw new UsageError(`--${name}-add needs a value`);
   const before = text?.split("\n") ?? [];
   const unknown = removed.find((line) => !before.includes(line));
   if (unknown !== undefined)

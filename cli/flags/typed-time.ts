@@ -4,7 +4,7 @@ import { casual } from "chrono-node/en";
 import { DAY_MS, MINUTE_MS, NS_PER_MS } from "../../shared/core/time.js";
 import { parseTimestamp } from "../../shared/model/timestamp.js";
 import { BadValueError } from "../errors.js";
-import { daysAsHours } from "./unix-time.js";
+import { daysAsHours } from "./days-as-hours.js";
 
 const LAST_MS = Date.UTC(9999, 0);
 /** A longer text is refused, because the search for words takes quadratic time. */

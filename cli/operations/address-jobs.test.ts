@@ -42,3 +42,23 @@ test.each([
   });
   expect([run.status, run.stdout + run.stderr]).toEqual([status, expect.stringContaining(text)]);
 });
+
+test("the rotation of its secret fails if the job then fails", async () => {
+  const job = { ServiceID: "id", ServiceName: "dns", State: "failing", Problems: ["the cause"] };
+  await using daemon = await FakeDaemon.start({
+    "POST /skep/v1/secrets/token/rotate": () => ({
+      ID: "new",
+      Services: [{ ID: "id", Name: "dns" }],
+      SkippedJobs: [],
+    }),
+    "GET /services/id": () => JOB,
+    "GET /tasks": () => [],
+    "GET /nodes": () => [],
+    "GET /skep/v1/routes": () => ({ Routes: [], AddressJobs: [{ ...job, Applied: [] }] }),
+  });
+  const options = { socketPath: daemon.socketPath, clock: new SleepingClock(), input: "wrong" };
+  expect(await runSkep(["secret", "rotate", "token", "-"], options)).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining("address job dns is failing: the cause"),
+  });
+});

@@ -47,6 +47,14 @@ test.each([
   ]);
 });
 
+test("an empty address, as from a variable that is not set, is refused", async () => {
+  const answers = { "GET /skep/v1/routes": () => ({ Routes: [], Routers: [] }) };
+  await using daemon = await FakeDaemon.start({ ...answers, "GET /swarm": () => ({ Spec: {} }) });
+  const { socketPath } = daemon;
+  const run = await runSkep(["router", "update", "--floating-address-add="], { socketPath });
+  expect([run.status, run.stderr]).toEqual([1, "--floating-address-add needs a value\n"]);
+});
+
 test.each([
   ["ready", 1, "a still has the address"],
   ["down", 0, "WARNING: a is down, and may have the address"],

@@ -7,6 +7,8 @@ const SECRET_NAME =
 const NO_PASSWORD = /^(?:--[a-z-]+(?:=.*)?|true|false|\.?\/[a-z\d_./-]+|\$\{?[A-Z_]+\}?)$/;
 /** These programs take their password as `-a X`. */
 const REDIS_CLIENT = /(?:^|\/)(?:redis|valkey|keydb)-(?:cli|benchmark)$/;
+/** These programs take their password as `-pX`. */
+const MYSQL_CLIENT = /(?:^|\/)(?:mysql|mariadb)[a-z-]*$/;
 /** Unlike a shell's parser, this accepts any text, because most arguments are no scripts. */
 const WORD = /(?:"[^"]*"|'[^']*'|\S)+/g;
 
@@ -25,12 +27,14 @@ function wordsOf(script: string): string[] {
 function secretValues(words: readonly string[]): string[] {
   const values: string[] = [];
   const isRedisClient = words.some((word) => REDIS_CLIENT.test(word));
+  const isMysqlClient = words.some((word) => MYSQL_CLIENT.test(word));
   let previous = "";
   for (const word of words) {
     const [, name = "", value = ""] = /^([^=]*)=(.*)$/s.exec(word) ?? [];
     if (SECRET_NAME.test(name)) values.push(value);
     if (previous.startsWith("-") && SECRET_NAME.test(previous)) values.push(word);
     if (previous === "-a" && isRedisClient) values.push(word);
+    if (isMysqlClient && /^-p./.test(word)) values.push(word.slice("-p".length));
     previous = word;
   }
   return values;

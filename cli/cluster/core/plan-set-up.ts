@@ -72,7 +72,7 @@ function problemOf(
 ): string | undefined {
   if (trouble !== undefined) return `has a skepd that needs attention: ${trouble}`;
   if (nodeId)
-    return "is in another cluster, which this command never changes: leave the host out, or run `skep swarm leave` on it. To extend that cluster, use skep cluster add HOST";
+    return "is in another cluster, which this command never changes: leave the host out, or run `skep swarm leave` on it, with --force if it is a manager. To extend that cluster, use skep cluster add HOST";
   if (nodeId === undefined && facts.hasState)
     return `has the state of a cluster in /var/lib/skep, but no Skep: install Skep to go on with it, or purge it (${docsCommand("install uninstall")})`;
   if (facts.isInDockerSwarm)

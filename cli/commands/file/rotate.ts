@@ -7,7 +7,8 @@ import { type Command, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
-import { WAIT_FLAGS } from "../../operations/apply-update.js";
+import { waitForAddressJobs } from "../../operations/address-jobs.js";
+import { inspectService, WAIT_FLAGS } from "../../operations/apply-update.js";
 import { collectFailures } from "../../operations/for-each.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
 import { readData } from "./read-data.js";
@@ -34,6 +35,11 @@ export function rotateCommand(kind: "secret" | "config"): Command {
         printLine(context.stderr, `${job} is a job and keeps the earlier version of ${reference}`);
       if (flags.detach === true) return;
       await waitForServices(context, rotated.Services, flags.quiet === true ? "quiet" : "shown");
+      if (context.interrupted.aborted) return;
+      const ids = rotated.Services.map(({ ID }) => ID);
+      const services = await Promise.all(ids.map((id) => inspectService(context.client, id)));
+      const specs = services.map(({ Spec }) => Spec);
+      await waitForAddressJobs(context, { specs, services: ids, isQuiet: flags.quiet === true });
     },
   });
 }

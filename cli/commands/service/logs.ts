@@ -117,8 +117,8 @@ async function requestLogs(
     timestamps,
     tail,
     grep,
-    since: since === undefined ? undefined : unixTime("since", since, clock.wallMs()),
-    until: until === undefined ? undefined : unixTime("until", until, clock.wallMs()),
+    since: await unixTime("since", since, clock.wallMs()),
+    until: await unixTime("until", until, clock.wallMs()),
     // The details have the ids from which the formatted output gets its names.
     details: details || !raw,
   };

@@ -1,6 +1,7 @@
 // The minimum of ready tasks, from the flags and Compose files to what commands report.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { nodeHostname, UNCONFIRMED } from "../../../shared/model/node.js";
 import { SimulatedSwarm } from "../../../test/setup/simulated-swarm.js";
 
 const CREATE = "service create --detach --no-resolve-image --name db";
@@ -83,6 +84,16 @@ test("a second drain waits, and its override ends with it", async () => {
   }
   expect(await run("node rm --force n2")).toContain(REASON);
   expect(await run("node rm --force --ignore-min-available n2")).toBe("n2\n");
+});
+
+test("the removal of a node that has not connected since a restore advises no drain", async () => {
+  await run(`${CREATE} --mode global --min-available 3 v1`);
+  await swarm.api.store.update((tx) => {
+    const { id: nodeId, status } = tx.view.nodes().find((node) => nodeHostname(node) === "n2")!;
+    tx.apply({ kind: "observe-node", nodeId, status: { ...status, message: UNCONFIRMED } });
+  });
+  const { stderr } = await swarm.skep("node rm --force n2");
+  expect(stderr).toContain("wait until it connects or is down");
 });
 
 test("an application is deployed and rolled back while its database lacks a spare member", async () => {

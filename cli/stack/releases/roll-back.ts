@@ -8,6 +8,7 @@ import {
   rollbackLines,
   rollbackWarnings,
 } from "../../../shared/plan-text/rollback.js";
+import { clusterFlag } from "../../advice-watcher.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { secretValuesOf } from "../../flags/show-values.js";
@@ -32,16 +33,13 @@ interface Rollback {
  * command did, because another cluster may have a stack of the same name.
  */
 export function rollbackCommandLine(
-  { choice: { context, host } }: CommandContext,
+  { choice }: CommandContext,
   stack: string,
   to: number,
   { allowsOutdatedVolumes = false }: Partial<Pick<Rollback, "allowsOutdatedVolumes">> = {},
 ): string {
-  let cluster = "";
-  if (host) cluster = ` --host ${host}`;
-  else if (context) cluster = ` --context ${context}`;
   const override = allowsOutdatedVolumes ? " --allow-outdated-volumes" : "";
-  return `skep${cluster} rollback${override} -p ${stack} ${to}`;
+  return `skep${clusterFlag(choice)} rollback${override} -p ${stack} ${to}`;
 }
 
 function requestOf({ allowsOutdatedVolumes, to }: Rollback): RollbackRequest {

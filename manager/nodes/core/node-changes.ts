@@ -10,6 +10,7 @@ import {
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import {
   AVAILABILITIES,
+  isUnconfirmed,
   type Node,
   NODE_ROLES,
   nodeAvailability,
@@ -98,8 +99,10 @@ export function drainWaits(view: StoreView, node: Node): string[] {
 export function checkTasksAreSpare(view: StoreView, node: Node): void {
   const obstacles = minimumViolations(view, view.tasksOfNode(node.id));
   if (obstacles.length === 0) return;
+  // After a restore, the tasks of a lost host count as ready until it is down.
+  const remedy = isUnconfirmed(node) ? "wait until it connects or is down" : "drain it first";
   throw new FailedPreconditionError(
-    `node ${nodeHostname(node)} cannot be removed, because ${obstacles.join("; ")}: drain it first, or use \`skep node rm --force --ignore-min-available ${nodeHostname(node)}\``,
+    `node ${nodeHostname(node)} cannot be removed, because ${obstacles.join("; ")}: ${remedy}, or use \`skep node rm --force --ignore-min-available ${nodeHostname(node)}\``,
   );
 }
 
