@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 
 import { checkWritesOf } from "./access/check-writes.js";
-import { within, type Work } from "./backups/job-context.js";
+import { type JobContext, within } from "./backups/job-context.js";
 import { ResticStorage } from "./backups/restic-storage.js";
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
@@ -111,7 +111,9 @@ export function loopsOfLeader(
   ];
 }
 
-function legoCommands(access: Pick<Work, "clock" | "tunnels">): DnsOrdersOptions["runInTask"] {
+function legoCommands(
+  access: Pick<JobContext, "clock" | "tunnels">,
+): DnsOrdersOptions["runInTask"] {
   const title = "a command in lego's container";
   return (container, command, signal) =>
     within({ ...access, signal }, LEGO_COMMAND_LIMIT_MS, title, (limited) =>

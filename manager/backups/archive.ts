@@ -12,7 +12,7 @@ import { commandsOf, type PolicyCommands } from "./core/policy-commands.js";
 import { forArchive, restoredCopyName } from "./core/restored-copy.js";
 import type { ArchiveRestore, Member, Restored } from "./core/transfers.js";
 import { taskForCommand } from "./dump.js";
-import { within, type Work } from "./job-context.js";
+import { type JobContext, within } from "./job-context.js";
 import { untilRunning } from "./operation-helpers.js";
 import { policyCommand } from "./policy-command.js";
 import { createServiceCopy } from "./service-copies.js";
@@ -21,21 +21,24 @@ const STATUS_LIMIT_MS = MINUTE_MS;
 const TRY_LIMIT_MS = 2 * MINUTE_MS;
 const NOTE_LENGTH_MAX = 200;
 
-type MemberWork = Pick<Work, "clock" | "nodeId" | "signal" | "tunnels"> & {
-  readonly store: Pick<Work["store"], "committed">;
+type MemberContext = Pick<JobContext, "clock" | "nodeId" | "signal" | "tunnels"> & {
+  readonly store: Pick<JobContext["store"], "committed">;
 };
 
 /** @returns undefined if the archive is off */
-export async function readArchive(work: MemberWork, member: Member): Promise<Archive | undefined> {
+export async function readArchive(
+  context: MemberContext,
+  member: Member,
+): Promise<Archive | undefined> {
   const title = "reading the status of the archive";
-  const output = await within(work, STATUS_LIMIT_MS, title, (limited) =>
+  const output = await within(context, STATUS_LIMIT_MS, title, (limited) =>
     callMember(limited, member, ["status"], { title }),
   );
   return parseArchiveReport(output);
 }
 
-export async function flushArchive(work: MemberWork, member: Member): Promise<void> {
-  await callMember(work, member, ["flush"], { title: "archiving the last commits" });
+export async function flushArchive(context: MemberContext, member: Member): Promise<void> {
+  await callMember(context, member, ["flush"], { title: "archiving the last commits" });
 }
 
 /**
@@ -44,37 +47,42 @@ export async function flushArchive(work: MemberWork, member: Member): Promise<vo
  * @param credentials the values in the settings that no error may quote
  */
 export async function tryArchive(
-  work: MemberWork,
+  context: MemberContext,
   member: Member,
   { credentials, settings }: { readonly settings: string; readonly credentials: readonly string[] },
 ): Promise<void> {
   const input = [Buffer.from(settings)];
   const title = "trying the archive";
-  await within(work, TRY_LIMIT_MS, title, (limited) =>
+  await within(context, TRY_LIMIT_MS, title, (limited) =>
     callMember(limited, member, ["try"], { title, input, credentials }),
   );
 }
 
 /** The copy is a helper of the operation, and still runs when this resolves. */
-export async function restoreArchive(work: Work, restore: ArchiveRestore): Promise<Restored> {
+export async function restoreArchive(
+  context: JobContext,
+  restore: ArchiveRestore,
+): Promise<Restored> {
   const { key, purpose, span, untilMs } = restore;
-  const { archive, check, service } = archiveCommands(work, key);
-  const original = work.store.committed.revision(service.id, service.revision)?.template ?? {};
-  const template = forArchive(withOwnSocketFolders(serviceCopyTemplate(original, work.nodeId, [])));
+  const { archive, check, service } = archiveCommands(context, key);
+  const original = context.store.committed.revision(service.id, service.revision)?.template ?? {};
+  const template = forArchive(
+    withOwnSocketFolders(serviceCopyTemplate(original, context.nodeId, [])),
+  );
   const name = purpose === "keep" ? restoredCopyName(service) : undefined;
-  work.onStep("starting a copy of the service");
-  const serviceId = await createServiceCopy(work, { key, service, template, name });
-  const copy = { container: await untilRunning(work, serviceId, "the copy"), template };
+  context.onStep("starting a copy of the service");
+  const serviceId = await createServiceCopy(context, { key, service, template, name });
+  const copy = { container: await untilRunning(context, serviceId, "the copy"), template };
 
-  work.onStep("restoring the archive");
+  context.onStep("restoring the archive");
   const until = untilMs === undefined ? "latest" : new Date(untilMs).toISOString();
   // Only a later commit shows that the time was reached, and a span that has ended gets no later commit.
   const ifNotReached = span.toMs === undefined ? "fail" : "accept";
   const line = [archive.command, "restore", span.id, until, ifNotReached].join(" ");
-  const output = await call(work, copy, line, { title: "restoring the archive" });
+  const output = await call(context, copy, line, { title: "restoring the archive" });
   if (purpose === "check" && check !== undefined) {
-    work.onStep("checking");
-    await call(work, copy, check, { title: "the check" });
+    context.onStep("checking");
+    await call(context, copy, check, { title: "the check" });
   }
   return { serviceId, note: printable(output.trim().slice(0, NOTE_LENGTH_MAX)) };
 }
@@ -82,28 +90,31 @@ export async function restoreArchive(work: Work, restore: ArchiveRestore): Promi
 type CallOptions = Pick<ContainerCommand, "credentials" | "input" | "title">;
 
 function callMember(
-  work: MemberWork,
+  context: MemberContext,
   { key, taskId }: Member,
   words: readonly string[],
   options: CallOptions,
 ): Promise<string> {
-  const { archive, service } = archiveCommands(work, key);
-  const task = taskForCommand(work.store.committed, service, key, { nodeId: work.nodeId, taskId });
-  return call(work, task, [archive.command, ...words].join(" "), options);
+  const { archive, service } = archiveCommands(context, key);
+  const task = taskForCommand(context.store.committed, service, key, {
+    nodeId: context.nodeId,
+    taskId,
+  });
+  return call(context, task, [archive.command, ...words].join(" "), options);
 }
 
 function call(
-  work: MemberWork,
+  context: MemberContext,
   { container, template }: { readonly container: TaskContainer; readonly template: TaskSpec },
   line: string,
   options: CallOptions,
 ): Promise<string> {
-  const command = policyCommand(work.store.committed, { title: options.title, line, template });
-  return runCommand(work, container, { ...options, ...command });
+  const command = policyCommand(context.store.committed, { title: options.title, line, template });
+  return runCommand(context, container, { ...options, ...command });
 }
 
 function archiveCommands(
-  { nodeId, store }: MemberWork,
+  { nodeId, store }: MemberContext,
   key: string,
 ): PolicyCommands & Required<Pick<PolicyCommands, "archive">> {
   const commands = commandsOf(store.committed, key, nodeId);

@@ -15,10 +15,10 @@ import type {
 export interface StorageJob {
   /** The calls of one operation follow each other, and share their helper services until `close`. */
   readonly operationId: string;
-  /** Where restic runs. */
+  /** The node on which restic runs. */
   readonly nodeId: NodeId;
   readonly signal: AbortSignal;
-  /** Reports what the call does now, for users. */
+  /** Reports the call's current step to users. */
   readonly onStep: (step: string) => void;
 }
 
@@ -28,34 +28,41 @@ export type { Download, Upload, Uploaded };
 export interface BackupStorage {
   /** Creates or opens the repository that `backup setup` has proposed, and makes it the cluster's. */
   setUp(job: StorageJob): Promise<void>;
-  /** All snapshots by key, newest first. */
+  /** Lists all snapshots by key, newest first. */
   list(job: StorageJob): Promise<Snapshots>;
   upload(job: StorageJob, upload: Upload): Promise<Uploaded>;
-  /** What the snapshot takes in the repository. */
+  /** The space that the snapshot takes in the repository. */
   storedBytes(job: StorageJob, snapshot: Snapshot): Promise<number>;
   /** Restores the files, or loads the dumps, and syncs the disk. No container mounts the volumes afterwards. */
   download(job: StorageJob, downloads: readonly Download[]): Promise<void>;
-  /** Loads a dump in a running task, or makes the files of a share those of the backup. @throws UnchangedError among others */
+  /**
+   * Loads a dump in a running task, or replaces the files of a share with the files of the backup.
+   * @throws UnchangedError it has failed before it changed any data
+   */
   overwrite(job: StorageJob, overwrite: Overwrite): Promise<void>;
   /**
-   * As `download`, and runs the policies' checks. For the state, it decrypts and reads the snapshot.
-   * @returns by key, why a backup has failed its check; it throws if that could not be found out
+   * Restores as `download` does, and runs the policies' checks. A backup of the state is decrypted and read.
+   * @returns by key, why a backup has failed its check
+   * @throws ClusterError the check could not be carried out
    */
   verify(job: StorageJob, downloads: readonly Download[]): Promise<ReadonlyMap<string, string>>;
   /** Loads the dump in a copy of the service, which goes on running as a helper of the operation. */
   restoreDump(job: StorageJob, download: Download): Promise<Restored>;
-  /** As `restoreDump`, from the archive. */
+  /** Restores the archive in a copy of the service, which goes on running as after `restoreDump`. */
   restoreArchive(job: StorageJob, restore: ArchiveRestore): Promise<Restored>;
-  /** It needs no operation, and leaves nothing to close. @returns undefined if the archive is off */
+  /**
+   * Reads the status of the archive. This call needs no operation, and leaves nothing to close.
+   * @returns undefined if the archive is off
+   */
   readArchive(job: StorageJob, primary: Member): Promise<Archive | undefined>;
   /** Resolves once the archive has all commits so far. */
   flushArchive(job: StorageJob, primary: Member): Promise<void>;
-  /** The ids that the rules of `keep` would remove, each lineage by itself. It removes nothing. */
+  /** Lists the snapshots that the rules of `keep` would remove. The rules apply to each lineage separately. */
   expired(job: StorageJob, key: string, keep: readonly string[]): Promise<readonly string[]>;
   /** Removes snapshots and their data. It locks the repository, so it fails while an upload runs. */
   forget(job: StorageJob, ids: readonly string[]): Promise<void>;
   /** Ends the processes, locks and helper services of an operation, including those that a former leader began. */
   close(operationId: string, signal: AbortSignal): Promise<void>;
-  /** The operations that have something to close. */
+  /** The ids of the operations that still need a call of `close`. */
   unclosed(): readonly string[];
 }

@@ -1,4 +1,4 @@
-/** Blobs of images as a tar archive, in which each has its place of the OCI Image Layout. Nothing is buffered. */
+/** Packs and unpacks blobs of images as a streamed tar archive. Each blob has its path of the OCI Image Layout. */
 import type { Blob } from "../../shared/model/stored-image.js";
 import { BLOCK_BYTES, encodeHeader, padding } from "../../shared/tar/tar-header.js";
 import { TarReader } from "../../shared/tar/tar-reader.js";
@@ -34,7 +34,7 @@ export async function* packBlobs(
 
 /**
  * @param open returns undefined for a blob that is not wanted
- * @throws InvalidArgumentError the archive is damaged, and what the sinks throw
+ * @throws InvalidArgumentError the archive is damaged; any error of a sink
  */
 export async function unpackBlobs(
   archive: AsyncIterable<Uint8Array>,
@@ -61,7 +61,8 @@ export async function unpackBlobs(
           continue;
         }
         await finish();
-        [digest, sink] = [part.digest, await open(part)];
+        digest = part.digest;
+        sink = await open(part);
       }
     }
     reader.end();

@@ -1,6 +1,6 @@
-/** A dump on its way to restic, which stores it only if its size is confirmed. */
+/** Passes a dump to restic, and then confirms its size. Without that confirmation, restic stores nothing. */
 export class DumpInput {
-  /** What the dump has thrown. */
+  /** The error with which the dump has failed. */
   failure: Error | undefined;
   isEmpty = false;
   readonly #dump: AsyncIterable<Uint8Array>;
@@ -27,7 +27,7 @@ export class DumpInput {
     else await this.#confirm(bytes);
   }
 
-  /** It stands apart, because a failure of restic's connection is thrown at the `yield` of `read`. */
+  /** This is a generator of its own, so that it does not catch a failure of restic's connection at the `yield` of `read`. */
   async *#untilFailure(): AsyncIterable<Uint8Array> {
     try {
       for await (const chunk of this.#dump) yield chunk;

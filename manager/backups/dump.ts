@@ -18,30 +18,30 @@ import { findRestoredCopy } from "./core/restored-copy.js";
 import { whileInputIsOpen } from "./core/shell-command.js";
 import { CONTENT_PATHS } from "./core/snapshots.js";
 import type { Overwrite, Upload, Uploaded } from "./core/transfers.js";
-import type { Work } from "./job-context.js";
+import type { JobContext } from "./job-context.js";
 import { loadInPlace } from "./load-in-place.js";
 import { policyCommand } from "./policy-command.js";
 import type { Restic } from "./restic.js";
 
 /** A dump that fails leaves no snapshot. */
 export async function uploadDump(
-  work: Work,
+  context: JobContext,
   restic: Restic,
   upload: Upload,
   taskId?: TaskId,
 ): Promise<Uploaded> {
   const { key, mayBeEmpty } = upload;
-  work.onStep("dumping");
-  const view = work.store.committed;
-  const { dump, service } = commandsOf(view, key, work.nodeId) ?? {};
+  context.onStep("dumping");
+  const view = context.store.committed;
+  const { dump, service } = commandsOf(view, key, context.nodeId) ?? {};
   if (dump === undefined || service === undefined)
     throw new FailedPreconditionError("its dump command was removed");
   const copy = findRestoredCopy(view, key);
   const isInCopy = copy?.task !== undefined && copy.task.id === taskId;
   const dumped = isInCopy ? copy.service : service;
-  const { container, template } = taskForCommand(view, dumped, key, { ...work, taskId });
+  const { container, template } = taskForCommand(view, dumped, key, { ...context, taskId });
   const command = policyCommand(view, { title: "the dump", line: dump, template });
-  const output = streamCommand(work, container, {
+  const output = streamCommand(context, container, {
     ...command,
     command: whileInputIsOpen(command.command),
     keepsInputOpen: true,
@@ -58,18 +58,18 @@ export async function uploadDump(
 }
 
 export async function loadDump(
-  work: Work,
+  context: JobContext,
   restic: Restic,
   { disks, key, snapshot }: Overwrite,
   taskId: TaskId,
 ): Promise<void> {
-  work.onStep("loading the dump");
-  const view = work.store.committed;
-  const { load, service } = commandsOf(view, key, work.nodeId) ?? {};
+  context.onStep("loading the dump");
+  const view = context.store.committed;
+  const { load, service } = commandsOf(view, key, context.nodeId) ?? {};
   if (load === undefined || service === undefined)
     throw new FailedPreconditionError("its load command was removed");
-  const { container, template } = taskForCommand(view, service, key, { ...work, taskId });
-  await loadInPlace(work, container, {
+  const { container, template } = taskForCommand(view, service, key, { ...context, taskId });
+  await loadInPlace(context, container, {
     ...policyCommand(view, { title: "loading the dump", line: load, template }),
     input: restic.readDump(snapshot),
     disks,

@@ -13,15 +13,16 @@ import {
   archivePath,
   archivesWith,
   archiveTags,
+  type ImageSnapshots,
   INDEX_PATH,
   neededAt,
   unneededSnapshots,
 } from "./core/image-archives.js";
-import type { Work } from "./job-context.js";
+import type { JobContext } from "./job-context.js";
 import type { Restic } from "./restic.js";
 
 export type ImageRepository = Pick<Restic, "backUpImageFile" | "dump" | "imageSnapshots">;
-type ImageWork = Pick<Work, "images" | "onStep" | "signal" | "store">;
+type ImageContext = Pick<JobContext, "images" | "onStep" | "signal" | "store">;
 type NewArchive = Pick<Archive, "digests" | "path">;
 
 /**
@@ -31,20 +32,20 @@ type NewArchive = Pick<Archive, "digests" | "path">;
  * @returns why an image could not be stored
  */
 export async function uploadImages(
-  work: ImageWork,
+  context: ImageContext,
   restic: ImageRepository,
   atMs: number,
 ): Promise<string | undefined> {
-  const { signal, store } = work;
+  const { signal, store } = context;
   const stored = await restic.imageSnapshots();
   const archives: NewArchive[] = [...stored.archives];
   const digests = new Set(archives.flatMap((archive) => archive.digests));
   let failure: string | undefined;
-  for (const image of eachImage(work)) {
+  for (const image of eachImage(context)) {
     const blobs = image.blobs.filter(({ digest }) => !digests.has(digest));
     if (blobs.length === 0 || holdersOf(store.committed, image).length === 0) continue;
     try {
-      archives.unshift(await uploadArchive(work, restic, { ...image, blobs }, atMs));
+      archives.unshift(await uploadArchive(context, restic, { ...image, blobs }, atMs));
       for (const { digest } of blobs) digests.add(digest);
     } catch (error) {
       if (!(error instanceof ClusterError) || signal.aborted) throw error;
@@ -54,17 +55,27 @@ export async function uploadImages(
       if (failure !== undefined && error instanceof CommandFailedError) break;
     }
   }
-  const paths = new Set(archivesWith(archives, blobsOf(store.committed)).map(({ path }) => path));
-  const indexed = neededAt(stored, atMs);
-  const tags = [...paths];
-  if (paths.size !== indexed.size || tags.some((path) => !indexed.has(path))) {
-    const content = [Buffer.from(`${tags.join("\n")}\n`)];
-    await restic.backUpImageFile({ path: INDEX_PATH, tags, atMs, content });
-  }
+  const needed = archivesWith(archives, blobsOf(store.committed));
+  await updateIndex(restic, stored, new Set(needed.map(({ path }) => path)), atMs);
   return failure;
 }
 
-function* eachImage({ store }: ImageWork): Iterable<StoredImage> {
+/** Stores a new index, unless the index that applies at this time already names exactly these archives. */
+async function updateIndex(
+  restic: ImageRepository,
+  stored: ImageSnapshots,
+  paths: ReadonlySet<string>,
+  atMs: number,
+): Promise<void> {
+  const indexed = neededAt(stored, atMs);
+  const tags = [...paths];
+  if (paths.size === indexed.size && tags.every((path) => indexed.has(path))) return;
+  const content = [Buffer.from(`${tags.join("\n")}\n`)];
+  await restic.backUpImageFile({ path: INDEX_PATH, tags, atMs, content });
+}
+
+/** Yields every image once, also those that are pushed during the iteration. */
+function* eachImage({ store }: ImageContext): Iterable<StoredImage> {
   const seen = new Set<string>();
   for (;;) {
     const unseen = store.committed.images().filter(({ id }) => !seen.has(id));
@@ -75,14 +86,15 @@ function* eachImage({ store }: ImageWork): Iterable<StoredImage> {
 }
 
 async function uploadArchive(
-  { images, onStep }: ImageWork,
+  { images, onStep }: ImageContext,
   restic: ImageRepository,
   image: StoredImage,
   atMs: number,
 ): Promise<NewArchive> {
   const { blobs, id } = image;
   onStep(`uploading the image ${nameOf(image)}`);
-  const [path, tags] = [archivePath(id), archiveTags(blobs, archiveBytes(blobs))];
+  const path = archivePath(id);
+  const tags = archiveTags(blobs, archiveBytes(blobs));
   const content = packBlobs(blobs, (digest) => images.read(digest));
   await restic.backUpImageFile({ path, tags, atMs, content });
   return { path, digests: blobs.map(({ digest }) => digest) };
@@ -101,12 +113,16 @@ export async function downloadImages(
   if (blobs.length === 0) return;
   const stored = await restic.imageSnapshots();
   const wanted = new Map(blobs.map(({ digest, size }) => [digest, size]));
+  const openIfWanted = ({ digest, size }: Blob): Promise<BlobSink> | undefined => {
+    if (wanted.get(digest) !== size) return undefined;
+    wanted.delete(digest);
+    return openSink();
+  };
   for (const { id, path } of archivesWith(stored.archives, blobs))
-    await unpackBlobs(restic.dump(id, path), ({ digest, size }) =>
-      wanted.get(digest) === size && wanted.delete(digest) ? openSink() : undefined,
-    );
-  const whole = new Set(stored.archives.flatMap((one) => (one.digests.length > 0 ? one.path : [])));
-  const lost = [...neededAt(stored, state.atMs)].find((path) => !whole.has(path));
+    await unpackBlobs(restic.dump(id, path), openIfWanted);
+  const complete = stored.archives.filter((archive) => archive.digests.length > 0);
+  const completePaths = new Set(complete.map((archive) => archive.path));
+  const lost = [...neededAt(stored, state.atMs)].find((path) => !completePaths.has(path));
   if (wanted.size > 0 && lost !== undefined)
     throw new InvalidArgumentError(`the repository has lost the archive of images ${lost}`);
 }
@@ -127,7 +143,7 @@ export function checkingSink(): Promise<BlobSink> {
   });
 }
 
-/** The ids of the snapshots of images that go with these snapshots. */
+/** The ids of the snapshots of images that no backup needs any more once these snapshots are removed. */
 export async function imagesOnlyOf(
   restic: Pick<Restic, "imageSnapshots" | "snapshots">,
   ids: readonly string[],

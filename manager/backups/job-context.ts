@@ -1,4 +1,4 @@
-/** One call of the storage: what it works with, and how it waits. */
+/** The context of one call of the storage, and the functions with which such a call waits. */
 import { childController } from "../../shared/async/signals.js";
 import { formatDuration } from "../../shared/core/format-duration.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
@@ -23,39 +23,45 @@ export interface StorageOptions {
   readonly logger: Logger;
 }
 
-export type Work = StorageJob & StorageOptions;
+export type JobContext = StorageJob & StorageOptions;
 
 /** Waits poll, because a busy cluster commits far more often than this. */
 const POLL_MS = 50;
 
-/** @throws what `check` throws; UnavailableError with the text of `late` after the limit */
+/**
+ * Polls until `check` returns a result.
+ * @throws UnavailableError the limit has passed; any error of `check`
+ */
 export async function until<T>(
-  { clock, signal }: Pick<Work, "clock" | "signal">,
+  { clock, signal }: Pick<JobContext, "clock" | "signal">,
   check: () => T | false | undefined,
   limitMs: number,
-  late: () => string,
+  timeoutMessage: () => string,
 ): Promise<T> {
   const deadlineMs = clock.nowMs() + limitMs;
   for (;;) {
     const found = check();
     if (found !== undefined && found !== false) return found;
-    if (clock.nowMs() >= deadlineMs) throw new UnavailableError(late());
+    if (clock.nowMs() >= deadlineMs) throw new UnavailableError(timeoutMessage());
     await clock.sleep(POLL_MS, signal);
   }
 }
 
-/** Runs `part` with a signal that also aborts after the limit. */
-export async function within<W extends Pick<Work, "clock" | "signal">, T>(
-  work: W,
+/**
+ * Runs `part` with a signal that also aborts after the limit.
+ * @param title the name of the part in the message of a timeout
+ */
+export async function within<Context extends Pick<JobContext, "clock" | "signal">, T>(
+  context: Context,
   limitMs: number,
-  what: string,
-  part: (limited: W) => Promise<T>,
+  title: string,
+  part: (limited: Context) => Promise<T>,
 ): Promise<T> {
-  using limited = childController(work.signal);
-  const late = new UnavailableError(`${what} took longer than ${formatDuration(limitMs)}`);
-  const timer = work.clock.after(limitMs, () => limited.abort(late));
+  using limited = childController(context.signal);
+  const timeout = new UnavailableError(`${title} took longer than ${formatDuration(limitMs)}`);
+  const timer = context.clock.after(limitMs, () => limited.abort(timeout));
   try {
-    return await part({ ...work, signal: limited.signal });
+    return await part({ ...context, signal: limited.signal });
   } finally {
     timer.cancel();
   }

@@ -11,36 +11,39 @@ import type { TaskContainer } from "../own-services/core/helper-state.js";
 import { stoppedForRoom } from "./core/no-room-error.js";
 import { endingProcess, printingProcessId } from "./core/shell-command.js";
 import { UNCHANGED_STATUS, UnchangedError } from "./core/unchanged-error.js";
-import type { Work } from "./job-context.js";
+import type { JobContext } from "./job-context.js";
 
 export interface Load extends Omit<ContainerCommand, "input"> {
   readonly input: AsyncIterable<Uint8Array>;
-  /** The disks that it fills, also through replication. */
+  /** The disks that the load fills, also through replication. */
   readonly disks: readonly DiskPlace[];
 }
 
 /**
- * A second command ends the load when its own input ends, which also happens if the leader is lost. The end of
- * the load's input would not do: a load may commit what it has got, or go on to build indexes.
- * @throws UnchangedError the load says so; NoRoomError a disk has reached its reserve; what the input or the load throws
+ * A second command watches the load, and kills it when the watcher's own input ends. That also happens if the
+ * leader is lost. Ending the load's input would not be enough: a load may commit the part that it has received,
+ * or go on to build indexes.
+ * @throws UnchangedError the load's exit status says that it has changed nothing
+ * @throws NoRoomError a disk has reached its reserve
+ * @throws any error of the input or of the load
  */
 export async function loadInPlace(
-  work: Work,
+  context: JobContext,
   container: TaskContainer,
   { disks, input, ...load }: Load,
 ): Promise<void> {
-  using stopping = childController(work.signal);
+  using stopping = childController(context.signal);
   const stop = (cause: unknown): void => stopping.abort(cause);
   for (const disk of disks)
-    work.rooms
+    context.rooms
       .untilShort(disk, stopping.signal)
       .then((shortage) => stop(stoppedForRoom("the load", shortage)), stop);
 
   const processId = new AwaitedLine(/^\d+\n/);
   const watching = new AwaitedLine(/^watching\n/);
-  const ended = processId.found
+  const watcherEnded = processId.found
     .then((id) =>
-      runCommand(work, container, {
+      runCommand(context, container, {
         title: "watching the load",
         command: endingProcess(id),
         input: emptyUntil(stopping.signal),
@@ -50,7 +53,7 @@ export async function loadInPlace(
     .catch(stop);
   async function* watchedInput(): AsyncIterable<Uint8Array> {
     try {
-      await Promise.race([watching.found, ended]);
+      await Promise.race([watching.found, watcherEnded]);
       for await (const chunk of input) {
         stopping.signal.throwIfAborted();
         yield chunk;
@@ -58,12 +61,12 @@ export async function loadInPlace(
     } catch (error) {
       // A thrown error would close the connection, on which the load's exit status is still to come.
       stop(error);
-      await ended;
+      await watcherEnded;
     }
   }
   const command = printingProcessId(load.command);
   try {
-    await runCommand(work, container, {
+    await runCommand(context, container, {
       ...load,
       command,
       input: watchedInput(),
@@ -72,7 +75,7 @@ export async function loadInPlace(
     // A load of several commands can succeed although one of them was ended.
     stopping.signal.throwIfAborted();
   } catch (error) {
-    const isStopped = stopping.signal.aborted && !work.signal.aborted;
+    const isStopped = stopping.signal.aborted && !context.signal.aborted;
     const cause = (isStopped ? stopping.signal.reason : error) as Error;
     const isUnchanged = error instanceof CommandFailedError && error.exitCode === UNCHANGED_STATUS;
     throw isUnchanged ? new UnchangedError(cause) : cause;

@@ -17,7 +17,7 @@ import { createHelperService, removeHelperService } from "../own-services/helper
 import { findRecord } from "../records/core/read-records.js";
 import { serviceSubset } from "../store/core/service-subset.js";
 import type { StoreView } from "../store/core/view.js";
-import { until, type Work } from "./job-context.js";
+import { type JobContext, until } from "./job-context.js";
 
 /** This is enough to pull an image, and for a database to become healthy on a large copy. */
 const START_LIMIT_MS = 30 * MINUTE_MS;
@@ -67,19 +67,19 @@ export function isUnusedCopy(view: StoreView, { frame }: Service): boolean {
   return findRecord(view, "volume-operation", operationId) === undefined;
 }
 
-export async function createHelper(work: Work, spec: HelperSpec): Promise<ServiceId> {
-  work.signal.throwIfAborted();
-  const id = newId<ServiceId>(work.random);
+export async function createHelper(context: JobContext, spec: HelperSpec): Promise<ServiceId> {
+  context.signal.throwIfAborted();
+  const id = newId<ServiceId>(context.random);
   const serviceSpec = {
     Name: spec.name ?? `skep-backup-${id.slice(0, 10)}-${spec.purpose}`,
     Labels: {
       [BACKUP_HELPER_LABEL]: spec.key,
-      [HELPER_OPERATION_LABEL]: work.operationId,
+      [HELPER_OPERATION_LABEL]: context.operationId,
       [VOLUMES_STAY_LABEL]: "false",
     },
     TaskTemplate: spec.template,
   };
-  await work.store.update((tx) => {
+  await context.store.update((tx) => {
     createHelperService(tx, id, serviceSpec);
     const login = spec.loginOf && tx.view.registryCredential(spec.loginOf);
     if (login) tx.apply({ kind: "put-registry-credential", registryCredential: { ...login, id } });
@@ -92,8 +92,12 @@ export async function createHelper(work: Work, spec: HelperSpec): Promise<Servic
  * @param title the name of the helper in messages
  * @throws HelperFailedError, or another ClusterError if the cause is not in the container
  */
-export function untilRunning(work: Work, id: ServiceId, title: string): Promise<TaskContainer> {
-  const { nodeId, store } = work;
+export function untilRunning(
+  context: JobContext,
+  id: ServiceId,
+  title: string,
+): Promise<TaskContainer> {
+  const { nodeId, store } = context;
   const failure = (): string => {
     const { status } = helperState(store.committed, id);
     return `${title} did not start: ${status?.error ?? status?.message ?? "it was removed"}`;
@@ -109,16 +113,16 @@ export function untilRunning(work: Work, id: ServiceId, title: string): Promise<
       throw new FailedPreconditionError(`${title} did not start: its node is down`);
     return helper.kind === "running" ? helper.container : undefined;
   };
-  return until(work, running, START_LIMIT_MS, failure);
+  return until(context, running, START_LIMIT_MS, failure);
 }
 
 /** Resolves once their tasks have stopped, or their nodes are down. */
 export async function removeHelpers(
-  work: Pick<Work, "clock" | "signal" | "store">,
+  context: Pick<JobContext, "clock" | "signal" | "store">,
   ids: readonly ServiceId[],
 ): Promise<void> {
   if (ids.length === 0) return;
-  const { store } = work;
+  const { store } = context;
   await store.update((tx) => {
     for (const id of ids) removeHelperService(tx, id);
   });
@@ -126,5 +130,10 @@ export async function removeHelpers(
     ids
       .flatMap((id) => store.committed.tasksOfService(id))
       .every((task) => hasStopped(task) || isOnDownNode(store.committed, task));
-  await until(work, haveStopped, STOP_LIMIT_MS, () => "a container of the operation does not stop");
+  await until(
+    context,
+    haveStopped,
+    STOP_LIMIT_MS,
+    () => "a container of the operation does not stop",
+  );
 }

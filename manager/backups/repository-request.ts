@@ -47,13 +47,15 @@ export function acceptRepository(
   };
   const problem = problemOf(accepted);
   if (problem !== undefined) throw new InvalidArgumentError(problem);
+  // This throws if the schedule or the rules of `keep` are invalid.
   clusterPolicy(accepted.settings);
   return accepted;
 }
 
 /** An image of the cluster gets its digest, because operators can push under its name. */
 function acceptImage(view: StoreView | undefined, sent: string | undefined): string | undefined {
-  if (!sent) return sent === undefined ? undefined : DEFAULT_RESTIC_IMAGE;
+  if (sent === undefined) return undefined;
+  if (sent === "") return DEFAULT_RESTIC_IMAGE;
   if ("reason" in parseImageReference(sent))
     throw new InvalidArgumentError(`${sent} is not the name of an image`);
   if (view === undefined && parseStoreReference(sent) !== undefined)
@@ -92,8 +94,8 @@ function problemOf({
   if (sshKey !== "" && !sshKey.includes("PRIVATE KEY")) return "the SSH key must be a private key";
   if (caCerts !== "" && !caCerts.includes("BEGIN CERTIFICATE"))
     return "the authorities must be certificates as PEM";
-  if (env.some((one) => !/^[a-z_]\w*=[^\0]*$/i.test(one)))
+  if (env.some((variable) => !/^[a-z_]\w*=[^\0]*$/i.test(variable)))
     return "each variable must be NAME=VALUE";
-  const own = env.find((one) => OWN_VARIABLES.test(one));
+  const own = env.find((variable) => OWN_VARIABLES.test(variable));
   return own && `Skep sets ${own.slice(0, own.indexOf("="))} itself: remove it from the variables`;
 }

@@ -38,7 +38,7 @@ export class RepositoryRestore implements AsyncDisposable {
     this.#local = new LocalRestic(options, order.repository);
   }
 
-  /** The one that `state` has chosen. */
+  /** The backup that `state` has chosen. */
   get snapshot(): Snapshot {
     assert(this.#snapshot !== undefined, "the state was not read");
     return this.#snapshot;
@@ -51,10 +51,11 @@ export class RepositoryRestore implements AsyncDisposable {
     return (await restic.snapshots()).get(CLUSTER_BACKUP) ?? [];
   }
 
-  /** The state as `swarm backup` gives it. Nothing starts before it is read. */
+  /** Yields the state in the form of `swarm backup`. restic starts only when the first chunk is requested. */
   async *state(): AsyncIterable<Uint8Array> {
     const { repository, passphrase = repository.password } = this.#order;
-    const snapshot = (this.#snapshot = chooseState(await this.list(), this.#order));
+    const snapshot = chooseState(await this.list(), this.#order);
+    this.#snapshot = snapshot;
     const encrypted = await downloadState(await this.#local.open(), snapshot);
     const content = await decryptState(encrypted, passphrase, this.#options.random);
     if (content === undefined)
@@ -74,7 +75,10 @@ export class RepositoryRestore implements AsyncDisposable {
       await (await this.#local.open(former.nodeKey)).setUp();
   }
 
-  /** The cluster goes on with the repository that it came from. Otherwise a rehearsal on a copy would change the original. */
+  /**
+   * The restored cluster uses the repository from which it was read. Otherwise a rehearsal on a copy of the
+   * repository would write to the original.
+   */
   amend(tx: Transaction): void {
     const former = readRepository(tx.view, "repository");
     if (former === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * The helpers in which restic runs. An operation has one at a time, and keeps it until it needs other
- * volumes. The services are the only record, so a new leader closes what a former one has begun.
+ * The helper services in which restic runs. An operation has one such helper at a time, and keeps it until it
+ * needs other volumes. The services are in the store, so a new leader can close the helpers of a former leader.
  */
 import { abortable } from "../../shared/async/signals.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
@@ -17,7 +17,7 @@ import {
   type TemporaryFiles,
   temporaryFilesFor,
 } from "./core/helper-templates.js";
-import { type StorageOptions, within, type Work } from "./job-context.js";
+import { type JobContext, type StorageOptions, within } from "./job-context.js";
 import {
   allHelpers,
   createHelper,
@@ -28,11 +28,11 @@ import {
 import { readRepository, type Repository, type RepositoryKind } from "./repository.js";
 import { Restic, type ResticHelper } from "./restic.js";
 
-/** A lock that stays beyond this is removed by the volume's next backup, or by any after 30 minutes. */
+/** If unlocking takes longer, the lock stays. The volume's next backup removes it, and after 30 minutes any backup does. */
 const UNLOCK_LIMIT_MS = MINUTE_MS;
 
 export interface ResticNeeds {
-  /** Default: that of the operation's first volume. */
+  /** The default is the key of the operation's first volume. */
   readonly key?: string;
   readonly volumes?: readonly HelperVolume[];
   readonly kind?: RepositoryKind;
@@ -48,8 +48,8 @@ export class ResticHelpers {
     this.#options = options;
   }
 
-  async provide(work: Work, needs: ResticNeeds = {}): Promise<Restic> {
-    const { nodeId, operationId, signal, store } = work;
+  async provide(context: JobContext, needs: ResticNeeds = {}): Promise<Restic> {
+    const { nodeId, operationId, signal, store } = context;
     const operation = allOperations(store.committed).find(({ id }) => id === operationId);
     const {
       key = operation?.volumes[0] ?? CLUSTER_BACKUP,
@@ -58,26 +58,27 @@ export class ResticHelpers {
     } = needs;
     const repository = readRepository(store.committed, kind);
     if (repository === undefined) throw new FailedPreconditionError(NO_REPOSITORY);
-    const idle = volumes.length === 0 ? this.#idleHelper(work, repository) : undefined;
-    if (idle !== undefined) return new Restic(work, idle);
+    const idle = volumes.length === 0 ? this.#idleHelper(context, repository) : undefined;
+    if (idle !== undefined) return new Restic(context, idle);
 
-    work.onStep("opening the repository");
+    context.onStep("opening the repository");
     await this.close(operationId, signal);
-    // Two helpers with one host name would take each other's locks for stale.
+    // Two helpers with one host name would regard each other's locks as stale.
     for (const other of allHelpers(store.committed))
       if (other.key === key) await this.close(other.operationId, signal);
-    const temporaryFiles = temporaryFilesFor(await work.rooms.read({ nodeId }, signal));
+    const temporaryFiles = temporaryFilesFor(await context.rooms.read({ nodeId }, signal));
     const template = resticTemplate(repository.settings, { nodeId, key, temporaryFiles }, volumes);
-    const id = await createHelper(work, { key, purpose: "restic", template });
+    const id = await createHelper(context, { key, purpose: "restic", template });
     this.#own.set(operationId, { id });
-    const running = await connect(work, id, repository, temporaryFiles);
+    const running = await connect(context, id, repository, temporaryFiles);
     this.#own.set(operationId, { id, running });
-    return new Restic(work, running);
+    return new Restic(context, running);
   }
 
   async close(operationId: string, signal: AbortSignal): Promise<void> {
-    for (let other; (other = this.#closing.get(operationId));)
-      await abortable(Promise.allSettled([other]), signal);
+    // Calls for the same operation run one after the other.
+    while (this.#closing.has(operationId))
+      await abortable(Promise.allSettled([this.#closing.get(operationId)]), signal);
     const closing = this.#close(operationId, signal).finally(() =>
       this.#closing.delete(operationId),
     );
@@ -92,7 +93,7 @@ export class ResticHelpers {
 
   /** The operation's helper, if it runs on the job's node with this repository and holds no lock. */
   #idleHelper(
-    { nodeId, operationId, store }: Work,
+    { nodeId, operationId, store }: JobContext,
     repository: Repository,
   ): ResticHelper | undefined {
     const own = this.#own.get(operationId);
@@ -105,11 +106,17 @@ export class ResticHelpers {
 
   async #close(operationId: string, signal: AbortSignal): Promise<void> {
     const helpers = (): readonly Helper[] =>
-      allHelpers(this.#options.store.committed).filter((one) => one.operationId === operationId);
+      allHelpers(this.#options.store.committed).filter(
+        (helper) => helper.operationId === operationId,
+      );
     const own = this.#own.get(operationId);
     this.#own.delete(operationId);
-    const mayHaveLock = ({ id, purpose }: Helper): boolean =>
-      purpose === "restic" && (id !== own?.id || own.running?.mayHaveLock === true);
+    const mayHaveLock = ({ id, purpose }: Helper): boolean => {
+      if (purpose !== "restic") return false;
+      // Nothing is known about the commands in any other helper, which a former leader may have created.
+      if (id !== own?.id) return true;
+      return own.running?.mayHaveLock === true;
+    };
     for (const helper of helpers().filter(mayHaveLock)) await this.#unlock(helper, signal);
     await removeHelpers(
       { ...this.#options, signal },
@@ -117,7 +124,7 @@ export class ResticHelpers {
     );
   }
 
-  /** restic may have been killed, so a helper with the same host name takes its place and removes its lock. */
+  /** restic may have been killed, so a new helper with the same host name replaces this helper and removes its lock. */
   async #unlock({ id, key, operationId }: Helper, signal: AbortSignal): Promise<void> {
     const { logger, store } = this.#options;
     const repository = readRepository(store.committed, "repository");
@@ -125,17 +132,18 @@ export class ResticHelpers {
     // On a node that is only cut off, restic still needs its lock.
     if (!repository || task?.nodeId === undefined || isOnDownNode(store.committed, task)) return;
     const { nodeId } = task;
-    const work = { ...this.#options, operationId, nodeId, signal, onStep: () => undefined };
+    const context = { ...this.#options, operationId, nodeId, signal, onStep: () => undefined };
     // The disk may be the reason why restic was killed.
     const temporaryFiles = "memory";
     const template = resticTemplate(repository.settings, { nodeId, key, temporaryFiles }, []);
-    const successor = await createHelper(work, { key, purpose: "restic", template });
-    await removeHelpers(work, [id]);
+    const successor = await createHelper(context, { key, purpose: "restic", template });
+    await removeHelpers(context, [id]);
     try {
-      await within(work, UNLOCK_LIMIT_MS, "unlocking the repository", async (limited) => {
+      await within(context, UNLOCK_LIMIT_MS, "unlocking the repository", async (limited) => {
         const helper = await connect(limited, successor, repository, temporaryFiles);
         const restic = new Restic(limited, helper);
-        // Process ids begin again in each container, so one run may itself have the id in the lock.
+        // Process ids begin again in each container, so a run of `unlock` may have the very id that is in the
+        // lock, and regard the lock as live. The second run has another id.
         await restic.unlock();
         await restic.unlock();
       });
@@ -146,14 +154,15 @@ export class ResticHelpers {
   }
 }
 
+/** Waits for the helper's container, and gives it the repository's credentials. */
 async function connect(
-  work: Work,
+  context: JobContext,
   id: ServiceId,
   repository: Repository,
   temporaryFiles: TemporaryFiles,
 ): Promise<ResticHelper> {
-  const container = await untilRunning(work, id, "restic");
+  const container = await untilRunning(context, id, "restic");
   const helper = { container, repository, temporaryFiles, mayHaveLock: false, isOpen: false };
-  await new Restic(work, helper).writeCredentials();
+  await new Restic(context, helper).writeCredentials();
   return helper;
 }

@@ -1,4 +1,4 @@
-/** The repository of backups, through restic in helper services on the nodes. */
+/** Implements the storage of backups with restic, which runs in helper services on the nodes. */
 import { childController } from "../../shared/async/signals.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { assert } from "../../shared/errors/assert.js";
@@ -17,7 +17,7 @@ import type { ArchiveRestore, Member, Overwrite, Restored } from "./core/transfe
 import { UnchangedError } from "./core/unchanged-error.js";
 import { loadDump, uploadDump } from "./dump.js";
 import { imagesOnlyOf } from "./image-snapshots.js";
-import type { StorageOptions, Work } from "./job-context.js";
+import type { JobContext, StorageOptions } from "./job-context.js";
 import { removeHelpers } from "./operation-helpers.js";
 import { putRepository, readRepository } from "./repository.js";
 import type { Restic } from "./restic.js";
@@ -57,10 +57,11 @@ export class ResticStorage implements BackupStorage {
       source.content === "files"
         ? [{ ...source, path: CONTENT_PATHS.files, access: "read" } as const]
         : [];
-    return this.#withRestic(job, { key, volumes }, async (restic, work) => {
+    return this.#withRestic(job, { key, volumes }, async (restic, context) => {
       await restic.open();
-      if (source.content === "state") return await uploadState(work, restic, upload);
-      if (source.content === "dump") return await uploadDump(work, restic, upload, source.taskId);
+      if (source.content === "state") return await uploadState(context, restic, upload);
+      if (source.content === "dump")
+        return await uploadDump(context, restic, upload, source.taskId);
       if ("share" in source) {
         await checkShare(restic, CONTENT_PATHS.files, source.share);
         if (upload.mayBeEmpty !== true && !(await restic.hasFiles(CONTENT_PATHS.files)))
@@ -86,13 +87,13 @@ export class ResticStorage implements BackupStorage {
     const volumes =
       target.content === "files" ? [{ ...target, path, access: "write" } as const] : [];
     const progress = { hasBegun: false };
-    await this.#withRestic(job, { key, volumes }, async (restic, work) => {
+    await this.#withRestic(job, { key, volumes }, async (restic, context) => {
       await restic.open();
       if (target.content === "dump") {
         // The dump is read twice, so that a damaged backup loads nothing.
         await restic.checkDump(snapshot);
         progress.hasBegun = true;
-        await loadDump(work, restic, overwrite, target.taskId);
+        await loadDump(context, restic, overwrite, target.taskId);
         return;
       }
       await checkShare(restic, path, target.share);
@@ -117,9 +118,9 @@ export class ResticStorage implements BackupStorage {
         if (!failures.has(key)) failures.set(key, message);
       });
     else
-      await this.#withRestic(job, {}, async (restic, work) => {
+      await this.#withRestic(job, {}, async (restic, context) => {
         await restic.open();
-        const failure = await verifyState(work, restic, state.snapshot);
+        const failure = await verifyState(context, restic, state.snapshot);
         if (failure !== undefined) failures.set(state.key, failure);
       });
     if (failures.size > 0) await this.#checkNotStopped(job, startedMs);
@@ -128,11 +129,11 @@ export class ResticStorage implements BackupStorage {
 
   async restoreDump(job: StorageJob, download: Download): Promise<Restored> {
     await this.close(job.operationId, job.signal);
-    return await this.#withRestic(job, {}, async (restic, work) => {
+    return await this.#withRestic(job, {}, async (restic, context) => {
       await restic.open();
-      const [plan] = planServiceCopies(work.store.committed, job.nodeId, [download], "beside");
+      const [plan] = planServiceCopies(context.store.committed, job.nodeId, [download], "beside");
       assert(plan !== undefined, "a dump has a load command, or is refused");
-      const serviceId = await runInServiceCopy(work, plan, {
+      const serviceId = await runInServiceCopy(context, plan, {
         name: restoredCopyName(plan.service),
         dumpOf: () => restic.readDump(download.snapshot),
         onFailure: rethrow,
@@ -144,7 +145,7 @@ export class ResticStorage implements BackupStorage {
   /** A former leader may have left a copy with the same name. */
   async restoreArchive(job: StorageJob, restore: ArchiveRestore): Promise<Restored> {
     await this.close(job.operationId, job.signal);
-    return await this.#asWork(job, (work) => restoreArchive(work, restore));
+    return await this.#inContext(job, (context) => restoreArchive(context, restore));
   }
 
   readArchive(job: StorageJob, primary: Member): Promise<Archive | undefined> {
@@ -176,7 +177,7 @@ export class ResticStorage implements BackupStorage {
     return this.#helpers.unclosed();
   }
 
-  /** Each volume is mounted where restic creates `/volume`, so that it gets the attributes of that directory. */
+  /** Each volume is mounted where restic creates `/volume`, so the volume's root gets that directory's attributes. */
   async #restore(
     job: StorageJob,
     downloads: readonly Download[],
@@ -187,23 +188,29 @@ export class ResticStorage implements BackupStorage {
     if (state !== undefined)
       throw new FailedPreconditionError(`${describeSnapshot(state.snapshot)} is not of a volume`);
     const folderOf = (key: string): string =>
-      `${RESTORE_FOLDER}/${downloads.findIndex((one) => one.key === key)}`;
+      `${RESTORE_FOLDER}/${downloads.findIndex((download) => download.key === key)}`;
     const volumes = downloads
       .filter(({ into }) => into !== "")
       .map(
         ({ into: name, key }) =>
           ({ name, path: folderOf(key) + CONTENT_PATHS.files, access: "write" }) as const,
       );
-    await this.#withRestic(job, { volumes }, async (restic, work) => {
+    await this.#withRestic(job, { volumes }, async (restic, context) => {
       await restic.open();
       for (const { key, snapshot } of downloads)
         if (snapshot.content === "files") await restic.restore(snapshot, folderOf(key));
       async function* dumpOf(key: string): AsyncIterable<Uint8Array> {
-        for (const one of downloads) if (one.key === key) yield* restic.readDump(one.snapshot);
+        for (const download of downloads)
+          if (download.key === key) yield* restic.readDump(download.snapshot);
       }
-      for (const plan of planServiceCopies(work.store.committed, job.nodeId, downloads, purpose)) {
-        const copyId = await runInServiceCopy(work, plan, { dumpOf, onFailure });
-        await removeHelpers(work, [copyId]);
+      for (const plan of planServiceCopies(
+        context.store.committed,
+        job.nodeId,
+        downloads,
+        purpose,
+      )) {
+        const copyId = await runInServiceCopy(context, plan, { dumpOf, onFailure });
+        await removeHelpers(context, [copyId]);
       }
       if (purpose === "restore") await restic.sync(volumes.map(({ path }) => path));
     });
@@ -213,17 +220,19 @@ export class ResticStorage implements BackupStorage {
   #withRestic<T>(
     job: StorageJob,
     needs: ResticNeeds,
-    call: (restic: Restic, work: Work) => Promise<T>,
+    call: (restic: Restic, context: JobContext) => Promise<T>,
   ): Promise<T> {
-    return this.#asWork(job, async (work) => call(await this.#helpers.provide(work, needs), work));
+    return this.#inContext(job, async (context) =>
+      call(await this.#helpers.provide(context, needs), context),
+    );
   }
 
-  async #asWork<T>(job: StorageJob, call: (work: Work) => Promise<T>): Promise<T> {
+  async #inContext<T>(job: StorageJob, call: (context: JobContext) => Promise<T>): Promise<T> {
     using ending = childController(job.signal);
-    const work = { ...this.#options, ...job, signal: ending.signal };
-    const startedMs = work.clock.nowMs();
+    const context = { ...this.#options, ...job, signal: ending.signal };
+    const startedMs = context.clock.nowMs();
     try {
-      return await call(work);
+      return await call(context);
     } catch (error) {
       const hasCause = error instanceof NoRoomError || error instanceof UnchangedError;
       if (error instanceof ClusterError && !hasCause && !job.signal.aborted)
@@ -235,12 +244,16 @@ export class ResticStorage implements BackupStorage {
     }
   }
 
-  /** A command whose container the node has killed fails without a cause. @throws NoRoomError */
+  /**
+   * A node that runs short of room kills the container, and the command then fails without a cause. This asks the
+   * node whether it has done so.
+   * @throws NoRoomError
+   */
   async #checkNotStopped({ nodeId, signal }: StorageJob, sinceMs: number): Promise<void> {
     const { clock, rooms } = this.#options;
     const { LastStop: stop } = (await rooms.read({ nodeId }, signal)) ?? {};
-    if (stop !== undefined && stop.AgeMs <= clock.nowMs() - sinceMs)
-      throw stoppedForRoom("it", stop.Reason);
+    const elapsedMs = clock.nowMs() - sinceMs;
+    if (stop !== undefined && stop.AgeMs <= elapsedMs) throw stoppedForRoom("it", stop.Reason);
   }
 }
 

@@ -1,4 +1,4 @@
-/** restic's commands, in a helper on one node. */
+/** Runs restic's commands in the container of a helper. */
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { Snapshot } from "../../shared/records/backups.js";
@@ -11,7 +11,7 @@ import {
 } from "../node-access/tunnels/container-commands.js";
 import type { TaskContainer } from "../own-services/core/helper-state.js";
 import type { Upload, Uploaded } from "./backup-storage.js";
-import { repositoryInHelper, type TemporaryFiles } from "./core/helper-templates.js";
+import type { TemporaryFiles } from "./core/helper-templates.js";
 import { IMAGES_HOST, type ImageSnapshots, parseImageSnapshots } from "./core/image-archives.js";
 import { RepositoryError } from "./core/repository-error.js";
 import { forgettingIncomplete, storingConfirmedInput } from "./core/shell-command.js";
@@ -25,8 +25,9 @@ import {
   snapshotTags,
 } from "./core/snapshots.js";
 import { DumpInput } from "./dump-input.js";
-import { within, type Work } from "./job-context.js";
+import { type JobContext, within } from "./job-context.js";
 import type { Repository } from "./repository.js";
+import { CREDENTIAL_FILES, resticCommand, savedId, timeFlag } from "./restic-command.js";
 
 /** restic's exit statuses since 0.17.1. */
 const STATUS = {
@@ -36,18 +37,15 @@ const STATUS = {
   locked: 11,
   wrongPassword: 12,
 } as const;
-/** Statuses from this one are those of a process that a signal has ended. */
+/** A process that a signal has ended has this exit status or a higher one. */
 const KILLED = 128;
-/** `init` has no status for it, and its words depend on the storage. */
+/** `init` has no exit status for an existing repository, and its message depends on the storage. */
 const EXISTS = /already (?:exists|initialized)/;
 /** By itself, restic tries a server that does not answer for 15 minutes. */
 const OPEN_LIMIT_MS = MINUTE_MS;
-/** In memory, and the container's own. */
-const FILES = { sshKey: "/dev/shm/key", knownHosts: "/dev/shm/hosts", caCerts: "/dev/shm/ca" };
 const DUMP_SIZE_FILE = "/dev/shm/size";
-const SSH_ARGS = `-i ${FILES.sshKey} -o UserKnownHostsFile=${FILES.knownHosts} -o StrictHostKeyChecking=yes -o BatchMode=yes -o ServerAliveInterval=15`;
 
-type ResticWork = Pick<Work, "clock" | "onStep" | "signal" | "tunnels">;
+type ResticContext = Pick<JobContext, "clock" | "onStep" | "signal" | "tunnels">;
 
 export interface ResticHelper {
   readonly container: TaskContainer;
@@ -68,20 +66,20 @@ export interface ImageFile {
 
 export class Restic {
   readonly repository: Repository;
-  readonly #work: ResticWork;
+  readonly #context: ResticContext;
   readonly #helper: ResticHelper;
   #unlocked: Promise<void> | undefined;
 
-  constructor(work: ResticWork, helper: ResticHelper) {
+  constructor(context: ResticContext, helper: ResticHelper) {
     this.repository = helper.repository;
-    this.#work = work;
+    this.#context = context;
     this.#helper = helper;
   }
 
   async writeCredentials(): Promise<void> {
     for (const name of ["sshKey", "knownHosts", "caCerts"] as const)
       if (this.repository[name] !== "")
-        await this.writeFile(FILES[name], [Buffer.from(this.repository[name])]);
+        await this.writeFile(CREDENTIAL_FILES[name], [Buffer.from(this.repository[name])]);
   }
 
   /** @returns the size of the file @throws unless all of the content has arrived */
@@ -95,7 +93,7 @@ export class Restic {
     }
     const command = ["sh", "-c", 'umask 077 && cat > "$0" && wc -c < "$0"', path];
     const write = { title: `writing ${path}`, command, input: input() };
-    const written = Number(await runCommand(this.#work, this.#helper.container, write));
+    const written = Number(await runCommand(this.#context, this.#helper.container, write));
     if (written === bytes) return bytes;
     throw new FailedPreconditionError(`only ${written} of ${bytes} bytes have arrived in ${path}`);
   }
@@ -104,7 +102,7 @@ export class Restic {
   async setUp(): Promise<void> {
     const { nodeKey, password } = this.repository;
     // Only `init` creates a missing bucket: every other command would wait for it.
-    const isNew = await this.#open(["init"], password).then(
+    const isNew = await this.#runBriefly(["init"], password).then(
       () => true,
       (error: unknown) => {
         if (error instanceof CommandFailedError && EXISTS.test(error.message)) return false;
@@ -113,16 +111,17 @@ export class Restic {
     );
     if (!isNew) {
       const open = ["cat", "config", "--no-lock"];
-      await this.#open(open, password);
-      const keyStatus = await this.#open(open).then(
-        () => 0,
-        (error: unknown) => statusOf(error, STATUS.wrongPassword),
-      );
-      if (keyStatus === 0) return;
+      await this.#runBriefly(open, password);
+      try {
+        await this.#runBriefly(open);
+        return; // the nodes' key opens the repository already
+      } catch (error) {
+        rethrowUnlessStatus(error, STATUS.wrongPassword);
+      }
     }
     await this.writeFile("/dev/shm/new", [Buffer.from(nodeKey)]);
     const add = ["key", "add", "--user=skep", "--host=nodes", "--new-password-file=/dev/shm/new"];
-    await this.#open(add, password);
+    await this.#runBriefly(add, password);
   }
 
   /** @throws unless the repository answers soon */
@@ -137,7 +136,7 @@ export class Restic {
   backUp(upload: Upload): Promise<Uploaded> {
     const backup = this.#backupCommand(upload, CONTENT_PATHS[upload.source.content]);
     const command = forgettingIncomplete(upload.key, backup.command);
-    this.#work.onStep("uploading");
+    this.#context.onStep("uploading");
     return this.#store(() => ({ ...backup, command }));
   }
 
@@ -171,20 +170,21 @@ export class Restic {
   async backUpImageFile({ atMs, content, path, tags }: ImageFile): Promise<void> {
     const names = [`--host=${IMAGES_HOST}`, timeFlag(atMs), ...tags.map((tag) => `--tag=${tag}`)];
     const source = ["--stdin", `--stdin-filename=${path}`];
-    await (this.#unlocked ??= this.unlock());
+    this.#unlocked ??= this.unlock();
+    await this.#unlocked;
     const backup = this.#command(["backup", "--quiet", "--retry-lock=5m", ...names, ...source]);
     await this.#run({ ...backup, input: content });
   }
 
-  /** One file of a snapshot. It takes no lock, so the repository may be read-only. */
+  /** Reads one file of a snapshot. It takes no lock, so the repository may be read-only. */
   dump(id: string, path: string): AsyncIterable<Uint8Array> {
     const dump = this.#command(["dump", "--no-lock", id, path]);
-    return streamCommand(this.#work, this.#helper.container, dump);
+    return streamCommand(this.#context, this.#helper.container, dump);
   }
 
   /**
-   * A dump as it is read from the repository. The lock of a lost host must not prevent that.
-   * @throws FailedPreconditionError before any damaged part of it
+   * Reads a dump from the repository, even if a lost host has left a lock.
+   * @throws FailedPreconditionError the dump cannot be read; no damaged part has been yielded
    */
   async *readDump({ id }: Snapshot): AsyncIterable<Uint8Array> {
     const read = (flag: string): AsyncIterable<Uint8Array> =>
@@ -193,28 +193,28 @@ export class Restic {
       try {
         yield* read("--retry-lock=5s");
       } catch (error) {
-        statusOf(error, STATUS.locked);
+        rethrowUnlessStatus(error, STATUS.locked);
         yield* read("--no-lock");
       }
     } catch (error) {
       if (!(error instanceof CommandFailedError)) throw error;
-      // It would pass for a failure of the command that reads the dump.
+      // Callers would mistake a CommandFailedError for a failure of the load.
       throw new FailedPreconditionError(error.message, { cause: error });
     }
   }
 
   /** Reads a dump and keeps none of it. @throws CommandFailedError it is damaged */
   async checkDump(snapshot: Snapshot): Promise<void> {
-    this.#work.onStep(`reading ${describeSnapshot(snapshot)}`);
+    this.#context.onStep(`reading ${describeSnapshot(snapshot)}`);
     const dump = this.#command(["dump", "--no-lock", snapshot.id, CONTENT_PATHS.dump]);
     const command = ["sh", "-c", 'exec "$@" >/dev/null', "sh", ...dump.command];
-    await runCommand(this.#work, this.#helper.container, { ...dump, command });
+    await runCommand(this.#context, this.#helper.container, { ...dump, command });
   }
 
-  /** What the snapshot takes in the repository, where it is compressed and has each block once. */
+  /** The space that the snapshot takes in the repository, where it is compressed and has each block once. */
   async storedBytes({ id }: Snapshot): Promise<number> {
     const stats = this.#command(["stats", "--no-lock", "--json", "--mode=raw-data", id]);
-    const output = await runCommand(this.#work, this.#helper.container, stats);
+    const output = await runCommand(this.#context, this.#helper.container, stats);
     return Number(/"total_size": ?(\d+)/.exec(output)?.[1] ?? 0);
   }
 
@@ -229,7 +229,7 @@ export class Restic {
     try {
       await this.#run(forget);
     } catch (error) {
-      statusOf(error, STATUS.locked);
+      rethrowUnlessStatus(error, STATUS.locked);
       await this.unlock();
       await this.#run(forget);
     }
@@ -237,17 +237,17 @@ export class Restic {
 
   /** Removes the locks that are older than 30 minutes, and those of ended processes with this host name. */
   async unlock(): Promise<void> {
-    await this.#open(["unlock"]);
+    await this.#runBriefly(["unlock"]);
   }
 
-  /** Restores the snapshot's path below a folder of the container. The lock of a lost host must not prevent that. */
+  /** Restores the snapshot's path below a folder of the container, even if a lost host has left a lock. */
   async restore(snapshot: Snapshot, folder: string, flags = ["--sparse"]): Promise<void> {
-    this.#work.onStep(`downloading ${describeSnapshot(snapshot)}`);
+    this.#context.onStep(`downloading ${describeSnapshot(snapshot)}`);
     const restore = ["restore", "--quiet", ...flags, `--target=${folder}`, snapshot.id];
     try {
       await this.#run(this.#command([...restore, "--retry-lock=5s"]));
     } catch (error) {
-      statusOf(error, STATUS.locked);
+      rethrowUnlessStatus(error, STATUS.locked);
       await this.#run(this.#command([...restore, "--no-lock"]));
     }
   }
@@ -255,19 +255,19 @@ export class Restic {
   /** Writes the file systems of these paths to their disks. */
   async sync(paths: readonly string[]): Promise<void> {
     const sync = { title: "syncing the disk", command: ["sync", "-f", ...paths] };
-    await runCommand(this.#work, this.#helper.container, sync);
+    await runCommand(this.#context, this.#helper.container, sync);
   }
 
   /** The lines of the helper's `/proc/self/mountinfo`. */
   mounts(): Promise<string> {
     const read = { title: "reading the mounts", command: ["cat", "/proc/self/mountinfo"] };
-    return runCommand(this.#work, this.#helper.container, read);
+    return runCommand(this.#context, this.#helper.container, read);
   }
 
   async hasFiles(path: string): Promise<boolean> {
     const command = ["sh", "-c", 'find "$0" -type f | head -n 1', path];
     return (
-      (await runCommand(this.#work, this.#helper.container, {
+      (await runCommand(this.#context, this.#helper.container, {
         title: `reading ${path}`,
         command,
       })) !== ""
@@ -290,15 +290,15 @@ export class Restic {
           return { id: savedId(error.output), incomplete: error.message };
         if (error instanceof CommandFailedError && error.exitCode === STATUS.fatal)
           throw new RepositoryError(error);
-        statusOf(error, STATUS.locked);
-        this.#work.onStep("waiting for a lock on the repository");
+        rethrowUnlessStatus(error, STATUS.locked);
+        this.#context.onStep("waiting for a lock on the repository");
         await this.unlock();
       }
     }
   }
 
   async #read(args: readonly string[]): Promise<string> {
-    const output = await this.#open([...args, "--no-lock"]).catch((error: unknown) => {
+    const output = await this.#runBriefly([...args, "--no-lock"]).catch((error: unknown) => {
       const { repository } = this.repository.settings;
       if (!(error instanceof CommandFailedError)) throw error;
       if (error.exitCode === STATUS.wrongPassword)
@@ -311,11 +311,12 @@ export class Restic {
     return output;
   }
 
-  #open(args: readonly string[], password?: string): Promise<string> {
-    return within(this.#work, OPEN_LIMIT_MS, "opening the repository", (limited) =>
+  /** Runs a command that must end within `OPEN_LIMIT_MS`. */
+  #runBriefly(args: readonly string[], password?: string): Promise<string> {
+    return within(this.#context, OPEN_LIMIT_MS, "opening the repository", (limited) =>
       runCommand(limited, this.#helper.container, this.#command(args, password)).catch(
         (error: unknown) => {
-          const isLate = limited.signal.aborted && !this.#work.signal.aborted;
+          const isLate = limited.signal.aborted && !this.#context.signal.aborted;
           throw isLate && error instanceof ClusterError ? new RepositoryError(error) : error;
         },
       ),
@@ -324,7 +325,7 @@ export class Restic {
 
   async #run(command: ContainerCommand): Promise<string> {
     this.#helper.mayHaveLock = true;
-    const output = await runCommand(this.#work, this.#helper.container, command).catch(
+    const output = await runCommand(this.#context, this.#helper.container, command).catch(
       (error: unknown) => {
         if (error instanceof CommandFailedError)
           this.#helper.mayHaveLock = error.exitCode >= KILLED;
@@ -335,12 +336,12 @@ export class Restic {
     return output;
   }
 
-  /** As `#run`, for a command whose output is read as it comes. An earlier one may have lost its reader. */
+  /** Like `#run`, but yields the output. An earlier stream that has lost its reader may still hold a lock. */
   async *#stream(command: ContainerCommand): AsyncIterable<Uint8Array> {
     const hadLock = this.#helper.mayHaveLock;
     this.#helper.mayHaveLock = true;
     try {
-      yield* streamCommand(this.#work, this.#helper.container, command);
+      yield* streamCommand(this.#context, this.#helper.container, command);
     } catch (error) {
       if (error instanceof CommandFailedError)
         this.#helper.mayHaveLock = hadLock || error.exitCode >= KILLED;
@@ -350,49 +351,10 @@ export class Restic {
   }
 
   #command(args: readonly string[], password = this.repository.nodeKey): ContainerCommand {
-    const { caCerts, env, nodeKey, settings } = this.repository;
-    // Other kinds of storage ignore the option.
-    const command = ["restic", `--option=sftp.args=${SSH_ARGS}`, ...args];
-    if (this.#helper.temporaryFiles === "memory") command.push("--no-cache");
-    return {
-      title: `restic ${args[0] ?? ""}`,
-      command,
-      credentials: [...env.flatMap(credentialsIn), nodeKey],
-      env: [
-        ...env,
-        ...(caCerts === "" ? [] : [`RESTIC_CACERT=${FILES.caCerts}`]),
-        `RESTIC_REPOSITORY=${repositoryInHelper(settings)}`,
-        `RESTIC_PASSWORD=${password}`,
-        "RESTIC_CACHE_DIR=/tmp/restic",
-        "TZ=UTC",
-      ],
-    };
+    return resticCommand(this.#helper, args, password);
   }
 }
 
-/**
- * Errors quote URLs, which have a token escaped, and the parameters of a signature in any order. A short value
- * would also match restic's own words.
- */
-function credentialsIn(variable: string): readonly string[] {
-  const [, name = "", value = ""] = /^(\w+)=(.{8,})/s.exec(variable) ?? [];
-  if (!/KEY|PASSWORD|SAS|SECRET|TOKEN/i.test(name)) return [];
-  return [value, encodeURIComponent(value), ...(/\bsig=[^&]+/.exec(value) ?? [])];
-}
-
-/** @throws the error, unless restic has ended with this status */
-function statusOf(error: unknown, expected: number): number {
-  if (error instanceof CommandFailedError && error.exitCode === expected) return error.exitCode;
-  throw error;
-}
-
-function timeFlag(atMs: number): string {
-  const [date = "", time = ""] = new Date(atMs).toISOString().split(/[T.]/);
-  return `--time=${date} ${time}`;
-}
-
-function savedId(output: string): string {
-  const [, id] = /^snapshot ([\da-f]{8,}) saved$/m.exec(output) ?? [];
-  if (id !== undefined) return id;
-  throw new FailedPreconditionError("restic has named no snapshot: check its image");
+function rethrowUnlessStatus(error: unknown, expected: number): void {
+  if (!(error instanceof CommandFailedError && error.exitCode === expected)) throw error;
 }

@@ -5,7 +5,7 @@ import type { ServiceId } from "../../shared/model/ids.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import { CommandFailedError } from "../node-access/tunnels/container-commands.js";
 import type { CopyPlan } from "./core/policy-commands.js";
-import type { Work } from "./job-context.js";
+import type { JobContext } from "./job-context.js";
 import { createHelper, HelperFailedError, untilRunning } from "./operation-helpers.js";
 import { policyCommand } from "./policy-command.js";
 import { StartingCopy } from "./starting-copy.js";
@@ -27,33 +27,33 @@ export interface CopyOptions {
 
 /** The copy is a helper of the operation. It pulls its image with the login of the original. */
 export function createServiceCopy(
-  work: Work,
+  context: JobContext,
   { service, ...spec }: ServiceCopySpec,
 ): Promise<ServiceId> {
-  return createHelper(work, { ...spec, purpose: "service", loginOf: service.id });
+  return createHelper(context, { ...spec, purpose: "service", loginOf: service.id });
 }
 
 /** When this resolves, the copy has run its commands and is still running. */
 export async function runInServiceCopy(
-  work: Work,
+  context: JobContext,
   { commands, service, template }: CopyPlan,
   { dumpOf, name, onFailure }: CopyOptions,
 ): Promise<ServiceId> {
   const copyTitle = `the copy of ${serviceName(service.frame)}`;
-  work.onStep(`starting ${copyTitle}`);
-  const id = await createServiceCopy(work, { key: commands[0].key, service, template, name });
+  context.onStep(`starting ${copyTitle}`);
+  const id = await createServiceCopy(context, { key: commands[0].key, service, template, name });
   let copy: StartingCopy | undefined;
   for (const { key, kind, line } of commands) {
     try {
-      const container = await untilRunning(work, id, copyTitle);
-      copy ??= await StartingCopy.of(work, container, template);
-      const view = work.store.committed;
+      const container = await untilRunning(context, id, copyTitle);
+      copy ??= await StartingCopy.of(context, container, template);
+      const view = context.store.committed;
       if (kind === "load") {
-        work.onStep("loading the dump");
+        context.onStep("loading the dump");
         const load = policyCommand(view, { title: "loading the dump", line, template });
         await copy.load(load, () => dumpOf(key));
       } else {
-        work.onStep("checking");
+        context.onStep("checking");
         await copy.check(policyCommand(view, { title: "the check", line, template }));
       }
     } catch (error) {

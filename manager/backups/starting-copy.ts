@@ -18,17 +18,17 @@ import {
   type PortExpected,
   portExpected,
 } from "./core/server-start.js";
-import type { Work } from "./job-context.js";
+import type { JobContext } from "./job-context.js";
 
-/** Enough to initialize an empty volume on a slow disk. A server that never opens its port costs this time. */
+/** This is enough to initialize an empty volume on a slow disk. A server that never opens its port costs this time. */
 const PORT_LIMIT_MS = 5 * MINUTE_MS;
-/** A load that can never work fails this much later. */
+/** A load that the server refuses is repeated for this time, also if it can never work. */
 const REFUSALS_LIMIT_MS = MINUTE_MS;
-/** Each try begins to read the dump from the repository. */
+/** The pauses grow, because each try begins to read the dump from the repository. */
 const RETRY = { firstMs: SECOND_MS, limitMs: 10 * SECOND_MS };
-/** More than a failure quotes. */
+/** More output is kept than an error quotes. */
 const OUTPUT_LENGTH_MAX = 8_192;
-/** A shell could not find or start the program. */
+/** With these exit statuses, the shell could not start or find the program. Another try would not help. */
 const FINAL_STATUSES = [126, 127];
 
 interface InspectedContainer {
@@ -37,41 +37,48 @@ interface InspectedContainer {
 }
 
 export class StartingCopy {
-  readonly #work: Work;
+  readonly #context: JobContext;
   readonly #container: TaskContainer;
   readonly #expected: PortExpected;
   readonly #portDeadlineMs: number;
 
-  private constructor(work: Work, container: TaskContainer, expected: PortExpected) {
-    this.#work = work;
+  private constructor(context: JobContext, container: TaskContainer, expected: PortExpected) {
+    this.#context = context;
     this.#container = container;
     this.#expected = expected;
-    this.#portDeadlineMs = work.clock.nowMs() + PORT_LIMIT_MS;
+    this.#portDeadlineMs = context.clock.nowMs() + PORT_LIMIT_MS;
   }
 
   /** Only the engine knows the ports and the health check of an image. */
-  static async of(work: Work, container: TaskContainer, template: TaskSpec): Promise<StartingCopy> {
+  static async of(
+    context: JobContext,
+    container: TaskContainer,
+    template: TaskSpec,
+  ): Promise<StartingCopy> {
     const path = `/containers/${container.containerId}/json`;
-    const { Config, State } = await callEngine<InspectedContainer>(work, container.nodeId, path);
+    const { Config, State } = await callEngine<InspectedContainer>(context, container.nodeId, path);
     const hasReadyCommand = READY.read(template.ContainerSpec?.Labels).cmd !== undefined;
     const expected = portExpected({
       exposedPorts: Object.keys(Config?.ExposedPorts ?? {}),
       isChecked: Boolean(State?.Health) || hasReadyCommand,
     });
-    return new StartingCopy(work, container, expected);
+    return new StartingCopy(context, container, expected);
   }
 
   /** @throws CommandFailedError */
   async check(check: ContainerCommand): Promise<void> {
-    await runCommand(this.#work, this.#container, {
+    await runCommand(this.#context, this.#container, {
       ...check,
       command: this.#afterPort(check.command),
     });
   }
 
-  /** A load is repeated only if it has read no byte of the dump, so none meets half-loaded data. @throws CommandFailedError */
+  /**
+   * A load is repeated only if it has read no byte of the dump, so that no try meets half-loaded data.
+   * @throws CommandFailedError
+   */
   async load(load: ContainerCommand, dump: () => AsyncIterable<Uint8Array>): Promise<void> {
-    const { clock, onStep, signal } = this.#work;
+    const { clock, onStep, signal } = this.#context;
     let lastTryMs = Infinity;
     for (let tries = 1; ; tries++) {
       const isLast = clock.nowMs() >= lastTryMs;
@@ -90,12 +97,15 @@ export class StartingCopy {
     }
   }
 
-  /** @returns the failure of a load that has not read its input @throws CommandFailedError any other failure */
+  /**
+   * @returns the failure of a load that has not read its input; undefined after a success
+   * @throws CommandFailedError any other failure
+   */
   async #tryLoad(
     load: ContainerCommand,
     dump: AsyncIterable<Uint8Array>,
   ): Promise<CommandFailedError | undefined> {
-    const mark = newId(this.#work.random);
+    const mark = newId(this.#context.random);
     const markLine = `\n${mark}\n`;
     let output = "";
     let sentBytes = 0;
@@ -109,7 +119,7 @@ export class StartingCopy {
     const command = countingUnreadInput(this.#afterPort(load.command), mark);
     const request = { ...load, command, input: untilFailure() };
     try {
-      for await (const chunk of streamCommand(this.#work, this.#container, request))
+      for await (const chunk of streamCommand(this.#context, this.#container, request))
         output = (output + Buffer.from(chunk).toString()).slice(-OUTPUT_LENGTH_MAX);
       return undefined;
     } catch (error) {
@@ -123,7 +133,7 @@ export class StartingCopy {
   }
 
   #afterPort(command: readonly string[]): readonly string[] {
-    const leftMs = Math.max(0, this.#portDeadlineMs - this.#work.clock.nowMs());
+    const leftMs = Math.max(0, this.#portDeadlineMs - this.#context.clock.nowMs());
     return afterPortOpens(command, this.#expected, Math.ceil(leftMs / SECOND_MS));
   }
 }

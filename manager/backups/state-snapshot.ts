@@ -21,15 +21,19 @@ import type { StoreView } from "../store/core/view.js";
 import type { Upload, Uploaded } from "./backup-storage.js";
 import { CONTENT_PATHS, describeSnapshot } from "./core/snapshots.js";
 import { checkingSink, downloadImages, uploadImages } from "./image-snapshots.js";
-import type { Work } from "./job-context.js";
+import type { JobContext } from "./job-context.js";
 import type { Restic } from "./restic.js";
 
 /** @throws FailedPreconditionError also if the state was stored, but one of its images was not */
-export async function uploadState(work: Work, restic: Restic, upload: Upload): Promise<Uploaded> {
-  const { random, state } = work;
+export async function uploadState(
+  context: JobContext,
+  restic: Restic,
+  upload: Upload,
+): Promise<Uploaded> {
+  const { random, state } = context;
   const scrypt = newScryptParameters(random);
   const key = await keyOfPassphrase(restic.repository.password, scrypt);
-  const failure = await uploadImages(work, restic, upload.atMs);
+  const failure = await uploadImages(context, restic, upload.atMs);
   await restic.writeFile(CONTENT_PATHS.state, encryptStream(state(), key, random, scrypt));
   const uploaded = await restic.backUp(upload);
   if (failure === undefined) return uploaded;
@@ -38,33 +42,33 @@ export async function uploadState(work: Work, restic: Restic, upload: Upload): P
 
 /** @returns why the snapshot is no good backup; undefined if it is one */
 export async function verifyState(
-  work: Work,
+  context: JobContext,
   restic: Restic,
   snapshot: Snapshot,
 ): Promise<string | undefined> {
-  work.onStep(`downloading ${describeSnapshot(snapshot)}`);
+  context.onStep(`downloading ${describeSnapshot(snapshot)}`);
   const encrypted = await downloadState(restic, snapshot);
   let view: StoreView | undefined;
   try {
-    const content = await decryptState(encrypted, restic.repository.password, work.random);
+    const content = await decryptState(encrypted, restic.repository.password, context.random);
     if (content === undefined) return "it is encrypted with another password";
-    view = (await readBackup(content, work)).committed;
+    view = (await readBackup(content, context)).committed;
     await downloadImages(restic, { view, atMs: snapshot.atMs }, checkingSink);
     return undefined;
   } catch (error) {
-    // While the images are read, other errors are those of the connection.
-    const damage = view === undefined ? ClusterError : InvalidArgumentError;
-    if (!(error instanceof damage)) throw error;
+    // Once the state is read, only an InvalidArgumentError shows damage. Other errors come from the connection.
+    const DamageError = view === undefined ? ClusterError : InvalidArgumentError;
+    if (!(error instanceof DamageError)) throw error;
     return error.message;
   }
 }
 
-/** A manager has the whole state in its memory anyway. */
+/** The snapshot is buffered, because a manager has the whole state in its memory anyway. */
 export async function downloadState(restic: Restic, { id }: Snapshot): Promise<Buffer> {
   return await buffer(restic.dump(id, CONTENT_PATHS.state));
 }
 
-/** @returns undefined if it has another password @throws FailedPreconditionError */
+/** @returns undefined if the state is encrypted with another password @throws FailedPreconditionError */
 export async function decryptState(
   encrypted: Buffer,
   password: string,

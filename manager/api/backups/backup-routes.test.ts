@@ -10,7 +10,7 @@ import type { ApiAnswer } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { revealed } from "../../../test/setup/revealed.js";
 import { reportVolumes } from "../../../test/setup/volume-api.js";
-import type { Work } from "../../backups/job-context.js";
+import type { JobContext } from "../../backups/job-context.js";
 import { createHelper } from "../../backups/operation-helpers.js";
 import { putRepository, readRepository } from "../../backups/repository.js";
 import { cancelOperation, storeOperation } from "../../volume-operations/requests.js";
@@ -177,7 +177,7 @@ test.each([
   async (isAutomatic, status) => {
     const { json } = await api.post("/secrets/create", { Name: "password", Data: btoa("x") });
     const SecretID = (json as { ID: string }).ID;
-    const work = {
+    const context = {
       store: api.store,
       random: seededRandom("helper"),
       operationId: "verification",
@@ -188,7 +188,7 @@ test.each([
     };
     await api.store.update((tx) =>
       storeOperation(tx, {
-        id: work.operationId,
+        id: context.operationId,
         operation: "verify",
         by: "schedule",
         startedAtMs: 0,
@@ -198,7 +198,11 @@ test.each([
         isAutomatic,
       }),
     );
-    await createHelper(work as unknown as Work, { key: "data", purpose: "service", template });
+    await createHelper(context as unknown as JobContext, {
+      key: "data",
+      purpose: "service",
+      template,
+    });
     const rotation = await api.post("/skep/v1/secrets/password/rotate", { Data: btoa("y") });
     expect(rotation.status).toBe(200);
     const removal = await api.callAs("operator", {

@@ -1,4 +1,4 @@
-/** What a backup policy needs of replicated data, and of a volume whose content is not on its node. */
+/** Checks the backup policy of replicated data, or of a volume whose content is not on its node. */
 import { backupPolicyOf, backupSettingsOf } from "../../../shared/model/backup-policy.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { isSharedMount } from "../../../shared/model/volumes/shared-volumes.js";
@@ -19,29 +19,26 @@ export function distributedProblem(
   if (key !== undefined) return sameKeyProblem(view, service, key);
   if (!isSharedMount(mount))
     return "its content is neither in a volume of the node nor known to be shared: if all nodes see the same files there, give the volume x-shared: true, or the label skep.shared=true";
-  if (
-    [source, ...Object.values(mount.VolumeOptions?.DriverConfig?.Options ?? {})].some(
-      hasPlaceholders,
-    )
-  )
+  const options = Object.values(mount.VolumeOptions?.DriverConfig?.Options ?? {});
+  if (hasPlaceholders(source) || options.some(hasPlaceholders))
     return "a shared volume with backups needs a name and options without placeholders";
   const { recoverAfterMs, stopMs } = backupPolicyOf(service.frame.Labels, source) ?? {};
   if (recoverAfterMs !== undefined)
     return "a shared volume is not lost with a node, so it cannot be used with recover_after";
-  return stopMs === undefined
-    ? undefined
-    : "a shared volume cannot be used with stop: use dump and load for a consistent copy";
+  if (stopMs !== undefined)
+    return "a shared volume cannot be used with stop: use dump and load for a consistent copy";
+  return undefined;
 }
 
 function sameKeyProblem(view: StoreView, service: Service, key: string): string | undefined {
-  const rival = view
+  const other = view
     .index(VolumeIndex)
     .declarersOf(key)
     .find(({ id }) => id !== service.id);
-  if (rival !== undefined)
-    return `service ${serviceName(rival.frame)} has the backups ${key} already, and the members of replicated data are the tasks of one service`;
+  if (other !== undefined)
+    return `service ${serviceName(other.frame)} has the backups ${key} already, and the members of replicated data are the tasks of one service`;
   const same = [...backupSettingsOf(service.frame.Labels).keys()].filter(
-    (one) => replicatedKey(service, one) === key,
+    (source) => replicatedKey(service, source) === key,
   );
   return same.length > 1
     ? `the backups of ${same.join(" and ")} would both be named ${key}`

@@ -35,7 +35,7 @@ import { distributedProblem } from "./check-distributed.js";
 
 /** Each policy is compared with those of all other services, and is a record of the state. */
 const POLICIES_MAX = 256;
-/** With others, such as labels, an operator could direct an administrator's policy at another volume. */
+/** These placeholders are allowed. With others, such as labels, an operator could direct an administrator's policy at another volume. */
 const PLACEHOLDERS = /\{\{ ?\.(?:Task\.Slot|Service\.Name|Node\.(?:ID|Hostname)) ?\}\}/g;
 
 /** @throws InvalidArgumentError, FailedPreconditionError */
@@ -103,29 +103,35 @@ function checkPolicy(
     if (problem !== undefined) refuse(problem);
     checkReadableByManagers(view, RECORDS_FORMAT);
   }
-  if ((isJob(service.frame) || isScheduled(service.frame)) && (load ?? check) !== undefined)
+  const hasCommands = load !== undefined || check !== undefined;
+  if (hasCommands && (isJob(service.frame) || isScheduled(service.frame)))
     refuse(
       "dump, load and check run in the container of a service that keeps running, and this is a job",
     );
   const { Global, GlobalJob } = service.frame.Mode ?? {};
-  const canMove = (Global ?? GlobalJob) === undefined && !volume.includes(".Node.");
+  const isGlobal = Global !== undefined || GlobalJob !== undefined;
+  const canMove = !isGlobal && !volume.includes(".Node.");
   if (recoverAfterMs !== undefined && !(canMove && volumesStay(service.frame.Labels)))
     refuse(
       "recover_after needs a replicated service that stays with its volume, and a name that is the same on every node",
     );
   // Services that share a policy can only change it one after the other.
-  const rival = isNew ? rivalOf(view, service, volume) : undefined;
-  if (rival !== undefined)
+  const conflicting = isNew ? serviceWithOtherPolicy(view, service, volume) : undefined;
+  if (conflicting !== undefined)
     refuse(
-      `service ${rival} has its policy already; give both the same settings, or remove it there first`,
+      `service ${conflicting} has its policy already; give both the same settings, or remove it there first`,
     );
 }
 
 /** The name of a service that has another policy for the volume. */
-function rivalOf(view: StoreView, service: Service, volume: string): string | undefined {
+function serviceWithOtherPolicy(
+  view: StoreView,
+  service: Service,
+  volume: string,
+): string | undefined {
   if (volume.includes(".Service.Name")) return undefined;
   const own = canonicalText(backupSettingsOf(service.frame.Labels).get(volume));
-  const rival = view.services().find(({ frame }) => {
+  const conflicting = view.services().find(({ frame }) => {
     const other = backupSettingsOf(frame.Labels).get(volume);
     return (
       other !== undefined &&
@@ -133,36 +139,43 @@ function rivalOf(view: StoreView, service: Service, volume: string): string | un
       backupPolicyOf(frame.Labels, volume) !== undefined
     );
   });
-  return rival && serviceName(rival.frame);
+  return conflicting && serviceName(conflicting.frame);
 }
 
 export function backupWarnings(view: StoreView, service: Service): string[] {
   const volumes = [...backupSettingsOf(service.frame.Labels).keys()];
   if (volumes.length === 0) return [];
-  const disputes = volumes.flatMap((name) => {
-    const rival = rivalOf(view, service, name);
-    if (rival === undefined) return [];
-    return `service ${rival} has another backup policy for volume "${name}", and only that of the service in \`skep backup ls\` applies.`;
-  });
-  const own = recoveredVolumes(service);
-  const recovered = new Set(own.length === 0 ? [] : view.services().flatMap(recoveredVolumes));
-  const left =
-    own.length === 0 ? [] : sourcesOf(view, service).filter((name) => !recovered.has(name));
-  return [
-    ...(repositoryFacts(view).settings === undefined
-      ? [`no backups are taken: ${NO_REPOSITORY}.`]
-      : []),
-    ...disputes.slice(0, WARNINGS_MAX),
-    ...left
-      .slice(0, WARNINGS_MAX)
-      .map(
-        (name) =>
-          `it cannot start on another node by itself, because volume "${name}" has no recover_after.`,
-      ),
-  ];
+  const warnings: string[] = [];
+  if (repositoryFacts(view).settings === undefined)
+    warnings.push(`no backups are taken: ${NO_REPOSITORY}.`);
+  warnings.push(...conflictWarnings(view, service, volumes).slice(0, WARNINGS_MAX));
+  for (const name of volumesThatPreventRecovery(view, service).slice(0, WARNINGS_MAX))
+    warnings.push(
+      `it cannot start on another node by itself, because volume "${name}" has no recover_after.`,
+    );
+  return warnings;
 }
 
-/** It parses no policy, because their number has not been checked yet. */
+function conflictWarnings(view: StoreView, service: Service, volumes: readonly string[]): string[] {
+  const warnings: string[] = [];
+  for (const name of volumes) {
+    const conflicting = serviceWithOtherPolicy(view, service, name);
+    if (conflicting === undefined) continue;
+    warnings.push(
+      `service ${conflicting} has another backup policy for volume "${name}", and only that of the service in \`skep backup ls\` applies.`,
+    );
+  }
+  return warnings;
+}
+
+/** The service's volumes that no policy recovers. They matter only if the service asks for any recovery. */
+function volumesThatPreventRecovery(view: StoreView, service: Service): string[] {
+  if (recoveredVolumes(service).length === 0) return [];
+  const recovered = new Set(view.services().flatMap(recoveredVolumes));
+  return sourcesOf(view, service).filter((name) => !recovered.has(name));
+}
+
+/** The volumes with `recover_after`. This parses no policy, because the number of policies has not been checked yet. */
 function recoveredVolumes({ frame }: Service): string[] {
   const setting = BACKUP.rows.recover_after;
   return [...backupSettingsOf(frame.Labels)]

@@ -1,4 +1,4 @@
-/** The containers in which an operation runs its commands. Each is the one task of a short-lived service. */
+/** The task templates of the helper services in which an operation runs its commands. */
 import { GIB } from "../../../shared/core/bytes.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
@@ -11,7 +11,7 @@ import { ANONYMOUS_VOLUMES_LABEL } from "../../../shared/model/volumes/anonymous
 
 export const REPOSITORY_FOLDER = "/repository";
 
-/** When the helper is stopped, restic gets the time to remove its lock. That needs no manager. */
+/** The main process of restic's helper. At a stop, it gives restic the time to remove its lock, without any manager. */
 const IDLE = `finish() {
   for process in /proc/[0-9]*; do
     read -r name <$process/comm && [ "$name" = restic ] && kill \${process#/proc/} || continue
@@ -22,8 +22,8 @@ const IDLE = `finish() {
 trap finish TERM; sleep 2147483647 & wait`;
 
 /**
- * The engine creates a volume that is missing, and an empty one would become the newest backup. It reads
- * options only then, and refuses this one with a message that quotes it.
+ * The engine would create a missing volume, and that empty volume would become the newest backup. It reads the
+ * driver's options only when it creates a volume, and then refuses this option with a message that quotes it.
  */
 const MUST_EXIST = { Name: "local", Options: { "the volume does not exist": "" } };
 
@@ -44,7 +44,7 @@ export interface HelperVolume {
   readonly share?: Mount | undefined;
 }
 
-/** The packs that restic is uploading, and its cache for a repository of usual size. */
+/** restic needs this room for the packs that it is uploading, and for its cache for a repository of usual size. */
 const TEMPORARY_BYTES = GIB;
 
 /** Where restic has its temporary files. In memory, it does without a cache. */
@@ -79,11 +79,11 @@ export function resticTemplate(
   }
   if (temporaryFiles === "memory") Mounts.push({ Type: "tmpfs", Target: "/tmp" });
   const fillsVolume = volumes.some(({ access, share }) => access === "write" && !share);
-  const work = fillsVolume || temporaryFiles === "disk" ? "writer" : "reader";
+  const guardedAs = fillsVolume || temporaryFiles === "disk" ? "writer" : "reader";
   return {
     ContainerSpec: {
       Image: settings.image,
-      Labels: { [DISK_GUARD_LABEL]: work },
+      Labels: { [DISK_GUARD_LABEL]: guardedAs },
       Command: ["sh", "-c", IDLE],
       Hostname: `skep-${nodeId}-${formatHash(stableHash(key))}`,
       User: "0",
@@ -99,39 +99,31 @@ export function resticTemplate(
   };
 }
 
-/** Where servers put their sockets. Through a bind mount of one, a load would reach the real server. */
+/** Servers put their sockets in these directories. Through a bind mount of such a directory, a load would reach the real server. */
 const SOCKET_FOLDER = /^(?:\/tmp|(?:\/var)?\/run(?:\/(?!secrets)[\w-]+)?)\/?$/;
 
 export interface RestoredVolume {
-  /** As the service's mount has it. */
+  /** The source of the service's mount, which may have placeholders. */
   readonly source: string;
+  /** The name of the engine's volume that has the restored data. */
   readonly name: string;
   /** A command may write to its volume even if the service only reads it. */
   readonly hasCommand: boolean;
 }
 
 /**
- * The service's own container on restored copies. It has no network and writes to no other storage, so
- * it cannot act on the real data. It reserves nothing, because it runs beside the real one. Its node
- * removes it when a disk runs short.
+ * The template of a copy of the service, which runs on restored volumes. The copy has no network and writes to no
+ * other storage, so it cannot act on the real data. It reserves nothing, because it runs beside the real task. Its
+ * node removes it when a disk runs short.
  */
 export function serviceCopyTemplate(
   { ContainerSpec = {}, Resources }: TaskSpec,
   nodeId: NodeId,
-  copies: readonly RestoredVolume[],
+  restored: readonly RestoredVolume[],
 ): TaskSpec {
-  const Mounts = (ContainerSpec.Mounts ?? []).flatMap((mount): Mount | [] => {
-    // A socket, such as the engine's, takes orders even if it is mounted read-only.
-    if (mount.Type !== "volume" && mount.Source?.endsWith(".sock") === true) return [];
-    const { ReadOnly: _, ...writable } = mount;
-    if (mount.Type === "tmpfs") return mount;
-    if (mount.Type !== "volume") return { ...mount, ReadOnly: true };
-    const copy = copies.find(({ source }) => source === mount.Source);
-    if (copy === undefined) return { Type: "volume", Target: mount.Target ?? "" };
-    // The copy is a local volume, and a node refuses one whose labels declare a share.
-    const { DriverConfig: _driver, Labels: _labels, ...VolumeOptions } = mount.VolumeOptions ?? {};
-    return { ...(copy.hasCommand ? writable : mount), Source: copy.name, VolumeOptions };
-  });
+  const Mounts = (ContainerSpec.Mounts ?? [])
+    .filter((mount) => !isSocket(mount))
+    .map((mount) => mountInCopy(mount, restored));
   const Labels = {
     ...ContainerSpec.Labels,
     [ANONYMOUS_VOLUMES_LABEL]: "renew",
@@ -145,6 +137,24 @@ export function serviceCopyTemplate(
   };
 }
 
+/** A socket, such as the engine's, accepts commands even if it is mounted read-only. */
+function isSocket({ Source = "", Type }: Mount): boolean {
+  return Type !== "volume" && Source.endsWith(".sock");
+}
+
+function mountInCopy(mount: Mount, restored: readonly RestoredVolume[]): Mount {
+  if (mount.Type === "tmpfs") return mount;
+  if (mount.Type !== "volume") return { ...mount, ReadOnly: true };
+  const volume = restored.find(({ source }) => source === mount.Source);
+  // A volume that was not restored is replaced by an empty, anonymous volume.
+  if (volume === undefined) return { Type: "volume", Target: mount.Target ?? "" };
+  // The restored volume is local, and a node refuses a local volume whose labels declare a share.
+  const { DriverConfig: _driver, Labels: _labels, ...VolumeOptions } = mount.VolumeOptions ?? {};
+  const { ReadOnly: _readOnly, ...writable } = mount;
+  return { ...(volume.hasCommand ? writable : mount), Source: volume.name, VolumeOptions };
+}
+
+/** Replaces the bind mounts of directories for sockets with empty volumes. */
 export function withOwnSocketFolders(template: TaskSpec): TaskSpec {
   const Mounts = (template.ContainerSpec?.Mounts ?? []).map((mount): Mount => {
     const { Target = "", Type = "bind" } = mount;
@@ -156,7 +166,7 @@ export function withOwnSocketFolders(template: TaskSpec): TaskSpec {
 /** A member of a replicated service learns from the variable that it must start without the others. */
 export function forVerification(template: TaskSpec): TaskSpec {
   const { Env = [] } = template.ContainerSpec ?? {};
-  const others = Env.filter((one) => !one.startsWith("SKEP_VERIFICATION="));
+  const others = Env.filter((variable) => !variable.startsWith("SKEP_VERIFICATION="));
   return {
     ...template,
     ContainerSpec: { ...template.ContainerSpec, Env: [...others, "SKEP_VERIFICATION=1"] },

@@ -3,7 +3,7 @@
  *
  * - An _archive_ has the blobs of one image that no earlier archive has. Its tags list them, so a backup finds
  *   out what is stored without reading it.
- * - An _index_ names the archives that the backups of the state need, from its time until that of the next index.
+ * - An _index_ names the archives that the backups of the state need, from its own time until the time of the next index.
  */
 import type { Blob } from "../../../shared/model/stored-image.js";
 import { isSnapshotId, type ListedSnapshot, parseList } from "./snapshots.js";
@@ -17,9 +17,9 @@ interface ImageSnapshot {
 }
 
 export interface Archive extends ImageSnapshot {
-  /** Indexes name it by this, because `restic copy` changes ids. */
+  /** Indexes name the archive by its path, because `restic copy` changes ids. */
   readonly path: string;
-  /** It is empty if restic has stored only the beginning of the archive. */
+  /** The list is empty if restic has stored only the beginning of the archive. */
   readonly digests: readonly string[];
 }
 
@@ -48,10 +48,12 @@ function sizeTag(bytes: unknown): string {
 
 /** @param json the output of `restic snapshots --json` @throws FailedPreconditionError */
 export function parseImageSnapshots(json: string): ImageSnapshots {
-  const [archives, indexes] = [[] as Archive[], [] as Index[]];
+  const archives: Archive[] = [];
+  const indexes: Index[] = [];
   for (const listed of parseList(json) as readonly (ListedSnapshot | null)[]) {
     const { id, paths, summary, time } = listed ?? {};
-    const [atMs, path] = [Date.parse(String(time)), String(paths)];
+    const atMs = Date.parse(String(time));
+    const path = String(paths);
     if (!isSnapshotId(id) || Number.isNaN(atMs)) continue;
     const tags = Array.isArray(listed?.tags) ? listed.tags.map(String) : [];
     const size = sizeTag(summary?.total_bytes_processed);
@@ -62,13 +64,18 @@ export function parseImageSnapshots(json: string): ImageSnapshots {
   return { archives: archives.sort((a, b) => b.atMs - a.atMs), indexes };
 }
 
-/** The archives to read for these blobs. A blob that none has is left out. */
+/** The archives to read for these blobs. A blob that is in no archive is left out. */
 export function archivesWith<A extends Pick<Archive, "digests">>(
   archives: readonly A[],
   blobs: readonly Blob[],
 ): readonly A[] {
   const wanted = new Set(blobs.map(({ digest }) => digest));
-  return archives.filter(({ digests }) => digests.filter((one) => wanted.delete(one)).length > 0);
+  const needed: A[] = [];
+  for (const archive of archives) {
+    if (archive.digests.some((digest) => wanted.has(digest))) needed.push(archive);
+    for (const digest of archive.digests) wanted.delete(digest);
+  }
+  return needed;
 }
 
 /** The paths of the archives that a backup of the state from this time needs. */
@@ -77,8 +84,8 @@ export function neededAt(stored: ImageSnapshots, atMs: number): ReadonlySet<stri
 }
 
 /**
- * The ids of the snapshots that no backup of the state needs. Those after the last one stay, because a backup
- * stores its images first.
+ * The ids of the snapshots that no backup of the state needs. Snapshots that are newer than the last backup
+ * stay, because a backup stores its images first.
  */
 export function unneededSnapshots(
   stored: ImageSnapshots,
@@ -98,7 +105,7 @@ export function unneededSnapshots(
   ].map(({ id }) => id);
 }
 
-/** A backup that was begun again may have left several of the same time. */
+/** The newest index up to this time. A backup that was begun again may have left several with the same time. */
 function indexesAt({ indexes }: ImageSnapshots, untilMs: number): readonly Index[] {
   const earlier = indexes.filter(({ atMs }) => atMs <= untilMs);
   const lastMs = earlier.reduce((last, { atMs }) => Math.max(last, atMs), 0);

@@ -1,4 +1,4 @@
-/** Which commands of policies run in which service, and on which restored copies. */
+/** Decides which commands of policies run in the copy of which service, and on which restored volumes. */
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { type BackupPolicy, backupPolicyOf } from "../../../shared/model/backup-policy.js";
@@ -8,7 +8,12 @@ import type { StoreView } from "../../store/core/view.js";
 import { findDistributed, findVolume, policyOf } from "../../volumes/core/lookup/read-volumes.js";
 import { usersOf } from "../../volumes/core/lookup/volume-users.js";
 import { mountedName, sourcesOf } from "../../volumes/core/model/mounts.js";
-import { forVerification, serviceCopyTemplate, withOwnSocketFolders } from "./helper-templates.js";
+import {
+  forVerification,
+  type RestoredVolume,
+  serviceCopyTemplate,
+  withOwnSocketFolders,
+} from "./helper-templates.js";
 import { describeSnapshot } from "./snapshots.js";
 import type { Download } from "./transfers.js";
 
@@ -37,28 +42,63 @@ export interface CopyCommand {
   readonly line: string;
 }
 
-/** One start of a copy of a service. */
+/** One start of a copy of a service, and the commands that run in it. */
 export interface CopyPlan {
   readonly service: Service;
   readonly template: TaskSpec;
   readonly commands: [CopyCommand, ...CopyCommand[]];
 }
 
+type Purpose = "beside" | "restore" | "verify";
+type ServiceCommand = CopyCommand & { readonly service: Service };
+
 /**
- * All dumps are loaded before the first check, which may read any volume of its service.
- * @throws FailedPreconditionError
+ * The copies run one after the other. All dumps are loaded before the first check, because a check may read any
+ * volume of its service.
+ * @throws FailedPreconditionError a dump has no load command
  */
 export function planServiceCopies(
   view: StoreView,
   nodeId: NodeId,
-  copies: readonly Download[],
-  purpose: "beside" | "restore" | "verify",
+  downloads: readonly Download[],
+  purpose: Purpose,
 ): readonly CopyPlan[] {
-  const loads: (CopyCommand & { readonly service: Service })[] = [];
-  const checks: typeof loads = [];
-  for (const { key, snapshot } of copies) {
+  const commands = loadsThenChecks(view, nodeId, downloads, purpose);
+  const plans: CopyPlan[] = [];
+  for (const { service, ...command } of commands) {
+    const joined = joinablePlans(plans, command).find((plan) => plan.service.id === service.id);
+    if (joined !== undefined) {
+      joined.commands.push(command);
+      continue;
+    }
+    const keysWithCommands = commands
+      .filter((other) => other.service.id === service.id)
+      .map(({ key }) => key);
+    const restored: RestoredVolume[] = [];
+    for (const { into: name, key } of downloads) {
+      const source = sourceOf(view, service, key, nodeId);
+      if (source === undefined || name === "") continue;
+      restored.push({ source, name, hasCommand: keysWithCommands.includes(key) });
+    }
+    let template = serviceCopyTemplate(templateOf(view, service), nodeId, restored);
+    if (findDistributed(view, command.key)) template = withOwnSocketFolders(template);
+    if (purpose !== "restore") template = forVerification(template);
+    plans.push({ service, template, commands: [command] });
+  }
+  return plans;
+}
+
+function loadsThenChecks(
+  view: StoreView,
+  nodeId: NodeId,
+  downloads: readonly Download[],
+  purpose: Purpose,
+): ServiceCommand[] {
+  const loads: ServiceCommand[] = [];
+  const checks: ServiceCommand[] = [];
+  for (const { key, snapshot } of downloads) {
     const { check, load, service } = commandsOf(view, key, nodeId) ?? {};
-    if (service && check !== undefined && purpose === "verify")
+    if (service !== undefined && check !== undefined && purpose === "verify")
       checks.push({ kind: "check", key, line: check, service });
     if (snapshot.content !== "dump") continue;
     if (service === undefined || load === undefined)
@@ -67,44 +107,28 @@ export function planServiceCopies(
       );
     loads.push({ kind: "load", key, line: load, service });
   }
-  const all = [...loads, ...checks];
-  const standIns: CopyPlan[] = [];
-  for (const { service, ...command } of all) {
-    // A check can join the last copy that loads, or any after it.
-    const lastLoad = standIns.findLastIndex(({ commands }) => commands[0].kind === "load");
-    const open = command.kind === "load" ? standIns : standIns.slice(Math.max(lastLoad, 0));
-    const same = open.find((one) => one.service.id === service.id);
-    if (same) {
-      same.commands.push(command);
-      continue;
-    }
-    const mounted = copies.flatMap(({ into: name, key }) => {
-      const source = sourceOf(view, service, key, nodeId);
-      const hasCommand = all.some((one) => one.key === key && one.service.id === service.id);
-      return source === undefined || name === "" ? [] : { source, name, hasCommand };
-    });
-    const copy = serviceCopyTemplate(templateOf(view, service), nodeId, mounted);
-    const template = findDistributed(view, command.key) ? withOwnSocketFolders(copy) : copy;
-    standIns.push({
-      service,
-      template: purpose === "restore" ? template : forVerification(template),
-      commands: [command],
-    });
-  }
-  return standIns;
+  return [...loads, ...checks];
 }
 
-/** The name of the volume as the service's mount has it, which may be with placeholders. */
+/** A load can run in any copy. A check can run in the last copy that loads, or in a later copy. */
+function joinablePlans(plans: readonly CopyPlan[], { kind }: CopyCommand): readonly CopyPlan[] {
+  if (kind === "load") return plans;
+  const lastLoad = plans.findLastIndex(({ commands }) => commands[0].kind === "load");
+  return lastLoad === -1 ? plans : plans.slice(lastLoad);
+}
+
+/** The name of the volume in the service's mount, which may have placeholders. */
 function sourceOf(
   view: StoreView,
   service: Service,
   key: string,
   nodeId: NodeId,
 ): string | undefined {
-  const [volume, node] = [findVolume(view, key), view.node(nodeId)];
+  const volume = findVolume(view, key);
+  const node = view.node(nodeId);
   if (volume === undefined || node === undefined) return undefined;
   if (volume.policy?.distributed) return volume.policy.distributed.source;
-  const { slot = 1 } = usersOf(view, volume).find((one) => one.service.id === service.id) ?? {};
+  const { slot = 1 } = usersOf(view, volume).find((user) => user.service.id === service.id) ?? {};
   return sourcesOf(view, service).find(
     (source) => mountedName(source, { service, slot }, node) === volume.name,
   );

@@ -21,9 +21,9 @@ const CHECK_LABEL = /^skep\.(?:ready|primary)\b/;
 
 export interface RestoredCopy {
   readonly service: Service;
-  /** What was restored, for users. */
+  /** Describes to users what was restored. */
   readonly source: string;
-  /** Absent once it has stopped. */
+  /** The task is absent once the copy has stopped. */
   readonly task?: Task;
 }
 
@@ -60,13 +60,13 @@ export function keepAsRestoredCopy(
 }
 
 /**
- * A stand-in for the archive's command, which starts the server itself. It needs the default bridge to
- * reach the archive, and still has none of the service's networks.
+ * Adapts the template of a copy for the archive's command, which starts the server itself. The copy needs the
+ * default bridge to reach the archive, and still has none of the service's networks.
  */
-export function forArchive({ Networks: _networks, ...standIn }: TaskSpec): TaskSpec {
-  const { Labels = {}, ...container } = standIn.ContainerSpec ?? {};
+export function forArchive({ Networks: _networks, ...template }: TaskSpec): TaskSpec {
+  const { Labels = {}, ...container } = template.ContainerSpec ?? {};
   return {
-    ...standIn,
+    ...template,
     ContainerSpec: {
       ...container,
       Labels: Object.fromEntries(Object.entries(Labels).filter(([key]) => !CHECK_LABEL.test(key))),

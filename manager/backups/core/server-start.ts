@@ -5,7 +5,7 @@ import { LISTENER_TESTS } from "../../../shared/model/listening-server.js";
 export type PortExpected = "always" | "after-socket" | "never";
 
 export interface ContainerFacts {
-  /** As the engine lists them, such as `5432/tcp`. */
+  /** The ports have the engine's form, such as `5432/tcp`. */
   readonly exposedPorts: readonly string[];
   /** A health check or a readiness command has said that the container works. */
   readonly isChecked: boolean;
@@ -25,7 +25,7 @@ while [ $((seconds -= 1)) -ge 0 ] && command -v grep >/dev/null && ! has_port; d
 done
 exec "$@"`;
 
-/** The command runs after that time even without a port, because its server may need none. */
+/** Delays the command until a port is open. After the limit it runs anyway, because the server may need no port. */
 export function afterPortOpens(
   command: readonly string[],
   expected: PortExpected,
@@ -40,7 +40,10 @@ status=$?
 printf '\\n%s\\n' "$0"; wc -c 2>/dev/null
 exit $status`;
 
-/** After a failure, it prints a line with the mark. It then reads its input to the end, and prints how many bytes that were. */
+/**
+ * If the command fails, the wrapper prints a line with the mark. It then reads the rest of the input, and prints
+ * the number of those bytes.
+ */
 export function countingUnreadInput(command: readonly string[], mark: string): readonly string[] {
   return ["sh", "-c", COUNT_UNREAD, mark, ...command];
 }

@@ -1,4 +1,4 @@
-/** Tells a mounted share from the bare directory in its place, by the mounts of a helper. */
+/** Uses the mounts of a helper to distinguish a mounted share from the bare directory in its place. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import { usesPlugin } from "../../../shared/model/volumes/shared-volumes.js";
 import { REPOSITORY_FOLDER } from "./helper-templates.js";
@@ -8,6 +8,9 @@ const LOCAL_TYPES =
   /^(?:bcachefs|btrfs|erofs|exfat|ext[234]|f2fs|fuseblk|jfs|ntfs3?|overlay|ramfs|reiserfs|rootfs|squashfs|tmpfs|ubifs|vfat|xfs|zfs|autofs)$/;
 /** The engine mounts this file from its own directory. */
 const ENGINE_FILE = "/etc/hostname";
+
+/** The positions of fields in a line of `mountinfo`. The type follows the field `-`. */
+const FIELD = { device: 2, root: 3, mountPoint: 4 };
 
 interface Mounted {
   readonly device: string;
@@ -21,9 +24,9 @@ interface Mounted {
  * @returns why the path must be neither backed up nor overwritten; undefined if it has the share
  */
 export function shareProblem(mountinfo: string, path: string, share: Mount): string | undefined {
-  const [own, engine, repository] = [path, ENGINE_FILE, REPOSITORY_FOLDER].map((one) =>
-    mountedAt(mountinfo, one),
-  );
+  const own = mountedAt(mountinfo, path);
+  const engine = mountedAt(mountinfo, ENGINE_FILE);
+  const repository = mountedAt(mountinfo, REPOSITORY_FOLDER);
   const name = `volume ${share.Source ?? ""}`;
   if (own === undefined) return `the share of ${name} is not mounted`;
   // A plugin may attach a disk of a storage network, which has an ordinary file system.
@@ -38,8 +41,11 @@ function mountedAt(mountinfo: string, path: string): Mounted | undefined {
   const fields = mountinfo
     .split("\n")
     .map((line) => line.split(" "))
-    .findLast(([, , , , point]) => point === path);
+    .findLast((line) => line[FIELD.mountPoint] === path);
   if (fields === undefined) return undefined;
-  const [, , device = "", root = ""] = fields;
-  return { device, root: root.replace(/\/?$/, "/"), type: fields[fields.indexOf("-") + 1] ?? "" };
+  return {
+    device: fields[FIELD.device] ?? "",
+    root: (fields[FIELD.root] ?? "").replace(/\/?$/, "/"),
+    type: fields[fields.indexOf("-") + 1] ?? "",
+  };
 }

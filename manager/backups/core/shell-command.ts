@@ -1,4 +1,4 @@
-/** Commands for the shell of any image. */
+/** Wraps commands in scripts that work with the shell of any image. */
 import { INCOMPLETE_PATH, SNAPSHOT_TAG } from "./snapshots.js";
 
 /**
@@ -19,7 +19,7 @@ export function shellCommand(line: string): readonly string[] {
 
 /**
  * Children are ended before their parents: the container's first process inherits orphans, and PostgreSQL
- * restarts if one is killed. The youngest comes first, so that the end of a pipeline never sees the end of its input.
+ * restarts if one is killed. The youngest child is ended first, so that the end of a pipeline never sees the end of its input.
  */
 const END_PROCESS = `end() {
   children=

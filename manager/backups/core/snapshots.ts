@@ -19,7 +19,10 @@ export const CONTENT_PATHS = {
 
 const CONTENTS = ["files", "dump", "state"] as const;
 
-/** With the beginning of an id after it, the path of a snapshot that marks that one as incomplete. */
+/**
+ * A snapshot whose path is this prefix and the beginning of an id is a _mark_. It says that the snapshot with that
+ * id is incomplete.
+ */
 export const INCOMPLETE_PATH = "/incomplete-";
 const MARK = new RegExp(`^${INCOMPLETE_PATH}([\\da-f]{8,})$`);
 
@@ -59,31 +62,47 @@ export function snapshotTags({
 
 /** @param json the output of `restic snapshots --json` @throws FailedPreconditionError */
 export function parseSnapshots(json: string): Snapshots {
+  const all = (parseList(json) as readonly (ListedSnapshot | null)[]).filter(
+    (listed) => listed !== null,
+  );
+  const markedIds = all.map(({ paths }) => markedId(paths)).filter((id) => id !== undefined);
   const snapshots = new Map<string, StoredSnapshot[]>();
-  const all = parseList(json) as readonly (ListedSnapshot | null)[];
-  const marked = all.flatMap((listed) => markedId(listed?.paths) ?? []);
   for (const listed of all) {
-    const { hostname, id, paths, summary, tags, time } = listed ?? {};
-    const isMark = markedId(paths) !== undefined;
-    const content = isMark
-      ? "files"
-      : CONTENTS.find((one) => JSON.stringify(paths) === `["${CONTENT_PATHS[one]}"]`);
-    const atMs = typeof time === "string" ? Date.parse(time) : NaN;
-    const isKnown = isSnapshotId(id) && Number.isFinite(atMs);
-    if (!isKnown || typeof hostname !== "string" || content === undefined) continue;
-    const size = summary?.total_bytes_processed;
-    const snapshot: StoredSnapshot = {
-      id,
-      atMs,
-      content,
-      bytes: typeof size === "number" ? size : 0,
-      ...lineageIn(tags),
-      ...((isMark || marked.some((start) => id.startsWith(start))) && { isIncomplete: true }),
-    };
-    if (snapshots.get(hostname)?.push(snapshot) === undefined) snapshots.set(hostname, [snapshot]);
+    const snapshot = readSnapshot(listed, markedIds);
+    const { hostname: key } = listed;
+    if (snapshot === undefined || typeof key !== "string") continue;
+    const ofKey = snapshots.get(key) ?? [];
+    ofKey.push(snapshot);
+    snapshots.set(key, ofKey);
   }
-  for (const list of snapshots.values()) list.sort((a, b) => b.atMs - a.atMs);
+  for (const ofKey of snapshots.values()) ofKey.sort((a, b) => b.atMs - a.atMs);
   return snapshots;
+}
+
+/** @returns undefined for a snapshot that does not have the form of Skep's snapshots */
+function readSnapshot(
+  { id, paths, summary, tags, time }: ListedSnapshot,
+  markedIds: readonly string[],
+): StoredSnapshot | undefined {
+  const isMark = markedId(paths) !== undefined;
+  const content = isMark ? "files" : contentOf(paths);
+  const atMs = typeof time === "string" ? Date.parse(time) : NaN;
+  if (!isSnapshotId(id) || !Number.isFinite(atMs) || content === undefined) return undefined;
+  const size = summary?.total_bytes_processed;
+  const isIncomplete = isMark || markedIds.some((start) => id.startsWith(start));
+  return {
+    id,
+    atMs,
+    content,
+    bytes: typeof size === "number" ? size : 0,
+    ...lineageIn(tags),
+    ...(isIncomplete && { isIncomplete }),
+  };
+}
+
+function contentOf(paths: unknown): Snapshot["content"] | undefined {
+  if (!Array.isArray(paths) || paths.length !== 1) return undefined;
+  return CONTENTS.find((content) => CONTENT_PATHS[content] === paths[0]);
 }
 
 function markedId(paths: unknown): string | undefined {
@@ -114,7 +133,7 @@ export function parseList(json: string): readonly unknown[] {
     const list: unknown = JSON.parse(json);
     if (Array.isArray(list)) return list;
   } catch {
-    // The message below says enough.
+    // Output that is no JSON gets the same error as JSON that is no list.
   }
   throw new FailedPreconditionError("restic has printed no list of snapshots: check its image");
 }

@@ -1,4 +1,4 @@
-/** What goes to the repository, and what comes from it. */
+/** The requests and results of transfers to and from the repository. */
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { DiskPlace } from "../../../shared/model/disk-room.js";
 import type { ServiceId, TaskId } from "../../../shared/model/ids.js";
@@ -20,16 +20,16 @@ export interface Overwrite {
 export interface Upload {
   /** The key of the volume, or `CLUSTER_BACKUP`. */
   readonly key: string;
-  /** A dump is that of the volume's policy. The state includes the cluster's images. */
+  /** A dump is the output of the `dump` command in the volume's policy. The state includes the cluster's images. */
   readonly source:
     | { readonly content: "files"; readonly name: string; readonly share?: Mount }
     | { readonly content: "dump" | "state"; readonly taskId?: TaskId };
-  /** Otherwise an empty dump, or a share without files, is a failure. */
+  /** Unless this is set, an empty dump or a share without files is a failure. */
   readonly mayBeEmpty?: boolean;
   /** The time of the snapshot, in whole seconds. */
   readonly atMs: number;
   readonly lineage: string;
-  /** Such backups displace only each other. */
+  /** The rules of `keep` count the backups of operators separately from all others. */
   readonly isByOperator: boolean;
 }
 
@@ -43,7 +43,7 @@ export interface Uploaded {
 export interface Download {
   readonly key: string;
   readonly snapshot: Snapshot;
-  /** The name of an empty volume on the job's node. Empty if the verification needs none. */
+  /** The name of an empty volume on the job's node. The name is empty if the verification needs no volume. */
   readonly into: string;
 }
 
@@ -56,7 +56,7 @@ export interface Member {
 export interface ArchiveRestore {
   readonly key: string;
   readonly span: ArchiveSpan;
-  /** Absent: up to the last commit of the span. */
+  /** Without a time, the restore goes up to the last commit of the span. */
   readonly untilMs: number | undefined;
   /** `keep` gives the copy the name of a restored copy, and `check` runs the policy's check in it. */
   readonly purpose: "check" | "keep";
@@ -65,6 +65,6 @@ export interface ArchiveRestore {
 /** A helper of the operation that runs on restored data. */
 export interface Restored {
   readonly serviceId: ServiceId;
-  /** For users. It may be empty. */
+  /** A remark of the restore for users, which may be empty. */
   readonly note: string;
 }

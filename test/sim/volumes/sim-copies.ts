@@ -2,7 +2,7 @@
 import type { StorageJob } from "../../../manager/backups/backup-storage.js";
 import { restoredCopyName } from "../../../manager/backups/core/restored-copy.js";
 import type { Member, Restored } from "../../../manager/backups/core/transfers.js";
-import type { Work } from "../../../manager/backups/job-context.js";
+import type { JobContext } from "../../../manager/backups/job-context.js";
 import {
   allHelpers,
   createHelper,
@@ -26,15 +26,15 @@ export async function startCopy(
   purpose: "check" | "keep",
 ): Promise<Restored> {
   await removeCopies(term, job.operationId, job.signal);
-  const work = { ...term, ...job } as unknown as Work;
+  const context = { ...term, ...job } as unknown as JobContext;
   const template = {
     ContainerSpec: { Image: "server" },
     Placement: { Constraints: [`node.id==${job.nodeId}`] },
   };
   const { service } = policyOf(term.store.committed, key) ?? {};
   const name = purpose === "keep" && service && { name: restoredCopyName(service) };
-  const serviceId = await createHelper(work, { key, purpose: "service", template, ...name });
-  await untilRunning(work, serviceId, "the copy");
+  const serviceId = await createHelper(context, { key, purpose: "service", template, ...name });
+  await untilRunning(context, serviceId, "the copy");
   return { serviceId, note: "" };
 }
 
