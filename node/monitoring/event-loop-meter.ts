@@ -21,7 +21,7 @@ export class EventLoopMeter {
     this.#clock = clock;
   }
 
-  /** No effect if it runs already. */
+  /** Starts the meter, unless it is running already. */
   start(): void {
     if (this.#timer === undefined) this.#next();
   }

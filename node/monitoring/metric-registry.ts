@@ -4,7 +4,10 @@ import { collectDefaultMetrics, type Metric as LibraryMetric, Registry } from "p
 import type { Metric } from "../../shared/metrics/core/metric.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 
-/** Gauges with the names of counters, and the event loop's, which `event-loop-meter.ts` replaces. */
+/**
+ * Two kinds of the library's metrics are left out: gauges that are named like counters, and the
+ * metrics of the event loop, which `event-loop-meter.ts` replaces.
+ */
 const OMITTED = /^nodejs_active_\w+_total$|^nodejs_eventloop_/;
 /** The library's own samples of the event loop are unused, so it takes them as rarely as possible. */
 const UNUSED_PRECISION_MS = 60_000;

@@ -19,7 +19,7 @@ export interface ServiceNotifierOptions {
 }
 
 const US_PER_MS = 1000;
-/** Messages per watchdog period: one may be late. */
+/** Several messages are sent in each watchdog period, so that one of them may be late. */
 const MESSAGES_PER_PERIOD = 3;
 /** After a check that has timed out, only a third of the watchdog period is left for the next ones. */
 const RETRIES_PER_PERIOD = 30;

@@ -2,7 +2,10 @@
 import type { Steps } from "../core/steps.js";
 import type { Clock } from "../ports/clock.js";
 
-/** After this much work it pauses for as long as it has worked, so it uses half a core at most. */
+/**
+ * After this much work, the loop pauses for as long as it has worked, so it uses half a core at
+ * most.
+ */
 const SLICE_MS = 10;
 
 /** @throws the signal's reason */

@@ -345,7 +345,7 @@ interface PassedRoutes {
   "POST /skep/v1/containers/:id/probe": { response: ProbeResponse };
   "GET /exec/:id/json": { response: ExecInspect };
   "POST /exec/:id/resize": { response: undefined };
-  /** With `Detach` there is no connection. */
+  /** With `Detach`, the request does not become a connection to the process. */
   "POST /exec/:id/start": { body: ExecStartConfig; connection: true; response: undefined };
   "GET /skep/v1/exec/:id/ws": { connection: true };
 

@@ -51,7 +51,7 @@ export type UncheckedNodeSpec = Static<typeof UncheckedNodeSpec>;
 export const NodeDrainRequest = struct({
   /** Time from now until the deadline; absent: no deadline. */
   Within: Nanoseconds,
-  /** Also stops the tasks that their services need for their minimums. */
+  /** A drain with this flag also stops the tasks that their services need for their minimums. */
   IgnoreMinAvailable: Flag,
 });
 export type NodeDrainRequest = Static<typeof NodeDrainRequest>;

@@ -28,7 +28,7 @@ import type { EncryptionKey } from "./encryption-key.js";
 import { SALT_BYTES, type ScryptParameters } from "./passphrase-key.js";
 
 const LETTERS = Buffer.from("skep-enc");
-/** A new one for every change that this release could not read. */
+/** Every change that this release could not read needs a new format number. */
 const FORMAT = { keyFile: 1, passphrase: 2 } as const;
 const HEADER_BYTES = 12;
 const SCRYPT_BYTES = 4 + SALT_BYTES;

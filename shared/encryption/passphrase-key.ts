@@ -15,9 +15,12 @@ export interface ScryptParameters {
 
 export const SALT_BYTES = 16;
 const KEY_BYTES = 32;
-/** 128 MiB, and about half a second, for each guess (OWASP, Password Storage Cheat Sheet). */
+/**
+ * With these parameters, each guess takes 128 MiB and about half a second (OWASP, Password Storage
+ * Cheat Sheet).
+ */
 const STRENGTH = { logCost: 17, blockSize: 8, parallelization: 1 } as const;
-/** More is rejected, so that an altered file cannot exhaust memory. */
+/** Parameters that need more memory are rejected, so that an altered file cannot exhaust memory. */
 const MAX_MEMORY_BYTES = 1024 * 1024 * 1024;
 const MAX_PARALLELIZATION = 16;
 

@@ -28,7 +28,7 @@ import {
 } from "./engine-messages.js";
 import { RequestDeadline } from "./request-deadline.js";
 
-/** Far more than an engine under load needs; a longer request is considered lost. */
+/** This is far more than an engine under load needs. A longer request is considered lost. */
 const REQUEST_LIMIT_MS = 120_000;
 /** The newest API version that this client supports; used with newer engines too. */
 const NEWEST_API = { major: 1, minor: 55 } as const;

@@ -82,7 +82,7 @@ export async function* pushStored(
   } catch (error) {
     throw explained(error, registry);
   } finally {
-    // An image goes with its last name.
+    // The engine deletes an image when its last name is removed.
     if (names?.length) await untag(engine, `${host}/${name}`);
   }
 }
@@ -95,7 +95,7 @@ function explained(error: unknown, { host, isReached }: LoopbackRegistry): unkno
     : new LoopbackUnreachableError(`the engine does not reach ${host}: ${message}`, httpStatus);
 }
 
-/** These two are not interrupted, so that no temporary name stays. */
+/** `tag` and `untag` cannot be aborted, so that no temporary name is left behind. */
 async function tag(engine: EngineClient, image: string, name: string): Promise<void> {
   const colon = name.lastIndexOf(":");
   const query = { repo: name.slice(0, colon), tag: name.slice(colon + 1) };

@@ -72,7 +72,7 @@ export class LoopbackRegistry implements Disposable {
   }
 }
 
-/** The request to a manager for one of an engine. */
+/** Converts a request of the engine into the request that is passed on to a manager. */
 export function relayed({ headers, method, url }: IncomingMessage): RequestOptions {
   const kept = Object.entries(headers).filter(([name]) => RELAYED_HEADERS.includes(name));
   return { method, path: url, headers: Object.fromEntries(kept) };

@@ -7,7 +7,7 @@ import { Counter, Histogram, Registry } from "prom-client";
 
 /** The buckets reach from a fast disk to one that holds up the cluster. */
 const DISK_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5];
-/** Answers to requests. */
+/** These buckets are for the time that it takes to answer a request. */
 const REQUEST_BUCKETS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 10];
 /** A container starts within a second if its image is there, and within minutes if not. */
 const START_BUCKETS = [0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900];

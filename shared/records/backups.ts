@@ -14,7 +14,10 @@ export const Snapshot = Type.Object({
   lineage: Type.Optional(Text),
   /** The result of its last verification. */
   check: Type.Optional(choice("passed", "failed")),
-  /** It has passed a verification that no user or schedule asked for, so `keep` applies to it as to any other. */
+  /**
+   * The snapshot has passed a verification that no user or schedule asked for, so `keep` applies to
+   * it as to any other.
+   */
   mayExpire: Type.Optional(Type.Boolean()),
 });
 export type Snapshot = Static<typeof Snapshot>;

@@ -40,7 +40,10 @@ export function openBulkConnection(
   return socket;
 }
 
-/** The stream detects a dead host. Neither outlives the other. */
+/**
+ * Closes the socket and the stream together. Only the stream can detect that the other host is
+ * dead.
+ */
 export function bindToStream(socket: Duplex, stream: Duplex): void {
   stream.resume();
   stream.once("close", () => socket.destroy());

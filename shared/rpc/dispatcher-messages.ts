@@ -87,7 +87,7 @@ export type ManagerMessage =
       readonly heartbeatPeriodMs: number;
     }
   | { readonly kind: "assignments"; readonly set: AssignmentSet }
-  /** Sent before assignments that would be too large with them. */
+  /** Dependencies are sent ahead if the assignments would be too large with them. */
   | { readonly kind: "dependencies"; readonly dependencies: TaskDependencies }
   /** `host:port` of every manager's gRPC port. */
   | { readonly kind: "managers"; readonly addresses: readonly string[] }

@@ -7,7 +7,7 @@ export interface HostPort {
 /** The registered port of Swarm's cluster management. */
 export const CLUSTER_PORT = 2377;
 
-/** Whether a packet can be sent to it. */
+/** Whether the number is a port to which a packet can be sent. */
 export function isPort(port: number): boolean {
   return Number.isInteger(port) && port > 0 && port <= 65_535;
 }

@@ -105,14 +105,17 @@ interface Converter {
 interface FieldConverter {
   readonly name: string;
   readonly property: string;
-  /** Left out while it has its default. */
+  /** Whether the property is left out while it has its default value. */
   readonly isOptional: boolean;
   readonly read: (value: unknown) => unknown;
   readonly write: (value: unknown) => unknown;
   readonly append: AppendValue;
 }
 
-/** One per message type, made when first used: messages may contain themselves. */
+/**
+ * Keeps a converter for each message type. Each is made on first use, because messages may contain
+ * themselves.
+ */
 class Converters {
   readonly #rules: ObjectRules;
   readonly #made = new Map<string, Converter>();

@@ -14,7 +14,7 @@ import { SharedLimit } from "../shared-limit.js";
 const UNIDENTIFIED_MAX = 4_096;
 /** This is longer than joining takes. Nodes call as soon as they are connected. */
 const UNIDENTIFIED_MS = 30_000;
-/** A node has one for each tunnel (256 at most) and for each reader of its logs. */
+/** A node has a connection for each tunnel (256 at most) and for each reader of its logs. */
 const CONNECTIONS_PER_NODE_MAX = 1_024;
 
 /**

@@ -45,7 +45,7 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   "grpc.max_receive_message_length": MESSAGE_LIMIT_BYTES,
   // One connection per client: two clients may use different certificates for the same address.
   "grpc.use_local_subchannel_pool": 1,
-  // Statistics of every message, which nothing reads.
+  // Channelz would collect statistics of every message, which nothing reads.
   "grpc.enable_channelz": 0,
   "grpc.enable_http_proxy": 0,
   "grpc.enable_retries": 0,

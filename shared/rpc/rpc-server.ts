@@ -66,7 +66,7 @@ const PING_PERIOD_MS = 10_000;
 const PING_TIMEOUT_MS = 10_000;
 /** Callers without a certificate send a join token, a certificate request and a node's id. */
 const OPEN_MESSAGE_LIMIT_BYTES = 64 * 1024;
-/** Anyone can cause them. */
+/** Anyone can cause a rejection, so only this many are logged. */
 const REJECTIONS_LOGGED_PER_SECOND = 10;
 
 // gRPC reports everything as errors, too; its own log lines on standard error would mix with the

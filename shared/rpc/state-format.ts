@@ -15,7 +15,10 @@ import { isSet } from "./protos.js";
 
 const PACKAGE = "skep.state.v1.";
 
-/** The last field of each message, by format from 1 on; a later format names only what it changed. */
+/**
+ * For each format, from 1 on, this gives the number of each message's last field. A later format
+ * lists only the messages that it changed.
+ */
 const FORMATS: readonly Readonly<Record<string, number>>[] = [
   {
     AllocateAttachment: 3,

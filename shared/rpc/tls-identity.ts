@@ -27,7 +27,7 @@ export interface CertifiedNode {
   readonly nodeId: NodeId;
   readonly role: NodeRole;
   readonly clusterId: ClusterId;
-  /** Wall clock (ms). */
+  /** The times of validity are on the wall clock. */
   readonly validFromMs: number;
   readonly validUntilMs: number;
 }

@@ -17,7 +17,10 @@ export interface TunnelSocketOptions {
   readonly cancel?: () => void;
 }
 
-/** Enough to read while the previous chunk is on its way; the limit of what waits here. */
+/**
+ * At most this much data waits here. It is enough to go on reading while the previous chunk is
+ * sent.
+ */
 const BUFFER_BYTES = 256 * 1024;
 
 export class TunnelSocket extends Duplex {

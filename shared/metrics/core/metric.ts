@@ -9,7 +9,7 @@ export interface Metric {
 
 export interface Sample {
   readonly value: number;
-  /** The series of a histogram to which it belongs. */
+  /** The series of a histogram to which the sample belongs. */
   readonly suffix?: "_bucket" | "_count" | "_sum";
   /** The values of labels come from a small set, or name objects of which a cluster has few. */
   readonly labels?: Readonly<Record<string, string>>;

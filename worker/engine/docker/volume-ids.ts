@@ -7,12 +7,15 @@ import { dirname } from "node:path";
 
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 
-/** Label of a copy that was renamed: `2:data`, how often, and its former name. */
+/**
+ * The label of a copy that was renamed. Its value, such as `2:data`, is the number of renames and
+ * the former name.
+ */
 export const RENAMED_LABEL = "skep.renamed";
 
 const ID_LENGTH = 25;
 
-/** The fields in use of `GET /volumes`. */
+/** The fields of a volume in `GET /volumes` that Skep uses. */
 export interface EngineVolume {
   readonly Name: string;
   readonly Driver: string;
@@ -34,9 +37,9 @@ export async function withIds(volumes: readonly EngineVolume[]): Promise<LocalCo
   const machine = await readFile("/etc/machine-id", "utf8").catch(() => "");
   const copies = volumes.map(async (volume) => {
     const id = volume.Labels?.[VOLUME_COPY_LABEL] ?? (await fingerprint(volume, machine));
-    return id === undefined ? [] : [{ ...volume, id }];
+    return id === undefined ? undefined : { ...volume, id };
   });
-  return (await Promise.all(copies)).flat();
+  return (await Promise.all(copies)).filter((copy) => copy !== undefined);
 }
 
 /** The value of `RENAMED_LABEL` for the volume that takes over the content of this one. */
@@ -49,10 +52,12 @@ export function unfinishedRenames(
   copies: readonly LocalCopy[],
 ): { readonly from: LocalCopy; readonly to: LocalCopy }[] {
   const formers = new Map(copies.map((copy) => [renamedFrom(copy), copy]));
-  return copies.flatMap((to) => {
+  const renames = [];
+  for (const to of copies) {
     const from = formers.get(to.Labels?.[RENAMED_LABEL] ?? "");
-    return from?.id === to.id ? [{ from, to }] : [];
-  });
+    if (from?.id === to.id) renames.push({ from, to });
+  }
+  return renames;
 }
 
 /**

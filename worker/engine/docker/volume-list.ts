@@ -3,6 +3,7 @@
  * tasks by this list, so it is complete before a new task's status is reported.
  */
 import { Limiter } from "../../../shared/async/limiter.js";
+import { compareText } from "../../../shared/core/compare-text.js";
 import type { ReportedVolumes, VolumeDetail } from "../../../shared/docker-api/node-spec.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
@@ -27,13 +28,13 @@ import {
 /** Label of the containers through which volumes are written, with the name of the volume. */
 export const UNFINISHED_VOLUME_LABEL = "skep.volume.unfinished";
 
-/** Each is in the state of the cluster, with its name, id and labels. */
+/** The number is limited because the cluster's state holds each volume's name, id and labels. */
 const VOLUMES_MAX = 1_000;
 /** Operators choose labels, and a node whose description does not fit into a command cannot register. */
 const LABEL_BYTES_MAX = { ofVolume: 16 * 1_024, ofNode: 384 * 1_024 };
 
 export class VolumeList {
-  /** Absent: anonymous volumes are removed with their containers. */
+  /** If this is absent, anonymous volumes are removed with their containers. */
   readonly anonymous: AnonymousVolumes | undefined;
   readonly #client: EngineClient;
   readonly #onChange: () => void;
@@ -86,7 +87,10 @@ export class VolumeList {
     this.#onChange();
   }
 
-  /** A task was created with these volumes. @throws EngineUnavailableError */
+  /**
+   * Call this after a task was created with these volumes.
+   * @throws EngineUnavailableError
+   */
   async include(names: readonly string[], signal: AbortSignal): Promise<void> {
     // A known name may be a new copy, if the volume was removed by hand.
     if (names.length > 0) await this.refresh(signal);
@@ -102,8 +106,8 @@ export async function localCopies(client: EngineClient, signal: AbortSignal): Pr
     signal,
   ).listVolumes();
   const local = listed.Volumes?.filter(
-    ({ Driver: Name, Name: name, Options }) =>
-      isLocalVolume({ Name, ...(Options && { Options }) }) && !isGeneratedVolumeName(name),
+    ({ Driver, Name, Options }) =>
+      isLocalVolume({ Name: Driver, ...(Options && { Options }) }) && !isGeneratedVolumeName(Name),
   );
   return await withIds(local ?? []);
 }
@@ -116,20 +120,22 @@ export function contentLabels({ Labels }: EngineVolume): Record<string, string> 
 
 /** The volumes of tasks come first: they matter most if there are too many. */
 function reportedVolumes(local: readonly LocalCopy[]): ReportedVolumes {
-  const entries = local
-    .map(({ Name, Labels }) => [Name, Labels?.[VOLUME_SLOT_LABEL] ?? ""] as const)
-    .sort(([a, slotA], [b, slotB]) =>
-      (slotA === "") === (slotB === "") ? (a < b ? -1 : 1) : slotA === "" ? 1 : -1,
-    );
-  const Volumes = Object.fromEntries(entries.slice(0, VOLUMES_MAX));
-  const restored = local.flatMap(({ Name, Labels }) => {
+  const slotOf = ({ Labels }: LocalCopy): string => Labels?.[VOLUME_SLOT_LABEL] ?? "";
+  const byName = local.toSorted((a, b) => compareText(a.Name, b.Name));
+  const ofTasks = byName.filter((copy) => slotOf(copy) !== "");
+  const others = byName.filter((copy) => slotOf(copy) === "");
+  const included = [...ofTasks, ...others].slice(0, VOLUMES_MAX);
+  const volumes = Object.fromEntries(included.map((copy) => [copy.Name, slotOf(copy)]));
+  const reported = local.filter(({ Name }) => Object.hasOwn(volumes, Name));
+  const restoredAt = new Map<string, string>();
+  for (const { Name, Labels } of reported) {
     const time = Labels?.[VOLUME_RESTORED_LABEL];
-    return time !== undefined && Object.hasOwn(Volumes, Name) ? [[Name, time] as const] : [];
-  });
+    if (time !== undefined) restoredAt.set(Name, time);
+  }
   return {
-    Volumes,
-    VolumeDetails: detailsOf(local.filter(({ Name }) => Object.hasOwn(Volumes, Name))),
-    ...(restored.length > 0 && { RestoredVolumes: Object.fromEntries(restored) }),
+    Volumes: volumes,
+    VolumeDetails: detailsOf(reported),
+    ...(restoredAt.size > 0 && { RestoredVolumes: Object.fromEntries(restoredAt) }),
   };
 }
 
@@ -137,7 +143,7 @@ function reportedVolumes(local: readonly LocalCopy[]): ReportedVolumes {
 function detailsOf(copies: readonly LocalCopy[]): Record<string, VolumeDetail> {
   const sized = copies
     .map((copy) => ({ ...copy, bytes: Buffer.byteLength(JSON.stringify(copy.Labels ?? {})) }))
-    .sort((a, b) => a.bytes - b.bytes || (a.Name < b.Name ? -1 : 1));
+    .sort((a, b) => a.bytes - b.bytes || compareText(a.Name, b.Name));
   const details = new Map<string, VolumeDetail>();
   let totalBytes = 0;
   for (const { bytes, id, Labels, Name, Options } of sized) {

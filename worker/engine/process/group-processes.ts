@@ -9,7 +9,9 @@ export interface GroupProcess {
   readonly fields: readonly string[];
 }
 
-/** Positions after the name. */
+/**
+ * proc(5) numbers the fields from 1, and `fields` begins with the third, so each index is 3 less.
+ */
 const PARENT = 4 - 3;
 const GROUP = 5 - 3;
 

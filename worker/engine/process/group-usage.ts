@@ -6,7 +6,10 @@ import { processesOf, readProcFile } from "./group-processes.js";
 const TICKS_PER_SECOND = 100;
 const MS_PER_TICK = 1_000 / TICKS_PER_SECOND;
 const BYTES_PER_KIB = 1_024;
-/** Positions after the name (proc(5)): CPU time of the process, and of ended children. */
+/**
+ * The indexes of the CPU times of the process and of its ended children: fields 14 to 17 of
+ * proc(5), in a list that begins with field 3.
+ */
 const CPU_TIMES = [14 - 3, 15 - 3, 16 - 3, 17 - 3];
 
 /**

@@ -7,7 +7,7 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import { groupLines } from "../log-groups.js";
 import { OUTPUT_CHUNK_BYTES, type OutputChunk, OutputReader } from "./task-output.js";
 
-/** Interval of looking for new output. */
+/** A reader looks for new output this often. */
 const POLL_MS = 100;
 const LINE_FEED = 0x0a;
 

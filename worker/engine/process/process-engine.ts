@@ -47,9 +47,12 @@ import { spawnWrapper } from "./wrapper.js";
 
 /** The newest part of a task's output is kept: enough to see why it failed. */
 const OUTPUT_BYTES = 8 * 1024 * 1024;
-/** Interval of truncating outputs and checking processes of an earlier daemon. */
+/** This often, outputs are truncated and the processes of an earlier daemon are checked. */
 const TICK_MS = 500;
-/** Interval of checking a process that is being stopped: adopted ones emit no exit event. */
+/**
+ * A process that is being stopped is checked this often, because an adopted one emits no exit
+ * event.
+ */
 const END_POLL_MS = 20;
 /** Timeout for the wrapper shell to start the command; after it the signal is sent anyway. */
 const START_TIMEOUT_MS = 1000;
@@ -257,7 +260,7 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
       if (!this.#children.has(taskId)) this.#adopted.add(taskId);
       return { kind: "running", containerId, pid: identity.pid, health: "none", ports: [] };
     }
-    // It may have ended between the two checks.
+    // The task may have ended between the two checks.
     const late = await folder.readExitCode();
     if (late !== undefined) return { kind: "exited", containerId, exitCode: late };
     const reason = "no exit code: the process was killed, or the host was restarted";

@@ -16,7 +16,7 @@ export interface OutputChunk {
   readonly data: Buffer;
   /** The position of the first byte; later than requested if that part is no longer kept. */
   readonly position: number;
-  /** Wall clock of the last write. */
+  /** The time of the last write, on the wall clock. */
   readonly writtenAtMs: number;
 }
 

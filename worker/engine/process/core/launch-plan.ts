@@ -30,8 +30,9 @@ const SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
  */
 export function planLaunch(spec: ContainerSpec, values: PlaceholderValues): LaunchPlan {
   const { Command: command = [] } = spec;
-  // An empty word stands for no entrypoint.
-  const [program, ...args] = [...(command.join() === "" ? [] : command), ...(spec.Args ?? [])];
+  // As in Docker, a command that is one empty string means that there is no entrypoint.
+  const entrypoint = command.join() === "" ? [] : command;
+  const [program, ...args] = [...entrypoint, ...(spec.Args ?? [])];
   if (program === undefined) {
     const image = spec.Image ?? "";
     throw new InvalidArgumentError(

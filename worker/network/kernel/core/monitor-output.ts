@@ -17,7 +17,7 @@ const OF_CONTAINER = /^\[LINK\](?:Deleted )?\d+: veth|^\[NEIGH\].*\bdev veth|eve
 /** IPv4 only, as in the node's description: every container brings link-local IPv6 routes. */
 const HOST_ROUTE = /^\[ROUTE\](?=.*\d\.\d)(?!.* table local\b)(?!.*\b(?:skep|skvx)\d)/m;
 const HOST_ADDRESS = /^\[ADDR\](?=.* scope global\b)(?!.*\b(?:skep|skvx)\d)/m;
-/** It may be the address of the tunnels. */
+/** The host has lost an address. That matters because the tunnels may have used it. */
 const LOST_ADDRESS = /^\[ADDR\]Deleted .* scope global\b/m;
 
 /** @param lines of `ip monitor label` */
