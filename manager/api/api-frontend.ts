@@ -175,7 +175,7 @@ export class ApiFrontend {
     const { attachments, diskUsage, events, images, own, passThrough, engineHeaders } =
       this.#options;
     const handlers = [this.#options.monitoring, attachments, diskUsage, events, images];
-    const handler = handlers.find((one) => one?.accepts(request.method, path));
+    const handler = handlers.find((candidate) => candidate?.accepts(request.method, path));
     if (handler !== undefined) {
       this.#limitDiscarding(request, response);
       handler.handle(request, response, { version, path });

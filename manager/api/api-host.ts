@@ -42,7 +42,7 @@ export interface ApiHost {
   readonly swarm: SwarmLifecycle;
   /** @throws NotAManagerError this host is in no swarm, a worker in it, or a locked manager. */
   manager(): ApiManager;
-  /** Undefined if containers of this host cannot join cluster networks. */
+  /** The result is undefined if containers of this host cannot join cluster networks. */
   attachments?(): ContainerNetworks | undefined;
   /** The cluster networks that this host serves. */
   networks?(): readonly OverlayNetwork[];
@@ -187,7 +187,7 @@ export interface ApiManager {
   readonly knowledge: LeaderObservations;
   /** What the leader has measured of an autoscaled service. */
   readonly loadOf: LoadOf;
-  /** Undefined unless this manager leads. */
+  /** The reports of the routers. Only the leader has them. */
   readonly routers?: RouterObservations | undefined;
   /** Raft status of the node's manager; undefined for workers. */
   managerStatus(nodeId: NodeId): ManagerReachability | undefined;

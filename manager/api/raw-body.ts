@@ -64,7 +64,7 @@ function decodeBody(bytes: Buffer): string {
   } catch (cause) {
     // One character per byte: no line of UTF-8 depends on another.
     const lines = bytes.toString("latin1").split("\n");
-    const line = lines.findIndex((one) => !isUtf8(Buffer.from(one, "latin1"))) + 1;
+    const line = lines.findIndex((text) => !isUtf8(Buffer.from(text, "latin1"))) + 1;
     const where = encoding === "utf-8" ? `line ${line} is not UTF-8` : "it is not UTF-16";
     throw new MalformedRequestError(`invalid text in the request body: ${where}`, { cause });
   }

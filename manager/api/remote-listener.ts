@@ -44,7 +44,7 @@ const CONNECTIONS_MAX = 1_024;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** A revoked certificate loses its open connections within this time. */
 const CHECK_PERIOD_MS = 1_000;
-/** For a client without access to send a request and read why it is refused. */
+/** A client without access gets this long to send a request, and to read why it is refused. */
 const REFUSAL_TIMEOUT_MS = 5_000;
 const CERTIFICATE_LIFE_MS = 90 * DAY_MS;
 /** The certificate is only kept in memory, and replaced long before it ends. */
@@ -61,7 +61,7 @@ export class RemoteListener {
   readonly #options: RemoteListenerOptions;
   readonly #server: Server;
   readonly #closing = new AbortController();
-  /** Undefined for a client that had no access from the start. */
+  /** Each connection with the check of its client. A client that had no access from the start has no check. */
   readonly #connections = new Map<TLSSocket, (() => ApiClient) | undefined>();
   /** The sockets below TLS, including those whose handshake has not ended. */
   readonly #sockets = new Set<Socket>();
@@ -182,10 +182,10 @@ export class RemoteListener {
   }
 
   #certificate(id: string): ClientCertificate | undefined {
-    return this.#cluster()?.clientCertificates?.find((one) => one.id === id);
+    return this.#cluster()?.clientCertificates?.find((certificate) => certificate.id === id);
   }
 
-  /** Undefined unless this host is a manager. */
+  /** Returns undefined unless this host is a manager. */
   #cluster(): Cluster | undefined {
     try {
       return this.#options.manager().store.committed.cluster();
@@ -217,7 +217,7 @@ function hasAccess(client: () => ApiClient): boolean {
   }
 }
 
-/** Undefined if the client presented none. */
+/** Returns undefined if the client presented no certificate. */
 function certificateIdOf(socket: TLSSocket): string | undefined {
   const { fingerprint256 } = socket.getPeerCertificate() as { readonly fingerprint256?: string };
   return fingerprint256?.replaceAll(":", "").toLowerCase();

@@ -126,7 +126,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const taskContainers = new TaskContainerHandler(context);
   const routes: string[] = [];
   const app = createRoutes(context, ({ method, url }) => {
-    routes.push(...[method].flat().map((one) => `${one} ${url}`));
+    routes.push(...[method].flat().map((name) => `${name} ${url}`));
   });
   measureRoutes(app, measurements, clock);
   const ready = app.ready();

@@ -5,20 +5,23 @@ import { chainWarning } from "./certificates/route-certificates.js";
 import type { StoreView } from "../store/core/view.js";
 
 export function chainWarningsOfService(view: StoreView, service: Service): string[] {
-  return [...new Set(certificateSecrets(service))].flatMap(
-    (name) => chainWarning(view, name) ?? [],
-  );
+  return [...new Set(certificateSecrets(service))]
+    .map((name) => chainWarning(view, name))
+    .filter((warning) => warning !== undefined);
 }
 
 export function chainWarningsOfSecret(view: StoreView, name: string): string[] {
   const isUsed = view
     .services()
     .flatMap(certificateSecrets)
-    .some((one) => one.toLowerCase() === name.toLowerCase());
+    .some((secret) => secret.toLowerCase() === name.toLowerCase());
   const warning = isUsed ? chainWarning(view, name) : undefined;
   return warning === undefined ? [] : [warning];
 }
 
 function certificateSecrets({ frame }: Service): string[] {
-  return routesOf(frame).flatMap(({ tls }) => (tls.kind === "own" ? tls.secret : []));
+  return routesOf(frame)
+    .map(({ tls }) => tls)
+    .filter((tls) => tls.kind === "own")
+    .map(({ secret }) => secret);
 }

@@ -13,8 +13,8 @@ import { claimedRoutes } from "./core/claimed-routes.js";
 /** @param spec the cluster's next one @throws InvalidArgumentError, FailedPreconditionError */
 export function checkDnsSettings(view: StoreView, spec: SwarmSpec): void {
   const present = view.cluster()?.spec;
-  const labels = Object.values(ROUTER_LABELS).filter((one) =>
-    one.startsWith(ROUTER_LABELS.acmeDns),
+  const labels = Object.values(ROUTER_LABELS).filter((label) =>
+    label.startsWith(ROUTER_LABELS.acmeDns),
   );
   if (labels.every((label) => spec.Labels?.[label] === present?.Labels?.[label])) return;
   checkReadableByManagers(view, RECORDS_FORMAT);
@@ -52,7 +52,7 @@ export function checkDnsSecret(
   if (!name) return;
   const isOfSecret = ({ after, before, type }: StoreEvent): boolean =>
     type === "secret" &&
-    [before, after].some((one) => one?.spec.Name?.toLowerCase() === name.toLowerCase());
+    [before, after].some((secret) => secret?.spec.Name?.toLowerCase() === name.toLowerCase());
   if (!changes.some(isOfSecret)) return;
   const use = `secret '${name}' is in use for DNS challenges`;
   if (view.secretByName(name) === undefined)

@@ -138,28 +138,32 @@ function checkClaims(
   // For each host, one route of each certificate that the added routes must agree with.
   const certificates = new Map<string, Map<string, ClaimedRoute>>();
   const moving = chosenOwners(view, stackOf(service));
-  for (const one of all) {
-    const [address, { host }] = [one.address, one.route];
-    const isSibling = one.service.id !== service.id && stackOf(one.service) === stackOf(service);
+  for (const claim of all) {
+    const { address } = claim;
+    const { host } = claim.route;
+    const isSibling =
+      claim.service.id !== service.id && stackOf(claim.service) === stackOf(service);
     if (isSibling && moving.has(address)) continue;
-    if (byAddress.get(address)?.push(one) === undefined) byAddress.set(address, [one]);
-    if (one.service.id !== service.id && hosts.has(host)) continue;
+    const sameAddress = byAddress.get(address);
+    if (sameAddress === undefined) byAddress.set(address, [claim]);
+    else sameAddress.push(claim);
+    if (claim.service.id !== service.id && hosts.has(host)) continue;
     const ofHost = certificates.get(host) ?? new Map<string, ClaimedRoute>();
-    certificates.set(host, ofHost.set(tlsOption(one.route), one));
+    certificates.set(host, ofHost.set(tlsOption(claim.route), claim));
   }
   for (const route of added) {
     checkWildcard(view, route);
     if (isInvalidPunycode(route))
       refuse(`the host name ${route.host} is not a valid international name`);
     const same = byAddress.get(routeAddress(route)) ?? [];
-    const other = same.find((one) => one.service.id !== service.id)?.service;
+    const other = same.find((claim) => claim.service.id !== service.id)?.service;
     if (other !== undefined)
       refuse(
         `the route ${routeAddress(route)} is already in use by service ${serviceName(other.frame)}; to move it, remove it there first`,
       );
     if (same.length > 1) refuse(`the route ${routeAddress(route)} is given twice`);
     const differing = [...(certificates.get(route.host)?.values() ?? [])].find(
-      (one) => tlsOption(one.route) !== tlsOption(route),
+      (claim) => tlsOption(claim.route) !== tlsOption(route),
     );
     if (differing !== undefined)
       refuse(
@@ -185,7 +189,12 @@ function checkRemovedFiles(view: StoreView, changes: readonly StoreEvent[]): voi
 
 function checkSize(view: StoreView, all: readonly ClaimedRoute[]): void {
   const routes = all.map(({ route }) => route);
-  const certificates = new Set(routes.flatMap(({ tls }) => (tls.kind === "own" ? tls.secret : [])));
+  const certificates = new Set(
+    routes
+      .map(({ tls }) => tls)
+      .filter((tls) => tls.kind === "own")
+      .map(({ secret }) => secret),
+  );
   const files = [
     ...[...certificates].map((name) => view.secretByName(name)),
     ...routes.flatMap(({ auth = "", caddy = "" }) => [
@@ -243,11 +252,11 @@ function withoutUnread(view: StoreView, route: Route, unread: ReadonlySet<string
 }
 
 function filesOf({ auth, caddy, tls }: Route): string[] {
-  return [
-    ...(auth === undefined ? [] : [`secret ${auth}`]),
-    ...(tls.kind === "own" ? [`secret ${tls.secret}`] : []),
-    ...(caddy === undefined ? [] : [`config ${caddy}`]),
-  ].map((name) => name.toLowerCase());
+  const names: string[] = [];
+  if (auth !== undefined) names.push(`secret ${auth}`);
+  if (tls.kind === "own") names.push(`secret ${tls.secret}`);
+  if (caddy !== undefined) names.push(`config ${caddy}`);
+  return names.map((name) => name.toLowerCase());
 }
 
 function refuseRouter(): never {

@@ -31,7 +31,7 @@ export function showAddressJobs(
       Applied: addressesOf(applied?.routers ?? []),
       ...(applied && { AppliedAt: formatTime(applied.atMs) }),
       Problems: [problem, unknown, dampingProblem(routers, facts)].filter(
-        (one) => one !== undefined,
+        (text) => text !== undefined,
       ),
     };
   });
@@ -46,6 +46,7 @@ function dampingProblem(
       ({ node, unhealthy }) =>
         unhealthy === undefined && !wanted.some(({ nodeId }) => nodeId === node.id),
     )
-    .flatMap(({ node }) => publicRouter(node)?.name ?? []);
+    .map(({ node }) => publicRouter(node)?.name)
+    .filter((name) => name !== undefined);
   return names.length === 0 ? undefined : `waiting for ${names.join(", ")} to stay healthy`;
 }

@@ -1,4 +1,4 @@
-/** The state of each route and router, with what is wrong. */
+/** Shows the state of each route and router, and what is wrong with them. */
 import type { RouteList, RouterStatus, RouteStatus } from "../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../shared/model/constraint.js";
@@ -43,8 +43,16 @@ import { formatTime } from "../../shared/model/format-time.js";
 import { showAddressJobs } from "./show-address-jobs.js";
 
 type State = RouteStatus["State"];
-/** The state that a route has at best with this problem. */
-type Finding = readonly [state: State, problem: string, kind?: "refusal"];
+
+interface Finding {
+  /** The state that a route has at best with this problem. A problem with the state `ready` is a warning. */
+  readonly state: State;
+  readonly problem: string;
+  /** Caddy has refused the route's configuration. */
+  readonly isRefusal?: boolean;
+}
+
+const NO_PROBLEM: Finding = { state: "ready", problem: "" };
 
 interface Router {
   readonly node: Node;
@@ -52,7 +60,7 @@ interface Router {
   readonly isServing: boolean;
 }
 
-/** @param observed undefined without a leader, when nothing is known of what routers serve */
+/** @param observed the reports of the routers; without a leader they are undefined */
 export function showRoutes(
   view: StoreView,
   observed: RouterObservations | undefined,
@@ -67,7 +75,7 @@ export function showRoutes(
   const lastOfHost = new Map(
     all.filter(({ owner }) => !owner).map(({ route }) => [route.host, route]),
   );
-  const failing = failingRoutes(view);
+  const failures = failingRoutes(view);
   const maintenances = maintenancesByRoute(view);
   const Routes = all.map((claimed): RouteStatus => {
     const { route, service } = claimed;
@@ -75,7 +83,7 @@ export function showRoutes(
     services.set(service, tasks);
     const hasTasks = route.target.kind === "tasks";
     const delivery = claimed.owner ? [] : deliveryFindings(route, serving, observed);
-    const isPending = delivery.some(([state]) => state === "pending");
+    const isPending = delivery.some(({ state }) => state === "pending");
     const maintenance = maintenances.get(claimed.address);
     const shown = showRoute(claimed, certificates, hasTasks ? tasks.names : [], [
       ...ownFindings(view, claimed),
@@ -85,7 +93,7 @@ export function showRoutes(
       ...releaseFindings(claimed, maintenance, routers),
       ...(maintenance ? maintenanceFindings(claimed, tasks.findings) : []),
       ...(hasTasks && !maintenance ? tasks.findings : []),
-      ...(claimed.owner ? [] : errorFindings(failing.get(routeAddress(route)))),
+      ...(claimed.owner ? [] : errorFindings(failures.get(routeAddress(route)))),
     ]);
     if (claimed.owner) return { ...shown, Delivery: "standby" };
     const Traffic = observed?.traffic.of(routeAddress(route));
@@ -119,7 +127,7 @@ function showRoute(
 ): RouteStatus {
   const { chainWarning, problem, served, state } = certificates.of(route);
   const order = certificates.orderOf(route);
-  const states = [state, ...others.map(([one]) => one)];
+  const states = [state, ...others.map((finding) => finding.state)];
   const { target, tls } = route;
   return {
     URL: routeUrl(route),
@@ -135,37 +143,48 @@ function showRoute(
         Order: order ? { State: order.state, Problem: order.problem } : { State: "done" },
       }),
     },
-    State: (["failing", "pending"] as const).find((one) => states.includes(one)) ?? "ready",
+    State: worstState(states),
     Problems: [
-      ...others.map(([, text]) => text),
-      ...[problem, chainWarning].filter((one) => one !== undefined),
+      ...others.map((finding) => finding.problem),
+      ...[problem, chainWarning].filter((text) => text !== undefined),
     ],
-    Refusals: others.flatMap(([, text, kind]) => (kind === "refusal" ? text : [])),
+    Refusals: others.filter(({ isRefusal }) => isRefusal).map((finding) => finding.problem),
   };
+}
+
+function worstState(states: readonly State[]): State {
+  if (states.includes("failing")) return "failing";
+  return states.includes("pending") ? "pending" : "ready";
 }
 
 function findRouters(view: StoreView, observed: RouterObservations | undefined): Router[] {
   const service = routerService(view);
   if (service === undefined) return [];
-  return routersHealth(view, (id) => observed?.reportOf(id)).flatMap(({ node, unhealthy }) => {
+  const routers: Router[] = [];
+  for (const { node, unhealthy } of routersHealth(view, (id) => observed?.reportOf(id))) {
     const tasks = view.tasksOfNode(node.id).filter(({ serviceId }) => serviceId === service.id);
     const addresses = addressesOfNode(node);
     const isLeaving = !tasks.some(({ desired }) => shouldRun(desired));
-    if (isLeaving && node.status.state !== "ready") return [];
-    const [State, Problem]: Finding = isLeaving
-      ? ["ready", ""]
+    if (isLeaving && node.status.state !== "ready") continue;
+    const { problem, state } = isLeaving
+      ? NO_PROBLEM
       : routerFinding(node, tasks, service, observed);
     const shown: RouterStatus = {
       NodeID: node.id,
       Hostname: nodeHostname(node),
-      State,
-      ...(Problem !== "" && { Problem }),
+      State: state,
+      ...(problem !== "" && { Problem: problem }),
       Health: unhealthy === undefined ? "healthy" : "unhealthy",
       ...(unhealthy !== undefined && { HealthReason: unhealthy }),
       ...(addresses && { Addresses: [...addresses] }),
     };
-    return [{ node, shown, isServing: node.status.state === "ready" && tasks.some(isServing) }];
-  });
+    routers.push({
+      node,
+      shown,
+      isServing: node.status.state === "ready" && tasks.some(isServing),
+    });
+  }
+  return routers;
 }
 
 function routerFinding(
@@ -174,7 +193,7 @@ function routerFinding(
   service: Service,
   observed: RouterObservations | undefined,
 ): Finding {
-  if (node.status.state !== "ready") return ["failing", `its node is ${node.status.state}`];
+  if (node.status.state !== "ready") return failing(`its node is ${node.status.state}`);
   const ended = tasks.filter(
     ({ revision, status }) => revision === service.revision && isTerminal(status.state),
   );
@@ -183,73 +202,77 @@ function routerFinding(
   const error =
     cause && (container?.exitCode ? `${cause}; see skep service logs ${ROUTER_SERVICE}` : cause);
   const running = tasks.filter(isServing);
-  if (running.length === 0)
-    return error === undefined ? ["pending", "it is starting"] : ["failing", error];
+  if (running.length === 0) return error === undefined ? pending("it is starting") : failing(error);
   const problem = observed?.reportOf(node.id)?.problem ?? "";
-  if (problem !== "") return ["failing", problem];
+  if (problem !== "") return failing(problem);
   const isOutdated = running.every(({ revision }) => revision !== service.revision);
-  return ["ready", isOutdated && error !== undefined ? `its update fails: ${error}` : ""];
+  return isOutdated && error !== undefined ? warning(`its update fails: ${error}`) : NO_PROBLEM;
 }
 
-/** A router that fails beside others that work is a warning. */
+/** The problems of the routers concern every route. A router that fails while others work is only a warning. */
 function routerFindings(view: StoreView, routers: readonly Router[]): Finding[] {
   const service = routerService(view);
   if (routers.length === 0) {
     const constraints =
       service && view.revision(service.id, service.revision)?.template.Placement?.Constraints;
     const matches = (node: Node): boolean => matchesNode(parseConstraints(constraints ?? []), node);
-    return view.nodes().some((node) => matches(node) && nodeAvailability(node) === "active")
-      ? [["pending", "the router is starting"]]
-      : [
-          [
-            "failing",
-            "no node can run a router: it needs Docker, root, this release of Skep and the constraints of skep router inspect",
-          ],
-        ];
+    const hasNode = view
+      .nodes()
+      .some((node) => matches(node) && nodeAvailability(node) === "active");
+    if (hasNode) return [pending("the router is starting")];
+    return [
+      failing(
+        "no node can run a router: it needs Docker, root, this release of Skep and the constraints of skep router inspect",
+      ),
+    ];
   }
   const hasReady = routers.some(({ shown }) => shown.State === "ready");
   const hostsByFinding = new Map<string, { readonly state: State; readonly hosts: string[] }>();
-  for (const { Hostname, Problem, State: state } of routers.map(({ shown }) => shown))
-    if (Problem !== undefined && hostsByFinding.get(Problem)?.hosts.push(Hostname) === undefined)
-      hostsByFinding.set(Problem, { state, hosts: [Hostname] });
-  return [...hostsByFinding].map(([problem, { hosts, state }]) => [
-    hasReady && state === "failing" ? "ready" : state,
-    `the router on ${listOf(hosts)}: ${problem}`,
-  ]);
+  for (const { shown } of routers) {
+    if (shown.Problem === undefined) continue;
+    const group = hostsByFinding.get(shown.Problem) ?? { state: shown.State, hosts: [] };
+    group.hosts.push(shown.Hostname);
+    hostsByFinding.set(shown.Problem, group);
+  }
+  return [...hostsByFinding].map(([problem, { hosts, state }]) => ({
+    state: hasReady && state === "failing" ? "ready" : state,
+    problem: `the router on ${listOf(hosts)}: ${problem}`,
+  }));
 }
 
 /** An automatic rollback can publish a port of the router again. */
 function portFindings(view: StoreView): Finding[] {
-  return view.services().flatMap(({ frame }): Finding[] => {
+  const findings: Finding[] = [];
+  for (const { frame } of view.services()) {
     const port = takenPort(view, frame);
-    return port === undefined
-      ? []
-      : [["failing", `service ${serviceName(frame)} publishes port ${port}`]];
-  });
+    if (port !== undefined)
+      findings.push(failing(`service ${serviceName(frame)} publishes port ${port}`));
+  }
+  return findings;
 }
 
 function ownFindings(view: StoreView, { owner, route }: ClaimedRoute): Finding[] {
   if (owner !== undefined)
     return [
-      ["failing", `service ${serviceName(owner.frame)} has this route too, and gets its requests`],
+      failing(`service ${serviceName(owner.frame)} has this route too, and gets its requests`),
     ];
   try {
     readRouteFiles(view, route);
     return [];
   } catch (cause) {
     if (!(cause instanceof InvalidArgumentError)) throw cause;
-    return [["failing", cause.message]];
+    return [failing(cause.message)];
   }
 }
 
-/** It is only a warning, because the deployment that repairs the application must not fail for it. */
+/** Server errors are only a warning, because the deployment that repairs the application must not fail for them. */
 function errorFindings(failure: Failure | undefined): Finding[] {
-  return failure?.cause === "errors" ? [["ready", failure.problem]] : [];
+  return failure?.cause === "errors" ? [warning(failure.problem)] : [];
 }
 
 function tlsFindings(route: Route, other: Route): Finding[] {
   const problem = `${routeAddress(other)} has ${tlsOption(other)}, and a host name has one certificate`;
-  return tlsOption(route) === tlsOption(other) ? [] : [["failing", problem]];
+  return tlsOption(route) === tlsOption(other) ? [] : [failing(problem)];
 }
 
 /** The router of an earlier release ignores what it does not know. */
@@ -263,11 +286,15 @@ function releaseFindings(
   if (Object.keys(routeLimits(route, service.frame)).length > 0)
     formats.set("the limits", LIMITS_AND_MAINTENANCE_FORMAT);
   if (maintenance) formats.set("the maintenance", LIMITS_AND_MAINTENANCE_FORMAT);
-  return [...formats].flatMap(([feature, format]): Finding[] => {
+  const findings: Finding[] = [];
+  for (const [feature, format] of formats) {
     const hosts = olderHosts(routers, format);
-    if (hosts.length === 0) return [];
-    return [["failing", `the router on ${listOf(hosts)} ignores ${feature}: update Skep there`]];
-  });
+    if (hosts.length > 0)
+      findings.push(
+        failing(`the router on ${listOf(hosts)} ignores ${feature}: update Skep there`),
+      );
+  }
+  return findings;
 }
 
 function olderHosts(routers: readonly Router[], format: number): string[] {
@@ -276,12 +303,12 @@ function olderHosts(routers: readonly Router[], format: number): string[] {
     .map(({ node }) => nodeHostname(node));
 }
 
-/** The page needs no task, so their problems are only warnings. */
+/** The maintenance page needs no task, so the problems of the tasks are only warnings. */
 function maintenanceFindings({ route }: ClaimedRoute, ofTasks: readonly Finding[]): Finding[] {
   const command = `skep route maintenance off ${route.host}${route.path || "/"}`;
   return [
-    ["ready", `visitors get the maintenance page until you run \`${command}\``],
-    ...ofTasks.map(([, problem]): Finding => ["ready", problem]),
+    warning(`visitors get the maintenance page until you run \`${command}\``),
+    ...ofTasks.map(({ problem }) => warning(problem)),
   ];
 }
 
@@ -305,16 +332,17 @@ function deliveryFindings(
   observed: RouterObservations | undefined,
 ): Finding[] {
   if (observed === undefined)
-    return [["ready", "without a leader, it is not known what the routers serve"]];
+    return [warning("without a leader, it is not known what the routers serve")];
   const address = routeAddress(route);
   const since = observed.publishedAt(address);
   const behind = serving.filter(({ id }) => (observed.reportOf(id)?.sequence ?? 0) < since);
   if (behind.length > 0)
-    return [["pending", `it has not reached the router on ${listOf(behind.map(nodeHostname))}`]];
+    return [pending(`it has not reached the router on ${listOf(behind.map(nodeHostname))}`)];
   const refused = serving
     .flatMap(({ id }) => observed.reportOf(id)?.refused ?? [])
-    .find((one) => one.address === address);
-  return refused === undefined ? [] : [["failing", `Caddy refuses ${refused.problem}`, "refusal"]];
+    .find((refusal) => refusal.address === address);
+  if (refused === undefined) return [];
+  return [{ ...failing(`Caddy refuses ${refused.problem}`), isRefusal: true }];
 }
 
 function servingTasks(
@@ -327,37 +355,47 @@ function servingTasks(
   const tasks = all.filter((task) => {
     const revision = view.revision(service.id, task.revision);
     const network = (task.addresses ?? [])
-      .flatMap(({ networkId }) => view.network(networkId) ?? [])
-      .find((one) => revision && isRouteNetwork(revision, one));
+      .map(({ networkId }) => view.network(networkId))
+      .find((attached) => attached && revision && isRouteNetwork(revision, attached));
     if (network === undefined || !isServing(task)) return false;
     networks.add(network);
     return task.nodeId !== undefined && view.node(task.nodeId)?.status.state !== "down";
   });
-  const findings = [...networks].flatMap((network): Finding[] => {
+  const findings: Finding[] = [];
+  for (const network of networks) {
     const apart = routers.filter(
       ({ gateways = [] }) => !gateways.some(({ networkId }) => networkId === network.id),
     );
+    if (apart.length === 0) continue;
     const hosts = listOf(apart.map(nodeHostname));
     const why = "the network is full, or that host cannot encrypt it";
-    return apart.length === 0
-      ? []
-      : [
-          [
-            "failing",
-            `the router on ${hosts} has no address on the network ${networkName(network.spec)}: ${why}`,
-          ],
-        ];
-  });
+    findings.push(
+      failing(
+        `the router on ${hosts} has no address on the network ${networkName(network.spec)}: ${why}`,
+      ),
+    );
+  }
   const name = serviceName(service.frame);
   const unready = all.find(({ status }) => status.notReady !== undefined);
-  if (unready !== undefined)
-    findings.push([
-      tasks.length === 0 ? "failing" : "ready",
-      `${taskName(view, unready)} is ${unready.status.error ?? "not ready"}`,
-    ]);
-  else if (tasks.length === 0)
-    findings.push(["failing", `no task is running; see skep service explain ${name}`]);
+  if (unready !== undefined) {
+    const problem = `${taskName(view, unready)} is ${unready.status.error ?? "not ready"}`;
+    findings.push(tasks.length === 0 ? failing(problem) : warning(problem));
+  } else if (tasks.length === 0) {
+    findings.push(failing(`no task is running; see skep service explain ${name}`));
+  }
   return { names: tasks.map((task) => taskName(view, task)).sort(), findings };
+}
+
+function failing(problem: string): Finding {
+  return { state: "failing", problem };
+}
+
+function pending(problem: string): Finding {
+  return { state: "pending", problem };
+}
+
+function warning(problem: string): Finding {
+  return { state: "ready", problem };
 }
 
 const HOSTS_SHOWN = 3;

@@ -28,7 +28,8 @@ const NAMES_SHOWN = 20;
 export function lostParts(view: StoreView, before: Service, after: Service): string[] {
   const stack = before.frame.Labels?.[STACK_LABEL];
   if (stack === undefined) return [];
-  const [old, next] = [specOf(view, before), specOf(view, after)];
+  const old = specOf(view, before);
+  const next = specOf(view, after);
   const lost = missing(ownParts(view, old), ownParts(view, next));
   // In a stack that is always read in Docker's way, only an edit of its file removes the other parts.
   if (wasReadAsCompose(view, stack, old.template))
@@ -110,9 +111,9 @@ function plainParts(view: StoreView, { frame, template }: AcceptedSpec): Parts {
     mounts: Mounts.filter(({ ReadOnly, Type }) => Type !== "tmpfs" || ReadOnly !== true).map(
       ({ Source, Target = "", Type = "" }) => `${Source || Type} at ${Target}`,
     ),
-    "secrets and configs": filesOf(view, template).flatMap(({ isShipped, path }) =>
-      isShipped ? [] : path,
-    ),
+    "secrets and configs": filesOf(view, template)
+      .filter(({ isShipped }) => !isShipped)
+      .map(({ path }) => path),
     networks: Networks.map(({ Target = "" }) =>
       networkName(view.network(Target as NetworkId)?.spec ?? { Name: Target }),
     ),
@@ -120,8 +121,10 @@ function plainParts(view: StoreView, { frame, template }: AcceptedSpec): Parts {
     "published ports": (frame.EndpointSpec?.Ports ?? []).map(({ PublishedPort, TargetPort }) =>
       String(PublishedPort || TargetPort),
     ),
-    // Their values may be secret. One that came from `.env` becomes empty.
-    variables: Env.flatMap((entry) => /^([^=]*)=./s.exec(entry)?.[1] ?? []),
+    // Only the names are listed, because values may be secret. An empty variable counts as lost: a value from `.env` becomes empty.
+    variables: Env.map((entry) => /^([^=]*)=./s.exec(entry)?.[1]).filter(
+      (name) => name !== undefined,
+    ),
     labels: Object.keys({ ...frame.Labels, ...Labels }).filter(
       (label) => !label.startsWith("skep."),
     ),

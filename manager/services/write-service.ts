@@ -22,7 +22,8 @@ export function applyRequest(tx: Transaction, request: ServiceRequest): string[]
   const checksNames = affectsLookups(tx.view, change);
   const lookups =
     checksNames && before ? contestedLookups(tx.view, [serviceName(before.frame)]) : [];
-  for (const one of [change, ...ofCredential]) tx.apply(one);
+  tx.apply(change);
+  for (const credentialChange of ofCredential) tx.apply(credentialChange);
   const after = findService(tx.view, id);
   const warnings = [
     ...serviceWarnings(tx.view, id, before),

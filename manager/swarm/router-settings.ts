@@ -66,7 +66,7 @@ function problemOf(
 }
 
 function areCertificates(pem: string): boolean {
-  const blocks = pem.split(/(?=-----BEGIN )/).filter((one) => one.startsWith("-----BEGIN "));
+  const blocks = pem.split(/(?=-----BEGIN )/).filter((block) => block.startsWith("-----BEGIN "));
   try {
     return blocks.map((block) => new X509Certificate(block)).length > 0;
   } catch {

@@ -24,7 +24,7 @@ export function isLocalClient({ name }: ApiClient): boolean {
   return name === LOCAL_NAME;
 }
 
-/** One that has not been identified yet. */
+/** Returns the client of a request that has not been identified yet. */
 export function unknownClient({ socket }: IncomingMessage): ApiClient {
   return { name: "unknown", role: "viewer", address: socket.remoteAddress ?? "" };
 }

@@ -29,7 +29,9 @@ export function serveClientCertificates(app: FastifyInstance, context: ApiContex
     app,
     "GET /skep/v1/client-certs",
     async () =>
-      await readCommitted(context, (view) => listedIn(view).map((one) => showCertificate(one))),
+      await readCommitted(context, (view) =>
+        listedIn(view).map((certificate) => showCertificate(certificate)),
+      ),
   );
 
   serve(app, "POST /skep/v1/client-certs", async (request, reply) => {

@@ -16,7 +16,7 @@ export function serveAudit(app: FastifyInstance, context: ApiContext): void {
     app,
     "GET /skep/v1/audit",
     async () =>
-      await readCommitted(context, (_view, { store }) => store.audit().map((one) => show(one))),
+      await readCommitted(context, (_view, { store }) => store.audit().map((entry) => show(entry))),
   );
 
   // This route is for entries of other managers (`audit-recorder.ts`).

@@ -121,9 +121,9 @@ function readRequest(
       ...(queryFlag(request, "ignoreMinAvailable") && { ignoresMinimum: true }),
       ...(clientOf(request).role !== "admin" && { isByOperator: true }),
     };
-  const [reference, snapshotId, until] = ["node", "snapshot", "until"].map((name) =>
-    queryText(request, name),
-  );
+  const reference = queryText(request, "node");
+  const snapshotId = queryText(request, "snapshot");
+  const until = queryText(request, "until");
   const untilMs = until === undefined ? undefined : Date.parse(until);
   if (Number.isNaN(untilMs))
     throw new MalformedRequestError(`invalid time ${JSON.stringify(until)}: use RFC 3339`);

@@ -53,10 +53,8 @@ async function restore(
   state: AsyncIterable<Uint8Array>,
   steps?: RestoreSteps,
 ): Promise<RestoredSwarm> {
-  const [ListenAddr, AdvertiseAddr] = [
-    queryText(request, "listenAddr"),
-    queryText(request, "advertiseAddr"),
-  ];
+  const ListenAddr = queryText(request, "listenAddr");
+  const AdvertiseAddr = queryText(request, "advertiseAddr");
   const addresses = {
     ...(ListenAddr !== undefined && { ListenAddr }),
     ...(AdvertiseAddr !== undefined && { AdvertiseAddr }),

@@ -26,7 +26,10 @@ export function translateList(path: string, networks: ClusterNetworkNames): Cont
   const { network, "is-task": isTask = [], label = [], ...rest } = filters;
   const translated: Record<string, Values> = { ...rest };
   if (network !== undefined)
-    translated["network"] = network.flatMap((one) => [one, ...engineNames(one, networks)]);
+    translated["network"] = network.flatMap((reference) => [
+      reference,
+      ...engineNames(reference, networks),
+    ]);
   const wantsTasks = isTask.some((value) => TRUE.includes(value));
   const wantsOthers = !wantsTasks && isTask.some((value) => FALSE.includes(value));
   if (!wantsTasks && isTask.length > 0) translated["is-task"] = isTask;
@@ -59,9 +62,11 @@ function isNoTask({ Labels: labels }: Fields): boolean {
 
 /** As in Docker, a network is given by its name or the first part of its id. */
 function engineNames(reference: string, networks: ClusterNetworkNames): Values {
-  return [...networks].flatMap(([engineName, { id, name }]) =>
-    name === reference || (reference !== "" && id.startsWith(reference)) ? [engineName] : [],
-  );
+  return [...networks]
+    .filter(
+      ([, { id, name }]) => name === reference || (reference !== "" && id.startsWith(reference)),
+    )
+    .map(([engineName]) => engineName);
 }
 
 /** Reads both forms of a filter's values: `["web"]` and `{"web":true}`. */
@@ -77,7 +82,7 @@ function parseFilterValues(text: string): Readonly<Record<string, Values>> | und
   for (const [key, value] of Object.entries(parsed as Fields)) {
     if (typeof value !== "object" || value === null) return undefined;
     const values: readonly unknown[] = Array.isArray(value) ? value : Object.keys(value);
-    if (!values.every((one) => typeof one === "string")) return undefined;
+    if (!values.every((text) => typeof text === "string")) return undefined;
     filters[key] = values;
   }
   return filters;

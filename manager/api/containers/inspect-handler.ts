@@ -46,7 +46,7 @@ export class InspectHandler {
     return withBody(
       answer,
       Array.isArray(shown)
-        ? (shown as readonly Fields[]).map((one) => showContainer(one, names))
+        ? (shown as readonly Fields[]).map((container) => showContainer(container, names))
         : showContainer(shown as Fields, names),
     );
   }
@@ -69,7 +69,7 @@ export class InspectHandler {
     const containers = JSON.parse(answer.body.toString("utf8")) as readonly Fields[];
     return withBody(
       answer,
-      select(containers).map((one) => showContainer(one, names)),
+      select(containers).map((container) => showContainer(container, names)),
     );
   }
 }

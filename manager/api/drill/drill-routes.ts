@@ -49,7 +49,8 @@ export function serveDrill(app: FastifyInstance, context: ApiContext): void {
   // A follower cannot write, so it forwards the request to the leader.
   serve(app, "POST /skep/v1/nodes/:id/isolate", async (request, reply) => {
     const sent = readJson(request, IsolationRequest);
-    const [manager, writer] = [context.host.manager(), writerFor(request, context)];
+    const manager = context.host.manager();
+    const writer = writerFor(request, context);
     const node = await writer.update((tx) => {
       const found = findNode(tx.view, pathId(request));
       const { members } = manager.raftStatus();

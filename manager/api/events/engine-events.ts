@@ -33,7 +33,7 @@ const TIMEOUT_MS = 5_000;
 /** Pause before a stream that broke is opened again. */
 const RETRY_MS = 1_000;
 
-/** In texts of a JSON string, the quotes would be escaped. */
+/** This matches only the event's own field, because the quotes would be escaped inside a JSON string. */
 const TIME = /"timeNano":(?<ns>\d+)/;
 
 export class EngineEvents {

@@ -19,7 +19,7 @@ export interface EventStreamOptions {
   readonly query: EventQuery;
   readonly format: StreamFormat;
   readonly cluster: EventSource;
-  /** Undefined on a host without an engine, and if the filters exclude its events. */
+  /** The engine's events. A host without an engine has none, and the filters may exclude them. */
   readonly engine: EngineEvents | undefined;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -19,7 +19,8 @@ export async function findImageHosts(
   image: string,
 ): Promise<ImageHosts> {
   const path = `${NODE_IMAGES_PATH}inspect?image=${encodeURIComponent(image)}`;
-  const [limiter, signal] = [new Limiter(NODES_AT_ONCE), AbortSignal.timeout(TIMEOUT_MS)];
+  const limiter = new Limiter(NODES_AT_ONCE);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   setMaxListeners(0, signal); // one for each node
   const statusOn = async (nodeId: NodeId): Promise<number | undefined> => {
     const socket = await tunnels.open(nodeId, "messages");

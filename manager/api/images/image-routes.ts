@@ -47,7 +47,8 @@ function showImages(view: StoreView): ClusterImage[] {
       Size: imageBytes(image),
       Platforms: [...image.platforms],
       Holders: holdersOf(view, image)
-        .flatMap((id) => view.node(id) ?? [])
+        .map((id) => view.node(id))
+        .filter((node) => node !== undefined)
         .map(nodeHostname)
         .sort(),
       Managers: managers.length,

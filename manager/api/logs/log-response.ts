@@ -45,7 +45,7 @@ export class LogResponse implements LogOutput {
     else this.#missing.add(reason);
   }
 
-  /** It is no error, because the node may never have run the service. The line belongs to no task. */
+  /** Warns that a node was not searched. That is no error, because the node may never have run the service. */
   async reportUnsearched(nodeId: NodeId, reason: string): Promise<void> {
     const origin = { nodeId, taskId: "" as TaskId };
     await this.#warn(origin, `logs of earlier tasks may be missing, because ${reason}`);

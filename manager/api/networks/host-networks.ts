@@ -55,13 +55,13 @@ export async function withoutRemoved(
   containers: Containers,
   own: readonly string[],
 ): Promise<Containers> {
-  const id = own.filter((one) => Object.hasOwn(containers, one));
+  const id = own.filter((containerId) => Object.hasOwn(containers, containerId));
   if (id.length === 0) return containers;
   const docker = await dockerOf(context.engine);
   const present = await docker
     .listContainers({ all: true, filters: { id } })
     .catch(() => undefined);
-  const removed = id.filter((one) => present?.every(({ Id }) => Id !== one));
+  const removed = id.filter((containerId) => present?.every(({ Id }) => Id !== containerId));
   return Object.fromEntries(Object.entries(containers).filter(([key]) => !removed.includes(key)));
 }
 

@@ -89,7 +89,8 @@ function findOneOff(
   view: StoreView,
   id: string,
 ): { readonly record: StoredRecord<"one-off">; readonly service: Service } {
-  const [record, service] = [findRecord(view, "one-off", id), view.service(id as ServiceId)];
+  const record = findRecord(view, "one-off", id);
+  const service = view.service(id as ServiceId);
   if (record === undefined || service === undefined) throw new NotFoundError("service", id);
   return { record, service };
 }

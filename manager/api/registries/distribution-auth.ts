@@ -41,7 +41,7 @@ function hasCredential(headers: IncomingMessage["headers"]): boolean {
   }
 }
 
-/** Undefined on workers, which have no credentials. */
+/** Returns undefined on a worker, which has no state and so no credentials. */
 function committedState(host: ApiHost): StoreView | undefined {
   try {
     return host.manager().store.committed;

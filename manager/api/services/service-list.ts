@@ -25,7 +25,8 @@ export class ServiceList {
     const kept = this.#kept;
     if (kept?.view === view && kept.sequence === sequence && kept.tasks === tasks)
       return kept.answer;
-    const statusOf = tasks === "counted" ? (one: Service) => countTasks(view, one) : undefined;
+    const statusOf =
+      tasks === "counted" ? (service: Service) => countTasks(view, service) : undefined;
     const text = serializeServices(view, view.services(), statusOf);
     if (text.length < KEPT_LENGTH_MIN) return text;
     const answer = Buffer.from(text);

@@ -49,7 +49,7 @@ export function serveServices(app: FastifyInstance, context: ApiContext): void {
     const withStatus = queryBoolean(request, "status");
     const text = await readCommitted(context, (view) => {
       if (filters.size === 0) return list.answer(view, withStatus ? "counted" : "omitted");
-      const statusOf = withStatus ? (one: Service) => countTasks(view, one) : undefined;
+      const statusOf = withStatus ? (service: Service) => countTasks(view, service) : undefined;
       return serializeServices(view, selectServices(view, filters), statusOf);
     });
     return new SerializedJson<ReturnType<typeof showService>[]>(text);

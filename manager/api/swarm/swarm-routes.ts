@@ -24,7 +24,7 @@ import { checkInit, checkJoin } from "../../swarm/core/check-swarm.js";
 import { showSwarm } from "../../swarm/core/show-cluster.js";
 import { applyOptions, noSwarm, requireCluster, updateSwarm } from "./update-swarm.js";
 
-/** For clients who may not add nodes. `docker swarm join-token` shows it in place of a token. */
+/** Clients that may not add nodes get this text in place of a token, and `docker swarm join-token` shows it. */
 const HIDDEN = "needs-the-role-admin";
 const NO_TOKENS = { Worker: HIDDEN, Manager: HIDDEN };
 

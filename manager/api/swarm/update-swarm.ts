@@ -119,7 +119,7 @@ export function noSwarm(): UnavailableError {
   return new UnavailableError("This node is not part of a swarm");
 }
 
-/** With a manager of an earlier release, a new key is the only one at once. */
+/** While a manager has an earlier release, a new key replaces the former key at once. */
 function canMarkUnseen(view: StoreView): boolean {
   return isReadableByManagers(view, UNSEEN_KEY_FORMAT);
 }

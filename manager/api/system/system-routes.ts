@@ -75,8 +75,8 @@ function swarmState({ host }: ApiContext): SwarmState {
     problems: [
       ...(manager.store.committed.cluster()?.unlockKeyUnseen === true ? [UNSEEN_KEY] : []),
       ...nodes.flatMap((node) => {
-        const obstacle = manager.whyNotReplacing(node);
-        return obstacle === undefined ? [] : [`${nodeHostname(node)} ${obstacle}`];
+        const reason = manager.whyNotReplacing(node);
+        return reason === undefined ? [] : [`${nodeHostname(node)} ${reason}`];
       }),
       ...ignoredLabels(view),
       ...routerImageWarnings(view),

@@ -16,7 +16,10 @@ export function serveUsage(app: FastifyInstance, context: ApiContext): void {
   serve(app, "GET /skep/v1/usage", async () => {
     const { manager, nodeIds } = await readCommitted(context, (view, readManager) => ({
       manager: readManager,
-      nodeIds: view.nodes().flatMap(({ id, status }) => (status.state === "ready" ? [id] : [])),
+      nodeIds: view
+        .nodes()
+        .filter(({ status }) => status.state === "ready")
+        .map(({ id }) => id),
     }));
     const reports = await Promise.all(
       nodeIds.map(async (id) => [id, await readReport(manager, id)] as const),
@@ -28,7 +31,8 @@ export function serveUsage(app: FastifyInstance, context: ApiContext): void {
   app.addHook("onClose", () => recorder.close());
   serve(app, "GET /skep/v1/usage/history", (request) => {
     const view = context.host.manager().store.committed;
-    const [node, service] = [queryText(request, "node"), queryText(request, "service")];
+    const node = queryText(request, "node");
+    const service = queryText(request, "service");
     if (node !== undefined) return recorder.read(findNode(view, node).id);
     return recorder.read(service === undefined ? WHOLE_CLUSTER : findService(view, service).id);
   });

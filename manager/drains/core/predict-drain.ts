@@ -37,10 +37,12 @@ export function* predictDrain(
   const before = yield* copyState(view);
   const nodes = [...new Set(request.Nodes.map((reference) => findNode(before, reference)))];
   const leaving = nodes
-    .flatMap((node) => (isDown(node) ? [] : before.tasksOfNode(node.id)))
+    .filter((node) => !isDown(node))
+    .flatMap((node) => before.tasksOfNode(node.id))
     .filter((task) => isPlaced(task) && isActive(task));
   // Skep's own jobs end by themselves, or are tried again.
-  const services = [...new Set(leaving.flatMap(({ serviceId }) => before.service(serviceId) ?? []))]
+  const services = [...new Set(leaving.map(({ serviceId }) => before.service(serviceId)))]
+    .filter((service) => service !== undefined)
     .filter(({ frame }) => !outlastsDrain(frame) && !isDnsChallenge(frame))
     .sort((a, b) => (serviceName(a.frame) < serviceName(b.frame) ? -1 : 1));
   const { carried, members, moves, refusals, unconfirmed } = drainedVolumes(before, nodes, request);
@@ -55,7 +57,8 @@ export function* predictDrain(
     const { frame, id } = service;
     const own = leaving.filter(({ serviceId }) => serviceId === id);
     const Tasks = own.map((task): DrainedTask => {
-      const [Name, fate] = [taskName(before, task), fateOf(after, service, task)];
+      const Name = taskName(before, task);
+      const fate = fateOf(after, service, task);
       return fate.Outcome === "waits" && carried.has(task.id)
         ? { Name, ...moveOf(before, task) }
         : { Name, ...fate };
@@ -111,7 +114,7 @@ function obstacleOf(after: StoreView, task: Task): string {
 
 function successorOf(view: StoreView, task: Task): Task | undefined {
   return tasksOfSlot(view, task.serviceId, slotKey(task)).find(
-    (one) => one.id !== task.id && isActive(one),
+    (other) => other.id !== task.id && isActive(other),
   );
 }
 

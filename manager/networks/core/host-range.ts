@@ -34,7 +34,7 @@ export function findHostConflict(
   });
 }
 
-/** Undefined if the host has reported something else than an address or a route. */
+/** Returns undefined if the host has reported something other than an address or a route. */
 export function cidrOfHost(host: HostRange): string | undefined {
   const cidr = "route" in host ? host.route : `${host.address}/${isIpv6(host.address) ? 128 : 32}`;
   return parseStoredRange(cidr) && cidr;

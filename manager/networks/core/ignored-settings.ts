@@ -22,7 +22,9 @@ export function ignoredSettings({
     ),
   };
   const ignored = [
-    ...Object.entries(isSet).flatMap(([name, value]) => (value ? [name] : [])),
+    ...Object.entries(isSet)
+      .filter(([, value]) => value)
+      .map(([name]) => name),
     ...Object.keys(options)
       .filter((name) => !APPLIED_OPTIONS.includes(name))
       .map((name) => `the option ${name}`),

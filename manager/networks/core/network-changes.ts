@@ -94,9 +94,10 @@ export function planAddSubnets(
   hosts: readonly HostRange[],
 ): Change {
   if (added.length === 0) throw new InvalidArgumentError("no subnet specified");
-  const isDual = [...subnets.map(({ cidr }) => cidr), ...added.map(({ Subnet = "" }) => Subnet)]
-    .flatMap((text) => parseRange(text) ?? [])
-    .some(({ family }) => family === "ipv6");
+  const isDual = [
+    ...subnets.map(({ cidr }) => cidr),
+    ...added.map(({ Subnet = "" }) => Subnet),
+  ].some((text) => parseRange(text)?.family === "ipv6");
   if (isDual)
     throw new FailedPreconditionError(
       `network ${networkName(spec)} (${id}) has IPv6, so no subnets can be added: an engine needs the IPv4 and IPv6 subnets of a task in one network`,
@@ -105,7 +106,7 @@ export function planAddSubnets(
   const ranges = subnets.map(({ cidr }) => rangeOf(cidr));
   for (const { cidr } of requested) {
     const range = rangeOf(cidr);
-    const own = ranges.find((one) => overlaps(one, range));
+    const own = ranges.find((other) => overlaps(other, range));
     if (own !== undefined)
       throw new FailedPreconditionError(
         `invalid pool request: Pool overlaps with other one on this address space: ${cidr} with ${formatRange(own)} of the same network ${networkName(spec)} (${id})`,
@@ -264,7 +265,7 @@ function chosenSubnet({
   const bits = request.Ingress === true ? ingressBits(pools, subnetBits) : subnetBits;
   const taken = [
     ...others.flatMap(({ subnets }) => subnets.map(({ cidr }) => cidr)),
-    ...hosts.flatMap((host) => cidrOfHost(host) ?? []),
+    ...hosts.map(cidrOfHost).filter((cidr) => cidr !== undefined),
   ];
   const cidr = freeSubnet({ pools, bits, taken, startIndex });
   if (cidr === undefined)
@@ -284,7 +285,7 @@ function ingressBits(pools: readonly string[], subnetBits: number): number {
 function routesInto(pools: readonly string[], hosts: readonly HostRange[]): string {
   const wide = hosts.flatMap((host) => {
     const route = "route" in host ? parseRange(host.route) : undefined;
-    const pool = pools.map(rangeOf).find((one) => route !== undefined && overlaps(one, route));
+    const pool = pools.map(rangeOf).find((range) => route !== undefined && overlaps(range, route));
     return "route" in host && pool !== undefined && (route?.bits ?? 0) <= pool.bits ? [host] : [];
   });
   const routes = wide.map(({ hostname, route }) => `node ${hostname} has a route to ${route}`);
@@ -301,7 +302,7 @@ function checkFree(
   for (const other of others)
     for (const subnet of other.subnets) {
       const taken = rangeOf(subnet.cidr);
-      const range = ranges.find((one) => overlaps(one, taken));
+      const range = ranges.find((wanted) => overlaps(wanted, taken));
       if (range !== undefined)
         throw new FailedPreconditionError(
           `invalid pool request: Pool overlaps with other one on this address space: ${formatRange(range)} with ${subnet.cidr} of network ${networkName(other.spec)} (${other.id})${isRemoved(other) ? ", which was removed but still has stopping tasks" : ""}`,

@@ -100,10 +100,11 @@ function endpointOn(
   const addresses = all.find(({ networkId }) => networkId === network.id)?.addresses ?? [];
   if (containerId === "" || addresses.length === 0) return [];
   const ofFamily = (family: "ipv4" | "ipv6"): string => {
-    const address = addresses.find((one) => one.includes(":") === (family === "ipv6"));
+    const address = addresses.find((candidate) => candidate.includes(":") === (family === "ipv6"));
     return address === undefined ? "" : withPrefixLength(network, address);
   };
-  const [IPv4Address, IPv6Address] = [ofFamily("ipv4"), ofFamily("ipv6")];
+  const IPv4Address = ofFamily("ipv4");
+  const IPv6Address = ofFamily("ipv6");
   const MacAddress = macOf(addresses);
   return [[containerId, { Name, EndpointID: id, MacAddress, IPv4Address, IPv6Address }]];
 }
@@ -122,12 +123,15 @@ function subnetUsage(view: StoreView, network: Network): Record<string, SubnetSt
 
 function addressesInUse(view: StoreView, id: NetworkId): readonly string[] {
   const on = (all: readonly NetworkAddresses[] = []): readonly string[] =>
-    all.flatMap(({ networkId, addresses }) => (networkId === id ? addresses : []));
+    all.filter(({ networkId }) => networkId === id).flatMap(({ addresses }) => addresses);
   return [
     ...view.nodes().flatMap(({ gateways }) => on(gateways)),
     ...view.services().flatMap(({ endpoint }) => on(allVips(endpoint))),
     ...view.attachments().flatMap(({ addresses }) => on(addresses)),
-    ...view.tasks().flatMap((task) => (isTerminal(task.status.state) ? [] : on(task.addresses))),
+    ...view
+      .tasks()
+      .filter(({ status }) => !isTerminal(status.state))
+      .flatMap(({ addresses }) => on(addresses)),
   ];
 }
 

@@ -8,14 +8,14 @@ export function releaseKey({ Number, Stack }: Pick<Release, "Number" | "Stack">)
   return `${Stack}/${Number}`;
 }
 
-/** Oldest first, without the running deployment. */
+/** Lists the releases of a stack, oldest first. A running deployment has no release yet. */
 export function releaseRecords(view: StoreView, stack: string): StoredRecord<"release">[] {
   return listRecords(view, "release")
     .filter(({ facts }) => facts.release.Stack === stack)
     .sort((a, b) => a.facts.release.Number - b.facts.release.Number);
 }
 
-/** Oldest first, without the running deployment. */
+/** Lists the releases of a stack, oldest first. A running deployment has no release yet. */
 export function releasesOf(view: StoreView, stack: string): Release[] {
   return releaseRecords(view, stack).map(({ facts }) => facts.release);
 }

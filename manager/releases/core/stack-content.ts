@@ -31,9 +31,9 @@ import { hasCompleted, runsOnce } from "./migrations.js";
 export interface StackContent {
   readonly Services: ReleasedService[];
   readonly Files: ReleasedFile[];
-  /** They name their networks, which may be created again. */
+  /** The specs refer to networks by name and not by id, because a network may be created again. */
   readonly specs: readonly ServiceSpec[];
-  /** Scaling and restarting do not change it, nor does the rotation of an external secret. */
+  /** A hash of the content. Scaling and restarting do not change it, nor does the rotation of an external secret. */
   readonly digest: string;
 }
 
@@ -98,8 +98,8 @@ function specDigest(
   const { Configs = [], Secrets = [] } = task.ContainerSpec ?? {};
   const ContainerSpec = {
     ...task.ContainerSpec,
-    Configs: Configs.map((one) => ({ ...one, ConfigID: version(one.ConfigID) })),
-    Secrets: Secrets.map((one) => ({ ...one, SecretID: version(one.SecretID) })),
+    Configs: Configs.map((config) => ({ ...config, ConfigID: version(config.ConfigID) })),
+    Secrets: Secrets.map((secret) => ({ ...secret, SecretID: version(secret.SecretID) })),
   };
   const Mode = frame.Mode?.Replicated ? { Replicated: {} } : frame.Mode;
   return formatHash(
@@ -109,9 +109,11 @@ function specDigest(
 
 function specOf(view: StoreView, { frame, id, revision }: Service): ServiceSpec {
   const template = view.revision(id, revision)?.template ?? {};
-  const Networks = template.Networks?.map((one) => {
-    const network = view.network(one.Target as NetworkId);
-    return network === undefined ? one : { ...one, Target: networkName(network.spec) };
+  const Networks = template.Networks?.map((attachment) => {
+    const network = view.network(attachment.Target as NetworkId);
+    return network === undefined
+      ? attachment
+      : { ...attachment, Target: networkName(network.spec) };
   });
   return { ...frame, TaskTemplate: { ...template, ...(Networks && { Networks }) } };
 }

@@ -255,7 +255,9 @@ export function withHostPorts(
   const inMesh = current.filter((port) => !isOnHost(port));
   const entries = [
     ...inMesh.flatMap((port) => (bound(port) ?? []).map((address) => boundPort(address, port))),
-    ...hostPorts.flatMap((port) => (port.HostAddresses ?? []).map((one) => boundPort(one, port))),
+    ...hostPorts.flatMap((port) =>
+      (port.HostAddresses ?? []).map((address) => boundPort(address, port)),
+    ),
   ];
   const { [BOUND_PORTS_LABEL]: _replaced, ...labels } = frame.Labels ?? {};
   const Ports = [...inMesh, ...hostPorts.map(({ HostAddresses: _inLabel, ...port }) => port)];

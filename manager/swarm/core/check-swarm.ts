@@ -12,7 +12,7 @@ import { MalformedRequestError } from "../../../shared/errors/malformed-request.
 import { checkSettings } from "./check-settings.js";
 
 const CLUSTER_NAME = "default";
-/** One hour. With a shorter one, a host that was offline for a while could not reconnect. */
+/** A certificate lasts at least one hour. With a shorter life, a host that was offline for a while could not reconnect. */
 const CERT_EXPIRY_MIN_NS = 3600e9;
 
 /** IANA's range of registered ports. */

@@ -125,7 +125,7 @@ export function rewriteRequest(
       format,
       fieldsOf(endpointsOf(body)[name]),
     );
-  const gateways = [...endpoints.values()].flatMap((one) => one.gateways);
+  const gateways = [...endpoints.values()].flatMap((endpoint) => endpoint.gateways);
   return {
     body: {
       ...body,
@@ -138,7 +138,9 @@ export function rewriteRequest(
       },
       NetworkingConfig: { ...fieldsOf(body["NetworkingConfig"]), EndpointsConfig: engineEndpoints },
     },
-    remaining: [...endpoints.values()].filter((one) => !atOnce.some(([, taken]) => taken === one)),
+    remaining: [...endpoints.values()].filter(
+      (endpoint) => !atOnce.some(([, taken]) => taken === endpoint),
+    ),
   };
 }
 
@@ -198,5 +200,5 @@ export function textOf(value: unknown): string {
 }
 
 function textsOf(value: unknown): readonly string[] {
-  return Array.isArray(value) ? value.filter((one) => typeof one === "string") : [];
+  return Array.isArray(value) ? value.filter((item) => typeof item === "string") : [];
 }

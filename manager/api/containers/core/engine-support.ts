@@ -31,10 +31,9 @@ export function adaptToEngine(body: Fields, engineMinor: number): Fields {
 
 /** @throws MalformedRequestError the engine would ignore an option of `network connect` */
 export function checkConnect({ GwPriority = 0, MacAddress }: Fields, engineMinor: number): void {
-  const features = [
-    ...(textOf(MacAddress) === "" ? [] : [ENDPOINT_MAC]),
-    ...(GwPriority === 0 ? [] : [GATEWAY_PRIORITY]),
-  ];
+  const features = [];
+  if (textOf(MacAddress) !== "") features.push(ENDPOINT_MAC);
+  if (GwPriority !== 0) features.push(GATEWAY_PRIORITY);
   const missing = features.find(({ apiMinor }) => apiMinor > engineMinor);
   if (missing !== undefined) throw unsupported(missing, engineMinor);
 }

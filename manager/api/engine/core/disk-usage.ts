@@ -47,7 +47,7 @@ export function currentDiskUsage(earlier: EarlierDiskUsage, detail: "items" | "t
   return {
     ImageUsage: usage(
       Images ?? [],
-      (one) => [one.Containers > 0, one.Size - Math.max(0, one.SharedSize)],
+      (image) => [image.Containers > 0, image.Size - Math.max(0, image.SharedSize)],
       LayersSize,
     ),
     ContainerUsage: usage(Containers ?? [], ({ SizeRw = 0, State }) => [

@@ -29,7 +29,8 @@ export function parseEventQuery(
       );
     return atNs;
   };
-  const [since, until] = [time("since"), time("until")];
+  const since = time("since");
+  const until = time("until");
   if (since !== undefined && until !== undefined && until < since)
     throw new MalformedRequestError(
       `\`since\` time (${parameter("since") ?? ""}) cannot be after \`until\` time (${parameter("until") ?? ""})`,

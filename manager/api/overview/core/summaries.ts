@@ -74,8 +74,8 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
             Math.min(DesiredTasks, (job.TotalCompletions ?? DesiredTasks) - CompletedTasks),
           ),
     Files: [
-      ...Secrets.flatMap(({ SecretID }) => SecretID ?? []),
-      ...Configs.flatMap(({ ConfigID }) => ConfigID ?? []),
+      ...Secrets.map(({ SecretID }) => SecretID).filter((id) => id !== undefined),
+      ...Configs.map(({ ConfigID }) => ConfigID).filter((id) => id !== undefined),
     ],
     ...(update !== undefined && { Update: summarizeUpdate(update) }),
     ...(Schedule && { Schedule }),

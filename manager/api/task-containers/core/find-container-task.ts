@@ -71,7 +71,8 @@ function tasksOfSlotName(view: StoreView, name: string): readonly Task[] {
   if (service === undefined) return [];
   return groupBySlot(view.tasksOfService(service.id))
     .filter(({ key }) => slotName(view, service.id, key) === name)
-    .flatMap((slot) => newestWithContainer(slot) ?? []);
+    .map(newestWithContainer)
+    .filter((task) => task !== undefined);
 }
 
 /** During an update the new task may not have started yet. */

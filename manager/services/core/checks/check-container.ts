@@ -39,7 +39,7 @@ export function checkContainer(container: ContainerSpec): void {
   inField(`${CONTAINER}.Mounts`, () =>
     checkMounts([
       ...(container.Mounts ?? []),
-      ...tmpfs.map((one) => ({ Target: targetAndOptions(one)[0] })),
+      ...tmpfs.map((entry) => ({ Target: targetAndOptions(entry)[0] })),
     ]),
   );
   checkHealth(container.Healthcheck ?? {});
@@ -150,7 +150,7 @@ function checkRelabelled(mounts: readonly Mount[], selinux: readonly string[]): 
 /** Clients parse them as addresses: with another one they could not even list the service's tasks. */
 function checkNameservers(nameservers: readonly string[]): void {
   const invalid = nameservers.find(
-    (one) => !ipaddr.IPv4.isValidFourPartDecimal(one) && !ipaddr.IPv6.isValid(one),
+    (address) => !ipaddr.IPv4.isValidFourPartDecimal(address) && !ipaddr.IPv6.isValid(address),
   );
   if (invalid === undefined) return;
   throw new InvalidArgumentError(
@@ -182,7 +182,7 @@ function checkHealth(health: HealthConfig): void {
 interface Reference {
   readonly id: string;
   readonly name: string;
-  /** Undefined if it is not mounted as a file. */
+  /** The path of the file. It is undefined if the reference is not mounted as a file. */
   readonly file: string | undefined;
   readonly hasTarget: boolean;
 }
@@ -211,7 +211,7 @@ function checkCredentialSpec({
 }: ContainerSpec): void {
   const { Config: id = "" } = privileges?.CredentialSpec ?? {};
   if (id === "") return;
-  if (configs.some((one) => one.Runtime !== undefined && one.ConfigID === id)) return;
+  if (configs.some((config) => config.Runtime !== undefined && config.ConfigID === id)) return;
   throw new InvalidArgumentError(
     `CredentialSpec references config '${id}', but that config isn't in config references with RuntimeTarget`,
   );

@@ -89,7 +89,7 @@ export function checkPortsOfSkepd(
   const vxlan = portKey(dataPathOf(view.cluster()).port, "udp");
   if (added.has(vxlan)) refuse(vxlan, "it carries the overlay networks");
   for (const node of view.nodes()) {
-    const port = portsOfSkepd(node).find((one) => added.has(one));
+    const port = portsOfSkepd(node).find((own) => added.has(own));
     if (port !== undefined) refuse(port, `skepd uses it on ${nodeHostname(node)}`);
   }
 }

@@ -44,7 +44,8 @@ export function checkTaskTemplate(template: TaskSpec): void {
 
 function checkCpus(nanoCpus: number): void {
   if (nanoCpus !== 0 && nanoCpus < NANO_CPUS_MIN) {
-    const [cpus, least] = [nanoCpus, NANO_CPUS_MIN].map((n) => formatNumber(n / NANO_CPUS_PER_CPU));
+    const cpus = formatNumber(nanoCpus / NANO_CPUS_PER_CPU);
+    const least = formatNumber(NANO_CPUS_MIN / NANO_CPUS_PER_CPU);
     throw new InvalidArgumentError(`invalid cpu value ${cpus}: Must be at least ${least}`);
   }
 }

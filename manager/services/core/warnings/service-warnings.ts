@@ -70,9 +70,9 @@ function templateWarnings({ Networks = [], Placement, Resources }: TaskSpec): st
   const descriptors = (Placement?.Preferences ?? []).map(
     ({ Spread }) => Spread?.SpreadDescriptor ?? "",
   );
-  const named = (Resources?.Reservations?.GenericResources ?? []).flatMap(
-    ({ NamedResourceSpec }) => NamedResourceSpec ?? [],
-  );
+  const named = (Resources?.Reservations?.GenericResources ?? [])
+    .map(({ NamedResourceSpec }) => NamedResourceSpec)
+    .filter((resource) => resource !== undefined);
   return [
     ...descriptors
       .filter((descriptor) => !hasSpreadEffect(descriptor))
@@ -91,7 +91,9 @@ function templateWarnings({ Networks = [], Placement, Resources }: TaskSpec): st
 }
 
 function canaryWarnings(view: StoreView, service: Service): string[] {
-  const [canary, stable] = wantedRevisions(service).map((one) => view.revision(service.id, one));
+  const [canary, stable] = wantedRevisions(service).map((number) =>
+    view.revision(service.id, number),
+  );
   if (canary?.mesh === undefined || stable === undefined || stable.mesh !== undefined) return [];
   return [
     "only the canaries join the ingress network, so its new route or port cannot reach the other tasks until the update is promoted.",
