@@ -26,7 +26,7 @@ export async function deployFiles(
 ): Promise<void> {
   for (const spec of stack[`${kind}s`]) {
     const { Name: name = "" } = spec;
-    const step = steps.find((one) => one.Name === name)?.Do ?? "keep";
+    const step = steps.find((candidate) => candidate.Name === name)?.Do ?? "keep";
     if (step === "keep") continue;
     if (step === "create") {
       printLine(stdout, `Creating ${kind} ${name}`);

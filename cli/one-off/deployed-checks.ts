@@ -8,7 +8,10 @@ import { UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
 import { findLiveTasks } from "../stack/live-tasks.js";
 
-/** For a run of the service's own command. @throws UsageError if a task writes to its data */
+/**
+ * Checks that the service's own command can be run without corrupting the data of a running task.
+ * @throws UsageError if a task writes to the service's volumes
+ */
 export async function checkNoSecondServer(
   context: CommandContext,
   { ID, Spec: spec }: Service,
@@ -22,7 +25,7 @@ export async function checkNoSecondServer(
   );
 }
 
-/** Says so if the service's spec is newer than what the stack mainly runs. */
+/** Prints a note if the service's spec is newer than what most of the stack runs. */
 export async function noteNewerSpec(
   { client, stderr }: CommandContext,
   stack: string,
@@ -42,16 +45,21 @@ export async function noteNewerSpec(
     printLine(stderr, `The rollback has left ${name} as it was in the undone release ${undone}`);
 }
 
-/** The release that the job is of, if the stack has returned to one where it was different. */
+/**
+ * Returns the number of the release that the job's spec comes from, if the stack has since been
+ * rolled back to a release in which the job was different.
+ */
 function undoneRelease(releases: readonly Release[], job: string): number | undefined {
   const digestIn = (release: Release | undefined): string | undefined =>
     release?.Services.find(({ Name }) => Name === job)?.Digest;
   const last = releases.findLast(({ Outcome }) => Outcome !== "found");
   // The target of a rollback may be a rollback, too.
   let target = last;
-  for (const one of releases.toReversed()) if (one.Number === target?.RollbackOf) target = one;
+  for (const release of releases.toReversed())
+    if (release.Number === target?.RollbackOf) target = release;
   const digest = digestIn(last);
   if (digest === undefined || digest === digestIn(target)) return undefined;
-  return releases.findLast((one) => one.RollbackOf === undefined && digestIn(one) === digest)
-    ?.Number;
+  return releases.findLast(
+    (release) => release.RollbackOf === undefined && digestIn(release) === digest,
+  )?.Number;
 }

@@ -53,13 +53,18 @@ export async function oneOffOf(context: CommandContext, line: RunLine): Promise<
   const { Name = "", TaskTemplate: template = {} } =
     deployed?.Spec ?? (await specFromFile(aside, { existing, flags, service, stack }));
   const container = changed(template.ContainerSpec ?? {}, line, variables);
-  const TaskTemplate = {
+  const taskTemplate = {
     ...template,
     ContainerSpec: { ...container, OpenStdin: interactive, TTY: tty },
   };
   const sendsLogin = flags["with-registry-auth"] === true;
   return {
-    request: omitUndefined({ Service: Name, Stack: stack, Name: flags.name, TaskTemplate }),
+    request: omitUndefined({
+      Service: Name,
+      Stack: stack,
+      Name: flags.name,
+      TaskTemplate: taskTemplate,
+    }),
     registryAuth: sendsLogin ? registryAuthFor(container.Image ?? "", context) : undefined,
     streams: isDetached ? undefined : { interactive, tty },
     isQuiet: flags.quiet === true,
@@ -69,8 +74,8 @@ export async function oneOffOf(context: CommandContext, line: RunLine): Promise<
 /** Nodes expand placeholders in variables, but these values are meant as they are. */
 function variablesOf(context: CommandContext, flags: RunFlags): string[] {
   const files = (flags["env-from-file"] ?? []).map((path) => readEnvFile(context, path, "compose"));
-  return collectVariables(files, flags.env ?? [], context.env).map((one) =>
-    one.replaceAll("{{", '{{"{{"}}'),
+  return collectVariables(files, flags.env ?? [], context.env).map((variable) =>
+    variable.replaceAll("{{", '{{"{{"}}'),
   );
 }
 
@@ -86,7 +91,7 @@ function changed(
     // An empty word removes the image's entrypoint.
     ...(entrypoint && { Command: entrypoint.length === 0 ? [""] : entrypoint, Args: [] }),
     ...(command.length > 0 && { Args: [...command] }),
-    Env: [...new Map(all.map((one) => [cut(one, "=")[0], one])).values()],
+    Env: [...new Map(all.map((variable) => [cut(variable, "=")[0], variable])).values()],
     Labels: { ...container.Labels, ...toMap(label) },
   };
 }

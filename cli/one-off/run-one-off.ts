@@ -15,7 +15,7 @@ import { connectStreams, MARKED_END, type Streams } from "../operations/attach.j
 import { unless } from "../optional-answer.js";
 import { Poller } from "../output/progress/poller.js";
 
-/** A shorter wait needs no explanation. */
+/** After this time, the user is told what the task is waiting for. */
 const SILENT_WAIT_MS = 3 * SECOND_MS;
 /** The first process of a container ignores SIGINT unless it has a handler. It is then stopped as any task is. */
 const INTERRUPT_GRACE_MS = 3 * SECOND_MS;
@@ -35,7 +35,8 @@ export async function runOneOff(context: CommandContext, oneOff: OneOff): Promis
   const { isQuiet, streams } = oneOff;
   const id = await create(context, oneOff);
   const ended = new AbortController();
-  // Its requests outlast Ctrl-C. They wait without a notice, because the output belongs to the command.
+  // Requests with this context go on after Ctrl-C. They wait without a notice, because the output
+  // belongs to the command.
   const lasting = {
     ...context,
     client: client.with({ signal: ended.signal }).withRetry({ waits: "always" }),
@@ -113,7 +114,10 @@ async function runAttached(
   }
 }
 
-/** @throws CommandLostError the task has failed, or was removed */
+/**
+ * Waits until the task has one of the states.
+ * @throws CommandLostError if the task has failed, or was removed
+ */
 async function until(
   context: CommandContext,
   id: string,
@@ -146,7 +150,10 @@ function reporter({ clock, stderr }: CommandContext): (status: OneOffStatus) => 
   };
 }
 
-/** Passes Ctrl-C on to the command, and aborts `ended` unless that ends it. */
+/**
+ * Passes Ctrl-C on to the command. If the command has not ended after a grace period, `ended` is
+ * aborted.
+ */
 function forwardInterrupt(
   interrupted: AbortSignal,
   { client, clock }: CommandContext,
@@ -163,7 +170,7 @@ function forwardInterrupt(
   return { [Symbol.dispose]: stopListening };
 }
 
-/** If this fails, the lease ends. */
+/** Removes the task. If that fails, the cluster removes it when its lease ends. */
 async function remove({ client, clock }: CommandContext, id: string): Promise<void> {
   const timeout = new AbortController();
   const timer = clock.after(REMOVAL_TIMEOUT_MS, () =>

@@ -34,7 +34,7 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
     variables,
     readFile: (path) => context.readFile(path),
   });
-  const service = whole.services.find((one) => one.name === name);
+  const service = whole.services.find((candidate) => candidate.name === name);
   if (service === undefined) throw new UsageError(`the Compose file has no service ${name}`);
   if (flags["no-deps"] !== true) checkDependencies(service, wanted);
   const options = {
@@ -54,10 +54,10 @@ export async function specFromFile(context: CommandContext, wanted: Wanted): Pro
   await provideObjects(context, objects);
   const [{ spec } = service] = await resolveServices(idsIn(context.client), [service]);
   const { Image = "", ...container } = spec.TaskTemplate?.ContainerSpec ?? {};
-  const ContainerSpec = { ...container, Image: images?.get(Image) ?? Image };
+  const containerSpec = { ...container, Image: images?.get(Image) ?? Image };
   return await resolver.withDigest({
     ...spec,
-    TaskTemplate: { ...spec.TaskTemplate, ContainerSpec },
+    TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: containerSpec },
   });
 }
 
@@ -73,7 +73,10 @@ function read(context: CommandContext, { flags, service, stack }: Wanted): Proje
   }
 }
 
-/** Compose would start them. Here that is a deployment, which the user must ask for. */
+/**
+ * Checks that the service's dependencies are deployed. Compose would start them, but here that is a
+ * deployment, which the user must ask for.
+ */
 function checkDependencies(
   { dependencies }: StackService,
   { existing, service, stack }: Wanted,
@@ -113,7 +116,7 @@ async function provideObjects(context: CommandContext, stack: StackSpec): Promis
   });
   // A rotation would restart the services that use the file.
   const isOwn = ({ Others }: FileStep): boolean => Others.length === 0;
-  for (const { Name, Others } of [...plan.Secrets, ...plan.Configs].filter((one) => !isOwn(one)))
+  for (const { Name, Others } of [...plan.Secrets, ...plan.Configs].filter((step) => !isOwn(step)))
     printLine(
       stderr,
       `${Name} has changed, but the task gets the version that is deployed for ${Others.join(", ")}`,

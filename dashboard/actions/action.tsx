@@ -1,4 +1,7 @@
-/** A button that opens a dialog: input if there is any, then what will happen, then the change. */
+/**
+ * A button that opens a dialog. The dialog asks for any input, shows what will happen, and then
+ * makes the change.
+ */
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
@@ -8,7 +11,7 @@ import { ErrorNotice } from "../parts/status.js";
 export interface Step {
   readonly content: VNode;
   readonly button: string;
-  /** @returns the next step; undefined when it is done */
+  /** @returns the next step, or undefined when the action is done */
   readonly submit: (field: (name: string) => string) => Promise<Step | undefined>;
 }
 
@@ -19,7 +22,8 @@ interface ActionProps {
 }
 
 export function Action(props: ActionProps): VNode {
-  // As it was at the click: the cluster changes while the dialog is open.
+  // The dialog keeps the props from the time of the click, because the cluster changes while it is
+  // open.
   const [opened, open] = useState<ActionProps>();
   return (
     <>

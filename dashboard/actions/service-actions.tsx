@@ -106,13 +106,13 @@ function update(service: Service): Step {
       const image = editedImage(Image, field("image").trim());
       // Another image was not built from this commit.
       const { [COMMIT_LABEL]: commit, ...others } = Labels;
-      const ContainerSpec = {
+      const container = {
         ...template?.ContainerSpec,
         ...environment,
         ...(commit !== undefined && image !== Image && { Labels: others }),
         Image: image,
       };
-      return planUpdate(service, { TaskTemplate: { ...template, ContainerSpec } });
+      return planUpdate(service, { TaskTemplate: { ...template, ContainerSpec: container } });
     },
   };
 }

@@ -11,7 +11,7 @@ import { Action, type Step } from "./action.js";
 
 interface RollBackProps {
   readonly stack: string;
-  /** Without it, the manager chooses the release, as for `skep rollback`. */
+  /** The target release. Without it, the manager chooses the release, as for `skep rollback`. */
   readonly to?: number;
 }
 

@@ -18,7 +18,7 @@ import { readLines } from "./streams.js";
 
 type RequestArguments<R extends ApiRoute> = OptionsArgument<RouteInput<NoInfer<R>>>;
 
-/** A request that can be sent many times. Two with the same URL read the same. */
+/** A request that can be sent many times. Two sources with the same URL read the same data. */
 export interface Source<T> {
   readonly url: string;
   /** @throws Error with the API's message */
@@ -94,6 +94,6 @@ function sourceOf<T>(
 }
 
 export function messageOf(error: unknown): string {
-  // All that `fetch` says about a failed connection.
+  // `fetch` reports a failed connection only as a `TypeError`.
   return error instanceof TypeError ? "the connection failed" : (error as Error).message;
 }

@@ -1,8 +1,11 @@
 /** Reads the API's endless responses as lines. */
 
 const MULTIPLEXED = "application/vnd.docker.multiplexed-stream";
-/** The header of Docker's frames: stream, three zeros, length. */
+/**
+ * The header of Docker's frames has the stream, three zeros, and the length in its last four bytes.
+ */
 const HEADER_BYTES = 8;
+const LENGTH_OFFSET = 4;
 
 /** The complete lines of each piece that arrives. */
 export async function* readLines(response: Response): AsyncIterable<readonly string[]> {
@@ -28,7 +31,8 @@ async function* withoutFrames(chunks: AsyncIterable<Uint8Array>): AsyncIterable<
     data = concat([data, chunk]);
     const texts: Uint8Array[] = [];
     while (data.length >= HEADER_BYTES) {
-      const end = HEADER_BYTES + new DataView(data.buffer, data.byteOffset).getUint32(4);
+      const end =
+        HEADER_BYTES + new DataView(data.buffer, data.byteOffset).getUint32(LENGTH_OFFSET);
       if (end > data.length) break;
       texts.push(data.subarray(HEADER_BYTES, end));
       data = data.subarray(end);

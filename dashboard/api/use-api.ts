@@ -1,6 +1,6 @@
 /**
- * Hooks that keep reading from the API. They rest in hidden tabs: a browser has six connections to a
- * server for all its tabs together.
+ * Hooks that keep reading from the API. They pause in hidden tabs, because a browser has only six
+ * connections to a server for all its tabs together.
  */
 import { useEffect, useState } from "preact/hooks";
 
@@ -13,7 +13,7 @@ export interface Polled<T> {
   readonly error: string | undefined;
 }
 
-/** @param version read again at once when it changes */
+/** @param version a value whose change causes a new read at once */
 export function usePolled<T>(
   { read, url }: Source<T>,
   periodMs: number,
@@ -28,8 +28,9 @@ export function usePolled<T>(
 }
 
 /**
- * @param open called for each new connection, which begins from the start; returns the reader of its lines
- * @param version connects again when it changes
+ * @param open is called for each new connection, which begins from the start, and returns the
+ * reader of its lines
+ * @param version a value whose change causes a new connection
  * @returns why there is no connection
  */
 export function useStream<T>(

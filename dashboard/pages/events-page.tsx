@@ -49,7 +49,8 @@ export function EventsPage({ cluster, type }: ClusterProps & { readonly type: st
             Attributes["name"],
           Details: ({ Actor }) =>
             Object.entries(Actor.Attributes)
-              .flatMap(([name, value]) => (name === "name" ? [] : `${name}: ${value}`))
+              .filter(([name]) => name !== "name")
+              .map(([name, value]) => `${name}: ${value}`)
               .join(", "),
         }}
       />
@@ -60,7 +61,8 @@ export function EventsPage({ cluster, type }: ClusterProps & { readonly type: st
 /** @param events newest first */
 function Timeline({ events }: { readonly events: readonly ShownEvent[] }): VNode {
   const times = events.map(timeOf);
-  const [fromMs, untilMs] = [Math.min(...times), Math.max(...times, Date.now())];
+  const fromMs = Math.min(...times);
+  const untilMs = Math.max(...times, Date.now());
   const columnMs = (untilMs - fromMs + 1) / COLUMNS;
   const columns = Array.from({ length: COLUMNS }, (): ShownEvent[] => []);
   for (const event of events) columns[Math.floor((timeOf(event) - fromMs) / columnMs)]?.push(event);

@@ -38,7 +38,7 @@ export function ManualPage({
   return <article class="manual" dangerouslySetInnerHTML={{ __html: html }} />;
 }
 
-/** The other views do without the manual and its parser. */
+/** The manual and its parser are loaded on first use, because the other views do not need them. */
 async function loadManual(): Promise<RenderTopic> {
   if (loadedManual !== undefined) return loadedManual;
   const [files, { topicRenderer }] = await Promise.all([

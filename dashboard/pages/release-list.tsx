@@ -24,7 +24,7 @@ const TONES = {
 } as const;
 
 interface ReleaseListProps {
-  /** Oldest first. */
+  /** The releases, oldest first. */
   readonly releases: readonly Release[];
   readonly canRollBack: boolean;
 }

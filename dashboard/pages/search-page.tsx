@@ -20,23 +20,23 @@ export function SearchPage({ cluster, query }: ClusterProps & { readonly query: 
     );
   };
   const services = cluster.services.sorted.filter(
-    (one) =>
+    (service) =>
       matches(
-        one.ID,
-        one.Name,
-        one.Stack,
-        one.Image,
-        serviceHealth(one).text,
-        ...one.Ports,
-        ...one.Volumes.map(({ Source }) => Source),
+        service.ID,
+        service.Name,
+        service.Stack,
+        service.Image,
+        serviceHealth(service).text,
+        ...service.Ports,
+        ...service.Volumes.map(({ Source }) => Source),
       ) ||
-      (query.length >= ID_LENGTH_MIN && one.Commit.startsWith(query)),
+      (query.length >= ID_LENGTH_MIN && service.Commit.startsWith(query)),
   );
-  const nodes = cluster.nodes.sorted.filter((one) =>
-    matches(one.ID, one.Name, one.Address, one.Role, nodeHealth(one).text),
+  const nodes = cluster.nodes.sorted.filter((node) =>
+    matches(node.ID, node.Name, node.Address, node.Role, nodeHealth(node).text),
   );
   const tasks = cluster.services.sorted.flatMap(({ ID }) =>
-    cluster.tasksOf(ID).filter((one) => matches(one.ID, one.Name, one.State, one.Error ?? "")),
+    cluster.tasksOf(ID).filter((task) => matches(task.ID, task.Name, task.State, task.Error ?? "")),
   );
   return (
     <>

@@ -113,7 +113,7 @@ interface NodeCardProps {
   readonly tasks: readonly TaskSummary[];
 }
 
-/** Drawn again only when it has changed: there may be hundreds. */
+/** A card is drawn again only when it has changed, because there may be hundreds of them. */
 function NodeCard({ host, node, role, tasks }: NodeCardProps): VNode {
   return useMemo(
     () => (
@@ -146,7 +146,9 @@ function spaceRow(title: string, space: UsedSpace | undefined): VNode {
   );
 }
 
-/** The keyboard skips them: the page of the node has the same links. */
+/**
+ * Draws a link for each task. The keyboard skips these links, because the node's page has them too.
+ */
 function taskMarks(all: readonly TaskSummary[], node: NodeSummary | undefined): VNode {
   const tasks = all.filter((task) => !hasEnded(task));
   const isNamed = tasks.length <= NAMED_TASKS_MAX;

@@ -17,7 +17,9 @@ const PERIOD_MS = 5_000;
 
 export function Backups({ serviceId }: { readonly serviceId?: string }): VNode | null {
   const { error, value } = usePolled(jsonOf("GET /skep/v1/backups"), PERIOD_MS);
-  const rows = value?.Volumes.filter(({ ServiceID }) => ServiceID === (serviceId ?? ServiceID));
+  const rows = value?.Volumes.filter(
+    ({ ServiceID }) => serviceId === undefined || ServiceID === serviceId,
+  );
   if (serviceId === undefined && value !== undefined && value.Repository === undefined)
     return (
       <>

@@ -5,7 +5,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../shared/core/time.js
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 const DATE = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
 
-/** With the date unless it is today. */
+/** The time includes its date unless that is today. */
 export function formatTime(atMs: number): string {
   const day = DATE.format(atMs);
   return day === DATE.format(Date.now()) ? TIME.format(atMs) : `${day} ${TIME.format(atMs)}`;

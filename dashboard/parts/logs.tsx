@@ -12,14 +12,17 @@ import { ErrorNotice } from "./status.js";
 const LINES_KEPT = 1_000;
 /** Lines that arrive within this time are drawn together. */
 const DRAW_MS = 100;
+
+/** A view that is this close to the end of the log follows new lines. */
+const END_MARGIN_PX = 8;
 const QUERY = { follow: 1, stdout: 1, stderr: 1, timestamps: 1, details: 1, tail: 100 };
 const LINE = /^(\S+) \S*swarm\.task\.id=(\w+)\S* (.*)$/s;
 
 interface LogLine {
-  /** RFC 3339 with a fixed length, so that it sorts as text. */
+  /** RFC 3339 with a fixed length makes the time sort as text. */
   readonly time: string;
   readonly text: string;
-  /** Made once: Preact skips an element that it has drawn already. */
+  /** The element is created once, because Preact skips an element that it has already drawn. */
   readonly element: VNode;
 }
 
@@ -48,7 +51,7 @@ export function Logs({ cluster, id, kind }: LogsProps): VNode {
   });
   const view = useRef<HTMLDivElement>(null);
   const { clientHeight = 0, scrollHeight = 0, scrollTop = 0 } = view.current ?? {};
-  const isAtEnd = scrollHeight - scrollTop - clientHeight < 8;
+  const isAtEnd = scrollHeight - scrollTop - clientHeight < END_MARGIN_PX;
   useLayoutEffect(() => {
     if (isAtEnd) view.current?.scrollTo(0, view.current.scrollHeight);
   }, [lines]);
@@ -86,5 +89,6 @@ function parseLine(line: string, key: number, cluster: Cluster): LogLine {
 }
 
 function byTime(a: LogLine, b: LogLine): number {
-  return Number(a.time > b.time) - Number(a.time < b.time);
+  if (a.time === b.time) return 0;
+  return a.time < b.time ? -1 : 1;
 }

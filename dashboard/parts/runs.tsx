@@ -10,7 +10,7 @@ import { formatTime } from "./format.js";
 import { Status } from "./status.js";
 import { Table } from "./table.js";
 
-/** The list of tasks has the others. */
+/** A run links to this many of its tasks. The list of tasks has the others. */
 const LINKS_MAX = 3;
 
 export function Runs({
@@ -22,7 +22,7 @@ export function Runs({
       label="runs"
       rows={runs}
       columns={{
-        Run: ({ DueAt, Number }) => (DueAt === undefined ? `${Number} (manual)` : Number),
+        Run: (run) => (run.DueAt === undefined ? `${run.Number} (manual)` : run.Number),
         Result: ({ State }) => <Status tone={RUN_TONES[State]} text={State} />,
         Started: ({ StartedAt }) => formatTime(Date.parse(StartedAt)),
         Duration: runDuration,

@@ -11,7 +11,7 @@ import { serviceLink } from "./object-lists.js";
 import { Status } from "./status.js";
 import { Table } from "./table.js";
 
-/** The page of the service has the others. */
+/** A cell has at most this many lines. The page of the service shows all values. */
 const LINES_MAX = 3;
 
 export function stackLink(stack: string): VNode {
@@ -20,9 +20,10 @@ export function stackLink(stack: string): VNode {
 
 /** @param services in the order of their names */
 export function ServiceList({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
-  const rows = services.toSorted(
-    ({ Stack: a }, { Stack: b }) => Number(!a) - Number(!b) || NATURAL_ORDER.compare(a, b),
-  );
+  const inStacks = services
+    .filter(({ Stack }) => Stack !== "")
+    .sort((a, b) => NATURAL_ORDER.compare(a.Stack, b.Stack));
+  const rows = [...inStacks, ...services.filter(({ Stack }) => Stack === "")];
   const groups = {
     of: ({ Stack }: ServiceSummary) => Stack,
     heading: (stack: string) => (stack === "" ? "Not in a stack" : <>Stack {stackLink(stack)}</>),
@@ -31,7 +32,7 @@ export function ServiceList({ services }: { readonly services: readonly ServiceS
     <Table
       label="services"
       rows={rows}
-      groups={rows.some(({ Stack }) => Stack !== "") ? groups : undefined}
+      groups={inStacks.length > 0 ? groups : undefined}
       columns={{
         Service: serviceLink,
         Health: (service) => <Status {...serviceHealth(service)} />,

@@ -16,7 +16,8 @@ export function Shell({ taskId }: { readonly taskId: string }): VNode {
     const onLeave = (): void => button.current?.focus();
     setError(undefined);
     if (session > 0 && parent !== null)
-      // The terminal is several times as large as all the rest.
+      // The terminal is loaded on demand, because it is several times as large as the rest of the
+      // dashboard.
       import("./terminal.js")
         .then(({ openTerminal }) => openTerminal({ parent, taskId, onLeave }, closed.signal))
         .catch((cause: unknown) => setError(messageOf(cause)));

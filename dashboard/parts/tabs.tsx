@@ -5,7 +5,7 @@ import { linkTo } from "../state/route.js";
 
 interface TabsProps {
   readonly label: string;
-  /** The address that all share. */
+  /** The part of the address that all tabs share. */
   readonly base: readonly string[];
   /** Titles, by the last part of the address. */
   readonly tabs: Readonly<Record<string, string>>;

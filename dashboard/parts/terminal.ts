@@ -22,12 +22,12 @@ interface TerminalOptions {
   readonly onLeave: () => void;
 }
 
-/** @throws Error the API refuses a shell */
+/** @throws Error if the API refuses a shell */
 export async function openTerminal(
   { onLeave, parent, taskId }: TerminalOptions,
   closed: AbortSignal,
 ): Promise<void> {
-  const { Id } = await request("POST /containers/:id/exec", { id: taskId, body: SHELL });
+  const { Id: execId } = await request("POST /containers/:id/exec", { id: taskId, body: SHELL });
   if (closed.aborted) return;
   const terminal = new Terminal({ fontFamily: "monospace", fontSize: 14, screenReaderMode: true });
   const fit = new FitAddon();
@@ -38,7 +38,7 @@ export async function openTerminal(
     if (leaves) onLeave();
     return !leaves;
   });
-  const socket = connect(terminal, Id);
+  const socket = connect(terminal, execId);
   const size = new ResizeObserver(() => fit.fit());
   size.observe(parent);
   terminal.focus();
@@ -54,7 +54,7 @@ function connect(terminal: Terminal, execId: string): WebSocket {
   socket.binaryType = "arraybuffer";
   const resize = (): void => {
     const query = { h: terminal.rows, w: terminal.cols };
-    // Refused after the end of the shell.
+    // The API refuses a resize after the shell has ended.
     request("POST /exec/:id/resize", { id: execId, query }).catch(() => undefined);
   };
   const onFirstOutput = (): void => {

@@ -11,7 +11,9 @@ const PERIOD_MS = 3_000;
 /** Points that are further apart are not connected: measurements are missing. */
 const GAP_MS = 60_000;
 
-/** @param query has the id of a `node` or of a `service`, or is empty for the cluster */
+/**
+ * @param query has the id of a `node` or of a `service`. An empty query selects the whole cluster.
+ */
 export function UsagePlots({ query }: { readonly query: Query }): VNode {
   const { value: points = [] } = usePolled(
     jsonOf("GET /skep/v1/usage/history", { query }),
@@ -38,7 +40,8 @@ interface PlotProps {
 }
 
 function Plot({ field, format, points, title }: PlotProps): VNode {
-  const [first, last] = [points[0], points.at(-1)];
+  const first = points[0];
+  const last = points.at(-1);
   if (first === undefined || last === undefined)
     return (
       <div class="card figure">

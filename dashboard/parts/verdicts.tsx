@@ -17,14 +17,15 @@ const TONES = { survives: "good", returns: "busy", "stays-down": "bad", unchecke
 
 type Stack = StackSurvey["Stacks"][number];
 
-/** @param stack only this one, with its findings unfolded */
+/** @param stack If it is given, only this stack is shown, with its findings unfolded. */
 export function Verdicts({
   cluster,
   stack,
 }: ClusterProps & { readonly stack?: string }): VNode | null {
   const down = cluster.nodes.sorted.filter(({ State }) => State === "down").map(({ Name }) => Name);
   const { error, value } = usePolled(jsonOf("GET /skep/v1/drill/stacks"), PERIOD_MS, down.join());
-  const rows = value?.Stacks.filter(({ Name }) => Name === (stack ?? Name)).sort(worstFirst) ?? [];
+  const stacks = value?.Stacks ?? [];
+  const rows = stacks.filter(({ Name }) => stack === undefined || Name === stack).sort(worstFirst);
   const [first] = rows;
   if (value === undefined || first === undefined) return null;
   // The last prediction may be from before the loss that has caused the error.
@@ -103,7 +104,10 @@ function findings({ Findings, MoreFindings }: Stack): VNode {
   );
 }
 
-/** The prediction for every working host has such a finding, although none of them is its cause. */
+/**
+ * Whether the finding is true even without the loss of a host. It then appears in the prediction
+ * for every working host, although none of them is its cause.
+ */
 function holdsAlready({ Cause }: Finding): boolean {
   return Cause === "not-ready";
 }

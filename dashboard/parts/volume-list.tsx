@@ -10,7 +10,7 @@ import { ErrorNotice, Status } from "./status.js";
 import { Table } from "./table.js";
 
 const PERIOD_MS = 5_000;
-/** Their values are too long for a table. */
+/** The values of these policy options are commands, which are too long for a table. */
 const COMMANDS = ["check", "dump", "load"];
 
 export function Volumes({ service }: { readonly service?: string }): VNode | null {
@@ -38,14 +38,14 @@ export function Volumes({ service }: { readonly service?: string }): VNode | nul
   );
 }
 
-function copy(one: ClusterVolume): VNode {
-  const { Hostname, Origin, Role, Unreachable } = one;
+function copy(volume: ClusterVolume): VNode {
+  const { Hostname, Origin, Role, Unreachable } = volume;
   const tone = Unreachable ? "bad" : "good";
   return (
     <div>
-      <Status text={`${Hostname}: ${copyState(one)}`} tone={Role === "current" ? tone : "off"} />{" "}
+      <Status text={`${Hostname}: ${copyState(volume)}`} tone={Role === "current" ? tone : "off"} />{" "}
       <span class="muted">
-        {shortCopyId(one)}
+        {shortCopyId(volume)}
         {Origin && `, ${copyOrigin(Origin)} ${formatAge(Date.parse(Origin.At))}`}
       </span>
     </div>

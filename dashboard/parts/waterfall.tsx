@@ -43,7 +43,8 @@ export function Waterfall({
       running: task.StartedAtMs,
       ended: task.EndedAtMs,
     })
-      .flatMap(([what, atMs]) => (atMs === undefined ? [] : `${what} ${formatTime(atMs)}`))
+      .filter((entry): entry is [string, number] => entry[1] !== undefined)
+      .map(([what, atMs]) => `${what} ${formatTime(atMs)}`)
       .join(", ");
     return (
       <div class="lifetime" role="img" aria-label={label} title={label}>

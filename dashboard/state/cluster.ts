@@ -30,7 +30,8 @@ class Collection<T extends Named> {
   #sorted: readonly T[] | undefined;
 
   get sorted(): readonly T[] {
-    return (this.#sorted ??= [...this.#objects.values()].sort(byName));
+    this.#sorted ??= [...this.#objects.values()].sort(byName);
+    return this.#sorted;
   }
 
   get(id: string): T | undefined {
@@ -62,7 +63,7 @@ export class Cluster {
   /** The tasks, by the ids of nodes and services. */
   readonly #tasksOf = new Map<string, Collection<TaskSummary>>();
 
-  /** Id of its node. */
+  /** The id of the leader's node. */
   get leader(): string | undefined {
     return this.raft?.members.find(({ role }) => role === "leader")?.nodeId;
   }
@@ -71,7 +72,9 @@ export class Cluster {
     return includesRole(this.#role, needed);
   }
 
-  /** @param id of a node or a service; empty for the tasks without a node */
+  /**
+   * @param id is the id of a node or of a service. An empty id selects the tasks that have no node.
+   */
   tasksOf(id: string): readonly TaskSummary[] {
     return this.#group(id).sorted;
   }

@@ -5,7 +5,7 @@ export function linkTo(...segments: readonly string[]): string {
   return `#/${segments.map(encodeURIComponent).join("/")}`;
 }
 
-/** @param section empty for the whole page */
+/** @param section is empty for a link to the whole page. */
 export function linkToManual(topic: string, section: string): string {
   return section === "" ? linkTo("docs", topic) : linkTo("docs", topic, section);
 }
@@ -21,6 +21,7 @@ export function useRoute(): readonly string[] {
   try {
     return hash.slice(2).split("/").map(decodeURIComponent);
   } catch {
-    return [hash]; // malformed: no page has this name
+    // The address is malformed. No page has this name, so none is found.
+    return [hash];
   }
 }

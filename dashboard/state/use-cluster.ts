@@ -9,9 +9,10 @@ import { Cluster } from "./cluster.js";
 const SILENCE_MS = 4_000;
 const RECONNECT_MS = 20_000;
 
-/** @returns `problem`: why the state may be outdated */
+/** @returns the cluster and, if its state may be outdated, the reason as `problem` */
 export function useCluster(): { readonly cluster: Cluster; readonly problem: string | undefined } {
-  // A new wrapper for each update, because the cluster changes in place.
+  // The cluster changes in place, so each update gets a new wrapper object, which makes the page
+  // render again.
   const [shown, show] = useState({ cluster: new Cluster() });
   const [isSilent, setSilent] = useState(false);
   const [attempt, setAttempt] = useState(0);

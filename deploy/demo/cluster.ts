@@ -78,7 +78,9 @@ export class DemoCluster {
     this.#updateRecord({ clusterId: ID });
     const body: SwarmJoinRequest = {
       ...LISTEN,
-      RemoteAddrs: (Swarm?.RemoteManagers ?? []).flatMap(({ Addr }) => Addr ?? []),
+      RemoteAddrs: (Swarm?.RemoteManagers ?? [])
+        .map(({ Addr }) => Addr)
+        .filter((addr) => addr !== undefined),
       JoinToken: JoinTokens.Worker,
     };
     await Promise.all(this.workers.map((worker) => worker.request("POST /swarm/join", { body })));

@@ -185,13 +185,20 @@ function dockerdCommand(host: LabHost, containerParent: string): Argv {
     // Without it, Docker's Swarm mode asks a registry for the image of every task that it starts.
     ...(["env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"] as const),
     "dockerd",
-    ...["--host", `unix://${host.dockerSocket}`],
-    ...["--config-file", host.dockerConfig],
-    ...["--data-root", host.dockerData],
-    ...["--bip", host.bridgeAddress],
-    ...["--default-address-pool", host.addressPool],
-    ...["--cgroup-parent", containerParent],
-    ...["--exec-opt", "native.cgroupdriver=cgroupfs"],
+    "--host",
+    `unix://${host.dockerSocket}`,
+    "--config-file",
+    host.dockerConfig,
+    "--data-root",
+    host.dockerData,
+    "--bip",
+    host.bridgeAddress,
+    "--default-address-pool",
+    host.addressPool,
+    "--cgroup-parent",
+    containerParent,
+    "--exec-opt",
+    "native.cgroupdriver=cgroupfs",
   ];
 }
 
@@ -202,10 +209,14 @@ function skepdCommand(host: LabHost, program: string, taskGroup: string): Argv {
     `SKEP_TASK_CGROUP=${taskGroup}`,
     process.execPath,
     program,
-    ...["--data-dir", host.skepData],
-    ...["--socket", host.skepSocket],
-    ...["--engine", "docker"],
-    ...["--engine-socket", host.dockerSocket],
+    "--data-dir",
+    host.skepData,
+    "--socket",
+    host.skepSocket,
+    "--engine",
+    "docker",
+    "--engine-socket",
+    host.dockerSocket,
   ];
 }
 

@@ -18,8 +18,17 @@ export function commandInHost({ host, pid, cgroups }: HostContext, command: Argv
   const namespaces = ["--mount", "--uts", "--ipc", "--net", "--pid"];
   return [
     ...cgroups.joinCommand(host),
-    ...["nsenter", "--target", String(pid), ...namespaces, "--"],
-    ...["sh", "-c", CHDIR_AND_EXEC, "sh", cwd, ...command],
+    "nsenter",
+    "--target",
+    String(pid),
+    ...namespaces,
+    "--",
+    "sh",
+    "-c",
+    CHDIR_AND_EXEC,
+    "sh",
+    cwd,
+    ...command,
   ];
 }
 

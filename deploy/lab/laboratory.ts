@@ -202,10 +202,8 @@ export class Laboratory implements AsyncDisposable {
    * @throws LabError they have no disk of their own, or one is off.
    */
   async cutPower(hosts: readonly string[]): Promise<void> {
-    const [pids, wait] = [
-      hosts.map((host) => this.#pidOf(this.host(host).name)),
-      this.#waitOptions(),
-    ];
+    const pids = hosts.map((host) => this.#pidOf(this.host(host).name));
+    const wait = this.#waitOptions();
     await requireDiscardableDisk(this.#record.data);
     await Promise.all(hosts.map((host) => this.#cgroups.freeze(host, wait)));
     await Promise.all(pids.map(discardUnsynced));

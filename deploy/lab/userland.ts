@@ -29,11 +29,31 @@ const RELEASE_OF_NFT: Readonly<Record<Exclude<NftRelease, "default">, DebianRele
 
 /** What the two daemons, the laboratory and `lab exec` need; apt adds the dependencies. */
 const PACKAGES = [
-  ...["docker.io", "iptables", "nftables", "iproute2", "conntrack", "kmod", "rsync"],
-  ...["util-linux", "mount", "procps", "hostname", "libc-bin", "coreutils", "findutils", "bash"],
-  ...["grep", "sed", "mawk", "tar", "xz-utils", "ncurses-base", "curl"],
+  "docker.io",
+  "iptables",
+  "nftables",
+  "iproute2",
+  "conntrack",
+  "kmod",
+  "rsync",
+  "util-linux",
+  "mount",
+  "procps",
+  "hostname",
+  "libc-bin",
+  "coreutils",
+  "findutils",
+  "bash",
+  "grep",
+  "sed",
+  "mawk",
+  "tar",
+  "xz-utils",
+  "ncurses-base",
+  "curl",
   // This machine's Node needs these libraries.
-  ...["libstdc++6", "libatomic1"],
+  "libstdc++6",
+  "libatomic1",
 ];
 /** Before, the command line was in docker.io. */
 const HAS_DOCKER_CLI: readonly DebianRelease[] = ["trixie", "sid"];

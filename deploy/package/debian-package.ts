@@ -37,7 +37,7 @@ export interface DebianPackageOptions extends Pick<ArchiveOptions, "compression"
 
 /**
  * @returns the path of the package
- * @throws PackageError, ClusterError this machine lacks something
+ * @throws PackageError or ClusterError if this machine lacks something
  */
 export async function buildDebianPackage(
   folder: string,

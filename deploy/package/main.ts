@@ -56,7 +56,7 @@ try {
   process.exitCode = 1;
 }
 
-/** @returns its path */
+/** @returns the path of the package */
 function buildNpmPackage(folder: string): string {
   // The programs are already built.
   const args = ["pack", "--ignore-scripts", "--json", "--pack-destination", folder];

@@ -8,5 +8,5 @@ const FOLDER = fileURLToPath(new URL("../..", import.meta.url));
 /** This code runs from the sources or from `dist/`. */
 export const ROOT = existsSync(join(FOLDER, "package.json")) ? FOLDER : join(FOLDER, "..");
 
-/** The message says what to do. */
+/** A package cannot be built. The message says what the user should do. */
 export class PackageError extends Error {}

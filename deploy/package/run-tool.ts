@@ -5,7 +5,7 @@ import { PackageError } from "./package-error.js";
 
 /**
  * @returns the standard output
- * @throws PackageError it is not installed, or failed; with its error output
+ * @throws PackageError with the program's error output, if it is not installed or has failed
  */
 export function runTool(
   [program, ...args]: readonly [string, ...string[]],

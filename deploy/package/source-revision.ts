@@ -27,8 +27,9 @@ export function sourceRevision(): SourceRevision {
 }
 
 /**
- * That of `package.json` for a release. Other commits count as later than the release that they
- * follow, in the order of their times, so that a newer build upgrades an older one.
+ * Returns the version of the Debian package. A release has the version in `package.json`. Other
+ * commits count as later than the release that they follow, in the order of their times, so that a
+ * newer build upgrades an older one.
  */
 export function debianVersion(source: {
   readonly version: string;

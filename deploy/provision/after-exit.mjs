@@ -14,7 +14,7 @@ const WAIT_FOR_EXIT = 'read -r _ || exec "$@"';
  * @returns {AfterExit}
  */
 export function runAfterExit(command, env = {}) {
-  // In a session of its own, so that a signal to this process's group does not end it.
+  // The watcher has a session of its own, so that a signal to this process's group does not end it.
   const watcher = spawn("sh", ["-c", WAIT_FOR_EXIT, "sh", ...command], {
     detached: true,
     stdio: ["pipe", "ignore", "ignore"],

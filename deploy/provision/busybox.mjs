@@ -20,7 +20,7 @@ const PT_INTERP = 3; // Names the dynamic linker; absent in static programs.
 /**
  * Returns the path of a static busybox.
  * @returns {Promise<string>}
- * @throws Error the machine has none and apt cannot download it
+ * @throws Error if the machine has none and apt cannot download it
  */
 export async function findStaticBusybox() {
   const installed = staticBusyboxIn("/");

@@ -28,10 +28,11 @@ import { cachedFolder, provideCached } from "./cache.mjs";
  * }} ProvideOptions
  */
 
-// Present on Debian, and on machines that have its package debian-archive-keyring.
+// This file exists on Debian, and on machines that have its package debian-archive-keyring.
 const KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
 
-// As installed systems have them since Debian 12, so that a root can replace a machine's /usr.
+// These folders are links into /usr, as on systems installed since Debian 12, so that an unpacked
+// root can replace a machine's /usr.
 const MERGED_FOLDERS = ["bin", "sbin", "lib", "lib64"];
 
 const UNPACK = `
@@ -59,7 +60,7 @@ export function unpackedRoot({ name }) {
  * @param {DebianPackages} request
  * @param {ProvideOptions} [options]
  * @returns {Promise<string>} `unpackedRoot`
- * @throws Error they are not cached and cannot be downloaded; with apt's message
+ * @throws Error with apt's message, if they are not cached and cannot be downloaded
  */
 export async function provideDebianPackages(request, { log = () => {}, signal } = {}) {
   const { name, suite = "this machine's release" } = request;

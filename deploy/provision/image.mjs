@@ -29,7 +29,7 @@ const MAX_TAR_BYTES = 32 * 1024 * 1024; // Debian's static busybox has 2 MB.
  * Imports the image unless the engine has it.
  * @param {string} socket
  * @returns {Promise<"made" | "present">}
- * @throws Error there is no static busybox, or the engine refuses the import
+ * @throws Error if there is no static busybox, or the engine refuses the import
  */
 export async function ensureImage(socket) {
   if (await isPresent(socket)) return "present";
@@ -41,7 +41,7 @@ export async function ensureImage(socket) {
  * Creates the archive for `importImage`. It can be imported into several engines.
  * @param {string} folder parent of the temporary folder
  * @returns {Promise<Buffer>}
- * @throws Error there is no static busybox
+ * @throws Error if there is no static busybox
  */
 export async function packImage(folder = tmpdir()) {
   const scratch = mkdtempSync(join(folder, "skep-image-"));
@@ -69,7 +69,7 @@ async function isPresent(socket) {
  * `docker import`, in one call.
  * @param {string} socket
  * @param {Buffer} tar from `packImage`
- * @throws Error the engine refuses
+ * @throws Error if the engine refuses
  */
 export async function importImage(socket, tar) {
   const [repo = "", tag = ""] = IMAGE.split(":");

@@ -21,7 +21,7 @@ const POLICY =
  */
 
 /**
- * Required for Docker, for cluster networks and for copies of volumes.
+ * The packages that Docker, cluster networks and copies of volumes require.
  * @type {readonly Package[]}
  */
 export const ENGINE_PACKAGES = [

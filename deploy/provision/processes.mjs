@@ -21,7 +21,7 @@ export function startTicks(pid, proc = "/proc") {
 }
 
 /**
- * False for zombies, on Linux.
+ * Whether the process exists. On Linux, a zombie does not count.
  * @param {number} pid
  * @param {string} [proc] the proc file system in which `pid` is valid
  * @returns {boolean}

@@ -97,7 +97,8 @@ export class HostGroup extends Construct {
         instanceType,
         iamInstanceProfile: { arn: profile.attrArn },
         securityGroupIds: securityGroups.map(({ securityGroupId }) => securityGroupId),
-        // One hop: containers with a network of their own cannot get the credentials of the host.
+        // With a limit of one hop, containers that have a network of their own cannot get the
+        // credentials of the host.
         metadataOptions: {
           httpEndpoint: "enabled",
           httpTokens: "required",

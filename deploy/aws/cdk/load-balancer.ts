@@ -14,7 +14,9 @@ import { HEALTH_PATH, HTTP_PORT, HTTPS_PORT } from "../../../shared/model/router
 import { httpPortOr, type Network } from "./network.js";
 import type { Parameters } from "./parameters.js";
 
-/** It allows TLS 1.2 and 1.3. The default policy of CloudFormation also allows 1.0 and 1.1. */
+/**
+ * This policy allows TLS 1.2 and 1.3. The default policy of CloudFormation also allows 1.0 and 1.1.
+ */
 const TLS_POLICY = "ELBSecurityPolicy-TLS13-1-2-Res-2021-06";
 
 const TARGETS = {
@@ -87,7 +89,7 @@ export function createLoadBalancer(
   return Token.asList(Fn.conditionIf(hasRoutes.logicalId, [http, https], [hosts.ref]));
 }
 
-/** @returns its ARN */
+/** @returns the ARN of the new target group */
 function createRouterGroup(scope: Construct, id: string, port: number, network: Network): string {
   const group = new CfnTargetGroup(scope, id, {
     ...TARGETS,

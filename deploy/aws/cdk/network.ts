@@ -17,7 +17,7 @@ import type { Construct, IDependable } from "constructs";
 import { HTTP_PORT, HTTPS_PORT } from "../../../shared/model/router.js";
 import type { Parameters } from "./parameters.js";
 
-/** docs/concepts/networking.md lists them. */
+/** These ports are listed in docs/concepts/networking.md. */
 const CONTROL_PORT = 2377;
 const OVERLAY_PORT = 4789;
 
@@ -30,9 +30,9 @@ export type SubnetChoice = "public" | "private";
 /** One subnet for each zone in use. */
 export interface Subnets {
   readonly ids: string[];
-  /** The ranges of all zones, also of an unused one. */
+  /** The address ranges of all zones, including a zone that is not in use. */
   readonly ranges: readonly string[];
-  /** Their routes to the internet, which in turn depend on the attachment of the gateway. */
+  /** The subnets' routes to the internet, which in turn depend on the attachment of the gateway. */
   readonly routes: IDependable;
 }
 
@@ -105,8 +105,9 @@ export function createNetwork(
 }
 
 /**
- * With routes, the listener and its rules serve port 80. New ones could not be created, because an update
- * deletes the former ones last, and those have port 80 by default.
+ * Returns port 80 if the stack has routes, and otherwise the parameter's port. With routes, the
+ * existing listener and its rules are reused for port 80. New ones could not be created, because an
+ * update deletes the former ones last, and those have port 80 by default.
  */
 export function httpPortOr(port: CfnParameter, hasRoutes: CfnCondition): number {
   return Token.asNumber(Fn.conditionIf(hasRoutes.logicalId, HTTP_PORT, port.valueAsNumber));
@@ -117,22 +118,23 @@ function allowHttps(
   { hasRoutes, hosts, loadBalancer }: Pick<Network, "hasRoutes" | "hosts" | "loadBalancer">,
 ): void {
   const https = { ipProtocol: Protocol.TCP, fromPort: HTTPS_PORT, toPort: HTTPS_PORT };
-  const [ofHosts, ofBalancer] = [hosts.securityGroupId, loadBalancer.securityGroupId];
+  const hostsGroupId = hosts.securityGroupId;
+  const balancerGroupId = loadBalancer.securityGroupId;
   const rules = [
     new CfnSecurityGroupIngress(scope, "HttpsFromClients", {
       ...https,
-      groupId: ofBalancer,
+      groupId: balancerGroupId,
       cidrIp: "0.0.0.0/0",
     }),
     new CfnSecurityGroupEgress(scope, "HttpsToHosts", {
       ...https,
-      groupId: ofBalancer,
-      destinationSecurityGroupId: ofHosts,
+      groupId: balancerGroupId,
+      destinationSecurityGroupId: hostsGroupId,
     }),
     new CfnSecurityGroupIngress(scope, "HttpsFromBalancer", {
       ...https,
-      groupId: ofHosts,
-      sourceSecurityGroupId: ofBalancer,
+      groupId: hostsGroupId,
+      sourceSecurityGroupId: balancerGroupId,
     }),
   ];
   for (const rule of rules) rule.cfnOptions.condition = hasRoutes;
@@ -178,10 +180,13 @@ function allowEncryptedNetworks(
   });
 }
 
-/** Without a third zone, the third subnet is in the first one again, and stays unused. */
+/**
+ * If the region has no third zone, the third subnet is put into the first zone, and stays unused.
+ */
 export function threeZones(): string[] {
   const zones = Token.asList(Fn.getAzs());
-  const [first, second] = [Fn.select(0, zones), Fn.select(1, zones)];
+  const first = Fn.select(0, zones);
+  const second = Fn.select(1, zones);
   const three = Fn.conditionIf(HAS_TWO_ZONES, [first, second, first], zones);
   return [first, second, Fn.select(2, Token.asList(three))];
 }

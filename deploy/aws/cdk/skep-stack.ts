@@ -21,7 +21,7 @@ import { createNetwork, type Network, type SubnetChoice, threeZones } from "./ne
 import { defineParameters, isGiven, type Parameters } from "./parameters.js";
 import { createManagerRole, createWorkerRole, parameterPaths } from "./roles.js";
 
-/** One per zone: the cluster survives the loss of any of them. */
+/** There is one manager per zone, so the cluster survives the loss of any zone. */
 const MANAGERS = 3;
 const BACKUPS_KEPT = 30;
 /** Every host can delete files of the repository, and that can be undone for this long. */
@@ -82,7 +82,7 @@ export class SkepStack extends Stack {
     workers.group.addResourceDependency(managers.group);
   }
 
-  /** Without an account, the CDK knows only two zones. */
+  /** The CDK would use only two zones for a stack that is not bound to an account. */
   override get availabilityZones(): string[] {
     return threeZones();
   }

@@ -1,4 +1,4 @@
-/** Holds resources of a template against the specification that AWS publishes. */
+/** Checks the resources of a template against the specification that AWS publishes. */
 import { loadAwsServiceSpecSync } from "@aws-cdk/aws-service-spec";
 import type { PropertyType, ResourceProperties } from "@aws-cdk/service-spec-types";
 
@@ -34,23 +34,23 @@ function objectProblems(path: string, value: object, properties: ResourcePropert
 
 function valueProblems(path: string, value: unknown, type: PropertyType): string[] {
   const choices = intrinsicChoices(value);
-  if (choices !== undefined) return choices.flatMap((one) => valueProblems(path, one, type));
+  if (choices !== undefined) return choices.flatMap((choice) => valueProblems(path, choice, type));
   const wrong = [`${path}: expected ${type.type}, got ${JSON.stringify(value)}`];
   switch (type.type) {
     case "array":
       if (!Array.isArray(value)) return wrong;
-      return value.flatMap((one, at) => valueProblems(`${path}[${at}]`, one, type.element));
+      return value.flatMap((element, at) => valueProblems(`${path}[${at}]`, element, type.element));
     case "map":
       if (!isObject(value)) return wrong;
-      return Object.entries(value).flatMap(([key, one]) =>
-        valueProblems(`${path}.${key}`, one, type.element),
+      return Object.entries(value).flatMap(([key, element]) =>
+        valueProblems(`${path}.${key}`, element, type.element),
       );
     case "ref": {
       const { properties } = database.get("typeDefinition", type.reference.$ref);
       return isObject(value) ? objectProblems(path, value, properties) : wrong;
     }
     case "union": {
-      const results = type.types.map((one) => valueProblems(path, value, one));
+      const results = type.types.map((member) => valueProblems(path, value, member));
       return results.find((problems) => problems.length === 0) ?? results[0] ?? [];
     }
     case "tag":

@@ -7,8 +7,8 @@ export const DRAIN_HOOK = "drain";
 export const DRAIN_DEADLINE_MINUTES = 10;
 
 /**
- * Then an instance is terminated, unless the leader has asked for more time. It includes the time until
- * a manager notices.
+ * After this time an instance is terminated, unless the leader has asked for more time. It includes
+ * the time that a manager needs to notice that the instance is leaving.
  */
 export const HOOK_TIMEOUT_MINUTES = 15;
 

@@ -27,7 +27,7 @@ export async function copyVolume(
 /**
  * Removes the volume if the other node has an equal copy.
  * @returns the size of its files
- * @throws FailedPreconditionError the copy differs
+ * @throws FailedPreconditionError if the copy differs
  */
 export async function removeOriginal(
   client: Client,

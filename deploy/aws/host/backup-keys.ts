@@ -25,7 +25,10 @@ export class BackupKeys {
       await this.#parameters.createUnlessExists(this.name, encodeKeyFile([createKey(random)]));
   }
 
-  /** The oldest is first. @throws FailedPreconditionError there is none */
+  /**
+   * Returns the keys, oldest first.
+   * @throws FailedPreconditionError if there is none
+   */
   async all(): Promise<readonly [EncryptionKey, ...EncryptionKey[]]> {
     const stored = await this.#parameters.read(this.name);
     const [first, ...rest] = stored === undefined ? [] : decodeKeyFile(this.name, stored.value);

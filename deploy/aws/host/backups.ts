@@ -16,7 +16,10 @@ import { resticHasCredentials, type Settings } from "./settings.js";
 import { restoreStateFile, type StateFileOptions, writeStateFile } from "./state-file.js";
 
 const FILE_AGE_MS = 24 * HOUR_MS;
-/** Each failure is a notification. */
+/**
+ * How long to wait after a failed attempt to set up the repository, because each failure causes a
+ * notification.
+ */
 const SET_UP_PAUSE_MS = HOUR_MS;
 
 export interface BackupsOptions extends Omit<StateFileOptions, "s3"> {
@@ -26,11 +29,11 @@ export interface BackupsOptions extends Omit<StateFileOptions, "s3"> {
 }
 
 export interface RestoreChoice {
-  /** Default: those of the settings. */
+  /** The bucket to look in. By default, the buckets of the settings are searched. */
   readonly bucket?: string;
-  /** A backup in the repository. */
+  /** The id of a backup in the repository. */
   readonly id?: string;
-  /** A version of the file. */
+  /** The S3 version of the state file. */
   readonly versionId?: string;
   readonly skipImages?: boolean;
 }
@@ -49,7 +52,10 @@ export class Backups {
     this.#options = { ...options, s3 };
   }
 
-  /** A repository that the cluster has stays. @returns whether it has set one up */
+  /**
+   * Sets up a repository in the bucket, unless the cluster already has one.
+   * @returns whether it has set one up
+   */
   async setUpIfDue(bucket: string): Promise<boolean> {
     const { clock, cluster, keys, random, settings } = this.#options;
     const { repository, state } = await cluster.stateBackups();
@@ -64,7 +70,10 @@ export class Backups {
     return true;
   }
 
-  /** @returns whether it has written one */
+  /**
+   * Writes the state file to the bucket, unless there is a recent backup.
+   * @returns whether it has written the file
+   */
   async writeFileIfDue(bucket: string): Promise<boolean> {
     const { clock, cluster } = this.#options;
     const isRecent = (atMs = 0): boolean => clock.wallMs() - atMs < FILE_AGE_MS;
@@ -94,7 +103,8 @@ export class Backups {
     const all: RepositoryBackup[] = [];
     for (const bucket of only === undefined ? this.#buckets : [only]) {
       if ((await this.#changedMs(bucket, `${REPOSITORY_FOLDER}/config`)) === undefined) continue;
-      const [{ client }, body] = [this.#options.cluster, await this.#requestFor(bucket)];
+      const { client } = this.#options.cluster;
+      const body = await this.#requestFor(bucket);
       const found = await client.request("POST /skep/v1/swarm/restore/list", { body });
       all.push(...found.map((backup) => ({ ...backup, bucket })));
     }
@@ -102,11 +112,12 @@ export class Backups {
   }
 
   /**
-   * Makes this host the only manager of the cluster in the chosen backup, or else in the newest one.
-   * @param bucket the one with the file
+   * Makes this host the only manager of the cluster in the chosen backup, or else in the newest
+   * one.
+   * @param bucket is the bucket that has the state file.
    */
   async restore(bucket: string, choice: RestoreChoice): Promise<RestoredSwarm> {
-    const { id, skipImages: SkipImages = false, versionId } = choice;
+    const { id, skipImages = false, versionId } = choice;
     if (versionId !== undefined) return await restoreStateFile(this.#options, bucket, versionId);
     const backup = (await this.list(choice.bucket)).find(({ ID }) => ID.startsWith(id ?? ""));
     if (id !== undefined && backup === undefined)
@@ -116,7 +127,7 @@ export class Backups {
       return await restoreStateFile(this.#options, bucket);
     const request = await this.#requestFor(backup.bucket);
     return await this.#options.cluster.client.request("POST /skep/v1/swarm/restore/repository", {
-      body: { ...request, Snapshot: id ?? backup.ID, SkipImages },
+      body: { ...request, Snapshot: id ?? backup.ID, SkipImages: skipImages },
     });
   }
 
@@ -151,10 +162,14 @@ export class Backups {
     };
   }
 
-  /** @returns undefined if there is no such object; S3 says that with 403 to a role that may not list the bucket */
-  async #changedMs(Bucket: string, Key: string): Promise<number | undefined> {
+  /**
+   * Returns when an object last changed, or undefined if there is no such object. S3 reports a
+   * missing object with status 403 to a role that may not list the bucket.
+   */
+  async #changedMs(bucket: string, key: string): Promise<number | undefined> {
     try {
-      const { LastModified } = await this.#options.s3.send(new HeadObjectCommand({ Bucket, Key }));
+      const head = new HeadObjectCommand({ Bucket: bucket, Key: key });
+      const { LastModified } = await this.#options.s3.send(head);
       return LastModified?.getTime();
     } catch (error) {
       const status = error instanceof S3ServiceException && error.$metadata.httpStatusCode;

@@ -39,7 +39,7 @@ export class Cluster {
     this.#signal = signal;
   }
 
-  /** This host: `manager` once it has a vote. */
+  /** Returns the state of this host. It counts as a `manager` only once it has a vote. */
   async state(): Promise<"outside" | "joining" | "worker" | "manager"> {
     const { Swarm: swarm } = await this.client.request("GET /info");
     if (swarm?.LocalNodeState === "pending") return "joining";
@@ -49,7 +49,10 @@ export class Cluster {
     return node.ManagerStatus?.Reachability === "reachable" ? "manager" : "worker";
   }
 
-  /** Cheap, unlike `state`, for which `skepd` asks the engine. */
+  /**
+   * Whether this host is the leader. This call is cheap, unlike `state`, for which `skepd` asks the
+   * engine.
+   */
   async leads(): Promise<boolean> {
     try {
       const { role } = await this.client.request("GET /skep/v1/swarm/raft");
@@ -168,7 +171,10 @@ export class Cluster {
     await this.follow(await this.client.request("POST /skep/v1/volumes/:id/move", request));
   }
 
-  /** Waits for the end of an operation. @throws FailedPreconditionError it has failed */
+  /**
+   * Waits for the end of an operation.
+   * @throws FailedPreconditionError if it has failed
+   */
   async follow({ ID: id }: BegunOperation): Promise<void> {
     if (id === "") return;
     for (;;) {

@@ -43,7 +43,8 @@ export class FleetDuty {
   /** Executes one round. @returns `busy` if the next steps should follow soon */
   async attend(): Promise<"busy" | "idle"> {
     const { clock, cluster, groups, instanceId: self } = this.#options;
-    const [fleet, listed] = [await groups.list(), await cluster.nodes()];
+    const fleet = await groups.list();
+    const listed = await cluster.nodes();
     const troubled = troubledHosts({ ...fleet, nodes: listed });
     const waitedMs = this.#timer.observe(troubled, clock.nowMs());
     if (troubled.size === 0) return "idle";
@@ -159,7 +160,9 @@ export class FleetDuty {
     const { cluster, logger } = this.#options;
     const all = await cluster.volumes();
     for (const original of movable(node, all)) {
-      const hasCopy = all.some((one) => one.Name === original.Name && one.NodeID === successor.id);
+      const hasCopy = all.some(
+        (copy) => copy.Name === original.Name && copy.NodeID === successor.id,
+      );
       if (!hasCopy) await copyVolume(cluster.client, original, successor.id);
       const bytes = await removeOriginal(cluster.client, original, successor.id);
       const route = { instance: node.hostname, successor: successor.hostname };
@@ -176,6 +179,8 @@ function isCopying({ kind }: Action): boolean {
 }
 
 function movable(node: ClusterNode, all: readonly ClusterVolume[]): readonly ClusterVolume[] {
-  const names = node.volumes.flatMap((one) => (one.isDisposable || one.isKept ? [] : one.name));
+  const names = node.volumes
+    .filter(({ isDisposable, isKept }) => !isDisposable && !isKept)
+    .map(({ name }) => name);
   return all.filter(({ Name, NodeID }) => NodeID === node.id && names.includes(Name));
 }

@@ -35,7 +35,9 @@ export class InstanceMetadata {
     return this.#read("placement/region");
   }
 
-  /** @throws UnavailableError also if the instance has no role */
+  /**
+   * @throws UnavailableError if the metadata service does not respond, or the instance has no role
+   */
   async credentials(): Promise<InstanceCredentials> {
     const role = (await this.#read(CREDENTIALS)).split("\n")[0] ?? "";
     const reply = JSON.parse(await this.#read(CREDENTIALS + role)) as Record<string, string>;

@@ -12,7 +12,7 @@
 import type { Fleet } from "./core/situation.js";
 import type { Parameter, ParameterStore } from "./parameter-store.js";
 
-/** Until a new instance is certainly listed in its group. */
+/** After this time, a new instance is certainly listed in its group. */
 const LISTED_AFTER_MS = 2 * 60_000;
 
 export interface Claimant {
@@ -76,7 +76,8 @@ export class JoinParameters {
     if (wallMs() - changedAtMs < LISTED_AFTER_MS) return false;
     const { instances } = await listFleet();
     const listed = new Set(instances.map(({ id }) => id));
-    // A list without this instance is not that of its groups.
+    // If the list lacks the claimant's own instance, it is not the list of the right groups, and
+    // proves nothing.
     return listed.has(claimant.instanceId) && !listed.has(instanceId);
   }
 

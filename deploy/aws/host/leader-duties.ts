@@ -6,6 +6,7 @@
 import { ECRClient, GetAuthorizationTokenCommand } from "@aws-sdk/client-ecr";
 
 import { pause } from "../../../shared/async/signals.js";
+import { HOUR_MS } from "../../../shared/core/time.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -17,16 +18,16 @@ import type { InstanceGroups } from "./instance-groups.js";
 import { LeaderlessDuty } from "./leaderless-duty.js";
 import type { Settings } from "./settings.js";
 
-/** Short compared to the start of an instance. */
+/** This period is short compared to the time that an instance needs to start. */
 const FLEET_PERIOD_MS = 10_000;
-/** While a host leaves, the steps follow each other. */
+/** While a host is leaving, each step follows soon after the last. */
 const LEAVING_PERIOD_MS = 2_000;
-/** Short compared to the timeout of the hook. */
+/** This period is short compared to the timeout of the lifecycle hook. */
 const LEADERLESS_PERIOD_MS = 60_000;
 const ROUTER_PERIOD_MS = 60_000;
 const REGISTRY_PERIOD_MS = 60_000;
-/** Half of the validity of a token, so that there is time for retries. */
-const LOGIN_AGE_MS = 6 * 3600_000;
+/** A login is renewed after half of its token's validity, so that there is time for retries. */
+const LOGIN_AGE_MS = 6 * HOUR_MS;
 const BACKUP_PERIOD_MS = 10 * 60_000;
 
 export interface LeaderDutiesOptions {
@@ -34,7 +35,7 @@ export interface LeaderDutiesOptions {
   readonly access: AwsAccess;
   readonly cluster: Cluster;
   readonly groups: InstanceGroups;
-  /** Absent without a bucket. */
+  /** This is absent if the settings name no bucket. */
   readonly backups?: Backups;
   /** The ranges of the load balancer in front of the routers. */
   readonly trustedProxies: readonly string[];
@@ -54,7 +55,10 @@ export class LeaderDuties {
     this.#fleet = new FleetDuty(options);
   }
 
-  /** Each duty on its own, since a backup may take longer than a host has to leave. */
+  /**
+   * Runs each duty in its own loop, since a backup may take longer than the time that a host has to
+   * leave.
+   */
   async run(signal: AbortSignal): Promise<void> {
     await Promise.all([
       this.#repeat("drain hosts", () => this.#attendFleet(), signal),
@@ -127,7 +131,10 @@ export class LeaderDuties {
     return REGISTRY_PERIOD_MS;
   }
 
-  /** `USER:PASSWORD`, valid for 12 hours and for every registry that the role may read. */
+  /**
+   * Returns `USER:PASSWORD`, which is valid for 12 hours and for every registry that the role may
+   * read.
+   */
   async #ecrToken(): Promise<string> {
     const { authorizationData } = await this.#ecr.send(new GetAuthorizationTokenCommand({}));
     const token = authorizationData?.[0]?.authorizationToken;

@@ -19,7 +19,7 @@ export interface LeaderlessDutyOptions {
 export class LeaderlessDuty {
   readonly #options: LeaderlessDutyOptions;
   #timer = new TroubleTimer();
-  /** As of the last answer, because the API answers nothing without a leader. */
+  /** The hosts that had volumes when the API last answered. It answers nothing without a leader. */
   #hostsWithVolumes: readonly string[] = [];
 
   constructor(options: LeaderlessDutyOptions) {

@@ -14,11 +14,11 @@ export interface Settings {
   readonly joinParameters: string;
   /** Parameter with the key of the backups. */
   readonly backupKey?: string;
-  /** Bucket for backups; absent: none are made. */
+  /** The bucket for backups. If it is absent, no backups are made. */
   readonly backupBucket?: string;
   /** Bucket with a backup from which a new cluster starts. */
   readonly restoreBucket?: string;
-  /** `NAME=VALUE`, for restic. */
+  /** Environment variables for restic, each as `NAME=VALUE`. */
   readonly backupVariables?: readonly string[];
   /** Auto Scaling groups with the hosts of the cluster. */
   readonly autoScalingGroups: readonly string[];
@@ -60,7 +60,7 @@ export async function readSettings(path: string): Promise<Settings> {
   return parseSettings(bytes, path);
 }
 
-/** @param path for messages */
+/** @param path is only used in messages. */
 export function parseSettings(bytes: Uint8Array, path: string): Settings {
   const texts = new Map<string, string>();
   const lists = new Map<string, readonly string[]>();
@@ -70,7 +70,7 @@ export function parseSettings(bytes: Uint8Array, path: string): Settings {
       continue;
     }
     if (typeof value !== "string") throw problem(path, line, `${key} needs a single value`);
-    // The template leaves out a value by an empty text.
+    // The template writes an empty string for a value that is not set.
     if (value === "") continue;
     if (ENDPOINTS.includes(key) && !/^https?:$/.test(protocolOf(value)))
       throw problem(path, line, `${key} must be an address such as ${DEFAULT_METADATA_ENDPOINT}`);
@@ -97,7 +97,7 @@ export function resticHasCredentials({
   metadataEndpoint,
 }: Settings): boolean {
   const isGiven = (name: string): boolean =>
-    backupVariables.some((one) => new RegExp(`^${name}=.`).test(one));
+    backupVariables.some((variable) => new RegExp(`^${name}=.`).test(variable));
   const hasKeys = isGiven("AWS_ACCESS_KEY_ID") && isGiven("AWS_SECRET_ACCESS_KEY");
   return hasKeys || metadataEndpoint === DEFAULT_METADATA_ENDPOINT;
 }

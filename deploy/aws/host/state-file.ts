@@ -38,7 +38,7 @@ export async function writeStateFile(
   await s3.send(new PutObjectCommand({ Bucket: bucket, Key: BACKUP_NAME, Body: bytes }));
 }
 
-/** @param version of the object; default: the newest one */
+/** @param version is the S3 version of the object. The default is the newest one. */
 export async function restoreStateFile(
   { cluster, keys, random, s3 }: StateFileOptions,
   bucket: string,

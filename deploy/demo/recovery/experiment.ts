@@ -112,7 +112,8 @@ export class Experiment {
   /** Until the intact hosts are ready and run all replicas, no more, and all of them answer. */
   async waitUntilWhole(): Promise<void> {
     const { brokenHosts, requests, samples } = this.observer;
-    const [sampled, sent] = [samples.length, requests.length];
+    const sampled = samples.length;
+    const sent = requests.length;
     await this.waitUntil(`${REPLICAS} tasks on the intact hosts`, () => {
       const { readyHosts = [], running = [] } = samples.slice(sampled).at(-1) ?? {};
       const answers = (id: string): boolean =>

@@ -76,7 +76,9 @@ export class LabTestbed implements Testbed {
 
   async runningOn(host: string): Promise<readonly string[]> {
     const listed = await callSocket(this.#lab.host(host).dockerSocket, "GET /containers/json");
-    return listed.flatMap(({ Labels }) => Labels["com.docker.swarm.task.id"] ?? []);
+    return listed
+      .map(({ Labels }) => Labels["com.docker.swarm.task.id"])
+      .filter((found) => found !== undefined);
   }
 
   async inject(fault: Fault, host: string): Promise<() => Promise<void>> {

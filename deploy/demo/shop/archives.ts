@@ -51,7 +51,8 @@ export async function importImage(
   docker: (args: readonly string[]) => Promise<string>,
   kind: ImageKind,
 ): Promise<void> {
-  const [name, label] = [IMAGE_NAMES[kind], `skep.recipe=${RECIPE_ID}`];
+  const name = IMAGE_NAMES[kind];
+  const label = `skep.recipe=${RECIPE_ID}`;
   if ((await docker(["images", "--quiet", `--filter=label=${label}`, name])) !== "") return;
   const settings = ["ENV PATH=/usr/local/bin:/bin", `LABEL ${label}`, ...RECIPES[kind].settings];
   const changes = settings.flatMap((setting) => ["--change", setting]);
@@ -93,8 +94,16 @@ export async function installPrograms(
   const folder = join(realpathSync(scratch), "packages");
   await execute([
     ...(["micromamba", "create", "--quiet", "--yes"] as const),
-    ...["--root-prefix", join(scratch, "mamba"), "--prefix", folder, "--relocate-prefix", PREFIX],
-    ...["--override-channels", "--channel", "conda-forge", ...names],
+    "--root-prefix",
+    join(scratch, "mamba"),
+    "--prefix",
+    folder,
+    "--relocate-prefix",
+    PREFIX,
+    "--override-channels",
+    "--channel",
+    "conda-forge",
+    ...names,
   ]);
   return folder;
 }

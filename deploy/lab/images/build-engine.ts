@@ -24,18 +24,27 @@ export function withBuildEngine(work: (socket: string) => Promise<void>): Promis
   mkdirSync(folder, { recursive: true });
   return withLock(`${folder}.lock`, async () => {
     await using _bridge = await addBridge();
-    const [socket, config] = [join(folder, "docker.sock"), join(folder, "daemon.json")];
+    const socket = join(folder, "docker.sock");
+    const config = join(folder, "daemon.json");
     writeFileSync(config, "{}\n");
     const flags = [
-      ...[`--host=unix://${socket}`, `--config-file=${config}`, `--pidfile=${folder}/docker.pid`],
-      ...[`--data-root=${folder}/data`, `--exec-root=${folder}/exec`, `--bridge=${BRIDGE}`],
-      ...["--iptables=false", "--ip6tables=false", "--ip-forward=false", "--log-level=error"],
+      `--host=unix://${socket}`,
+      `--config-file=${config}`,
+      `--pidfile=${folder}/docker.pid`,
+      `--data-root=${folder}/data`,
+      `--exec-root=${folder}/exec`,
+      `--bridge=${BRIDGE}`,
+      "--iptables=false",
+      "--ip6tables=false",
+      "--ip-forward=false",
+      "--log-level=error",
     ];
     const engine = spawn("setpriv", ["--pdeathsig=TERM", "dockerd", ...flags], {
       stdio: ["ignore", "ignore", "pipe"],
       env: { PATH: SYSTEM_PATH },
     });
-    const [ended, log] = [once(engine, "exit"), text(engine.stderr)];
+    const ended = once(engine, "exit");
+    const log = text(engine.stderr);
     try {
       await waitUntil(async () => engine.exitCode !== null || pingEngine(socket), START_TIMEOUT_MS);
       if (engine.exitCode !== null) throw new LabError(`dockerd did not start: ${await log}`);

@@ -37,7 +37,8 @@ export async function buildOnDebian(
 /** @param name of both the image and the cached folder */
 async function provideBuildCache(context: string, name: string): Promise<string> {
   const folder = await provideCached(name, async (scratch) => {
-    const [base, kept] = [await provideDebianBase(), join(scratch, "kept")];
+    const base = await provideDebianBase();
+    const kept = join(scratch, "kept");
     mkdirSync(kept);
     await withBuildEngine(async (socket) => {
       if (!(await hasImage(socket, DEBIAN_BASE)))

@@ -24,7 +24,10 @@ import {
   volumesToMove,
 } from "./situation.js";
 
-/** After this time without a replacement, a host that has volumes or labels of its own will do. */
+/**
+ * After this time without a replacement, a host that has volumes or labels of its own is accepted
+ * as the successor.
+ */
 const REPLACEMENT_WAIT_MS = 10 * MINUTE_MS;
 
 export const ARCHIVES_LABEL = "skep.aws.archives";
@@ -42,14 +45,14 @@ export type Handover = HandoverStep | { readonly kind: "wait"; readonly reason: 
 /** @returns undefined if the node has nothing left to pass on */
 export function nextHandover(node: ClusterNode, situation: Situation): Handover | undefined {
   const sender = predecessorsOf(node, situation).find(
-    (one) => !one.isDown && volumesToMove(one, situation).length > 0,
+    (predecessor) => !predecessor.isDown && volumesToMove(predecessor, situation).length > 0,
   );
   // Otherwise the volumes of one task could end up on two hosts.
   if (sender !== undefined && !node.isDown)
     return wait(`it receives volumes of ${sender.hostname}`);
   const volumes = volumesToMove(node, situation);
   if (volumes.length === 0 && Object.keys(node.labels).length === 0) return undefined;
-  const successor = situation.nodes.find((one) => isSuccessor(one, node));
+  const successor = situation.nodes.find((other) => isSuccessor(other, node));
   if (successor === undefined) return appointSuccessor(node, situation);
   if (Object.keys(node.labels).some((key) => !Object.hasOwn(successor.labels, key)))
     return { kind: "label", node, successor };
@@ -101,9 +104,9 @@ function appointSuccessor(node: ClusterNode, situation: Situation): Handover | u
   const { instances, waitedMs } = situation;
   const group = instanceOf(node, situation)?.group;
   const [best] = candidatesFor(node, situation);
-  const groups = group === undefined ? instances.map((one) => one.group) : [group];
+  const groups = group === undefined ? instances.map((instance) => instance.group) : [group];
   const isReplacementDue =
-    groups.some((one) => lacksInstances(one, situation)) &&
+    groups.some((awaited) => lacksInstances(awaited, situation)) &&
     (waitedMs.get(node.hostname) ?? 0) < REPLACEMENT_WAIT_MS;
   if (isReplacementDue && !(best?.isCurrent === true && best.load === 0))
     return wait("its replacement is not ready yet");
@@ -120,38 +123,40 @@ interface Candidate {
   readonly load: number;
 }
 
-/** The best one is first. */
+/** Lists the hosts that could succeed the node, best first. */
 function candidatesFor(node: ClusterNode, situation: Situation): readonly Candidate[] {
   const group = instanceOf(node, situation)?.group;
   // Constraints may name the role, so other groups count only if the node's own is emptied or unknown.
   const isAnyGroup = group === undefined || group.size === 0;
   const names = new Set(volumesToMove(node, situation).map(({ name }) => name));
-  const candidates = situation.nodes.flatMap((successor) => {
+  const candidates: Candidate[] = [];
+  for (const successor of situation.nodes) {
     const instance = instanceOf(successor, situation);
-    if (instance?.state !== "in-service" || !successor.takesTasks) return [];
-    if (!isAnyGroup && instance.group.name !== group.name) return [];
+    if (instance?.state !== "in-service" || !successor.takesTasks) continue;
+    if (!isAnyGroup && instance.group.name !== group.name) continue;
     const owners = [successor, ...predecessorsOf(successor, situation)];
-    const labels = owners.flatMap((one) => Object.entries(one.labels));
-    const volumes = owners.flatMap((one) => one.volumes);
-    if (labels.some(([key, value]) => (node.labels[key] ?? value) !== value)) return [];
-    if (volumes.some(({ name }) => names.has(name))) return [];
+    const labels = owners.flatMap((owner) => Object.entries(owner.labels));
+    const volumes = owners.flatMap((owner) => owner.volumes);
+    const contradictsLabels = labels.some(([key, value]) => (node.labels[key] ?? value) !== value);
+    if (contradictsLabels || volumes.some(({ name }) => names.has(name))) continue;
     const load = labels.length + volumes.filter((volume) => !volume.isDisposable).length;
-    return [{ successor, isCurrent: instance.isCurrent, load }];
-  });
+    candidates.push({ successor, isCurrent: instance.isCurrent, load });
+  }
   const isWorker = ({ role }: ClusterNode): boolean => role === "worker";
-  const hasOtherRole = (one: Candidate): number =>
-    Number(isWorker(one.successor) !== isWorker(node));
+  const roleRank = ({ successor }: Candidate): number =>
+    isWorker(successor) === isWorker(node) ? 0 : 1;
+  const ageRank = ({ isCurrent }: Candidate): number => (isCurrent ? 0 : 1);
   return candidates.toSorted(
     (a, b) =>
-      hasOtherRole(a) - hasOtherRole(b) ||
-      Number(b.isCurrent) - Number(a.isCurrent) ||
+      roleRank(a) - roleRank(b) ||
+      ageRank(a) - ageRank(b) ||
       a.load - b.load ||
       (a.successor.hostname < b.successor.hostname ? -1 : 1),
   );
 }
 
 function predecessorsOf(node: ClusterNode, situation: Situation): readonly ClusterNode[] {
-  return leavingNodes(situation).filter((one) => isSuccessor(node, one));
+  return leavingNodes(situation).filter((leaving) => isSuccessor(node, leaving));
 }
 
 /** Users may write the name too. A node that succeeded itself would remove its only copies. */

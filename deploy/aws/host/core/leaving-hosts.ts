@@ -39,15 +39,20 @@ const ONE_AT_A_TIME: readonly Step["kind"][] = ["demote", "appoint"];
 export function planSteps(situation: Situation): readonly Step[] {
   const { instances, self } = situation;
   const waiting = instances.filter(({ state }) => state === "leaving");
-  // This instance is last, since the others depend on it.
-  if (isClusterEnding(situation))
-    return waiting
-      .toSorted((a, b) => Number(a.id === self) - Number(b.id === self))
-      .map((instance) => ({ kind: "terminate", instance }));
-  const steps = leavingNodes(situation).flatMap((node) => nextStep(node, situation) ?? []);
+  // The instance that executes the steps is terminated last, since the others depend on it.
+  if (isClusterEnding(situation)) {
+    const others = waiting.filter(({ id }) => id !== self);
+    const own = waiting.filter(({ id }) => id === self);
+    return [...others, ...own].map((instance) => ({ kind: "terminate", instance }));
+  }
+  const steps = leavingNodes(situation)
+    .map((node) => nextStep(node, situation))
+    .filter((step) => step !== undefined);
   const isFirst = (step: Step): boolean => step === steps.find(({ kind }) => kind === step.kind);
   return [
-    ...waiting.flatMap((instance) => hookStep(instance, situation) ?? []),
+    ...waiting
+      .map((instance) => hookStep(instance, situation))
+      .filter((step) => step !== undefined),
     ...steps.filter((step) => !ONE_AT_A_TIME.includes(step.kind) || isFirst(step)),
   ];
 }
@@ -66,7 +71,10 @@ export function planWithoutLeader(
     );
 }
 
-/** No host is left for the tasks, and none will come for volumes, as when the stack is deleted. */
+/**
+ * Whether all hosts are leaving and no new host will come for their volumes, as when the stack is
+ * deleted.
+ */
 function isClusterEnding(situation: Situation): boolean {
   const { instances, nodes } = situation;
   if (leavingNodes(situation).length < nodes.length) return false;

@@ -13,8 +13,9 @@ export interface Instance {
   readonly id: string;
   readonly group: Group;
   /**
-   * `leaving`: it waits for permission to terminate. `retained`: its group has given up terminating it.
-   * `other`: it starts, ends, is on standby, or is marked as unhealthy.
+   * `leaving` means that the instance waits for permission to terminate, and `retained` that its
+   * group has given up terminating it.
+   * `other` means that it is starting, ending, on standby, or marked as unhealthy.
    */
   readonly state: "in-service" | "leaving" | "retained" | "other";
   /** It has the group's present launch template, so a running update will not replace it. */
@@ -41,7 +42,7 @@ export interface NodeVolume {
 export interface ClusterNode {
   readonly id: string;
   readonly hostname: string;
-  /** `demoting`: still a member of the Raft group. */
+  /** A `demoting` node has been made a worker, but is still a member of the Raft group. */
   readonly role: "manager" | "demoting" | "worker";
   readonly isDrained: boolean;
   /** Why the minimum of a service holds back its drain. */
@@ -57,7 +58,7 @@ export interface ClusterNode {
   /** The name of the host that gets its labels and volumes. */
   readonly successor: string | undefined;
   readonly volumes: readonly NodeVolume[];
-  /** Tasks that it has been assigned, and that have not ended. */
+  /** The number of tasks that are assigned to the node and have not ended. */
   readonly tasks: number;
 }
 
@@ -68,14 +69,14 @@ export interface Hosts extends Fleet {
 export interface Situation extends Hosts {
   /** The instance that executes the steps. */
   readonly self: string;
-  /** For how long each host of `troubledHosts` has been in its present trouble. */
+  /** How long each host of `troubledHosts` has been in its present trouble. */
   readonly waitedMs: ReadonlyMap<string, number>;
 }
 
-/** `missing`: the instance is in service, but has no node. */
+/** A host is `missing` if its instance is in service, but has no node in the cluster. */
 export type Trouble = "leaving" | "down" | "missing";
 
-/** Other hosts may be in the cluster, too. */
+/** Matches the names of hosts on EC2. The cluster may also have other hosts. */
 const INSTANCE_ID = /^i-[0-9a-f]{8,17}$/;
 
 /** The hosts that need the leader's attention, by name. */
@@ -97,7 +98,7 @@ export function leavingNodes(hosts: Hosts): readonly ClusterNode[] {
   return hosts.nodes.filter((node) => {
     const state = instanceOf(node, hosts)?.state;
     if (state !== undefined) return state === "leaving" || state === "retained";
-    // Terminated without the lifecycle hook, as after a hardware failure.
+    // The instance was terminated without the lifecycle hook, as happens after a hardware failure.
     return hosts.isComplete && node.isDown && INSTANCE_ID.test(node.hostname);
   });
 }
@@ -108,9 +109,10 @@ export function instanceOf({ hostname }: ClusterNode, { instances }: Fleet): Ins
 
 /** Whether the group is about to start an instance, or has started one that is not ready yet. */
 export function lacksInstances({ name, size }: Group, { instances }: Fleet): boolean {
-  return (
-    instances.filter((one) => one.group.name === name && one.state === "in-service").length < size
+  const inService = instances.filter(
+    ({ group, state }) => group.name === name && state === "in-service",
   );
+  return inService.length < size;
 }
 
 /** The volumes that would be lost with the node's instance. There are none if it has already ended. */
@@ -121,7 +123,7 @@ export function volumesToKeep(node: ClusterNode, fleet: Fleet): readonly NodeVol
   );
 }
 
-/** Those of `volumesToKeep` that a successor can take. */
+/** The volumes among `volumesToKeep` that a successor can take. */
 export function volumesToMove(node: ClusterNode, fleet: Fleet): readonly NodeVolume[] {
   return volumesToKeep(node, fleet).filter(({ isDisposable, isKept }) => !isDisposable && !isKept);
 }
