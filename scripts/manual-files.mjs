@@ -10,6 +10,8 @@ const FIRST_PATHS = ["README.md", "docs", "deploy/examples", "deploy/recipes"];
 
 const LINKED_PATH = /(?<=\]\()(?!https?:)[^)#]+/g;
 
+const PICTURE = /\.(png|svg)$/;
+
 /** What trying an example leaves in a clone, such as `.env`, must not be published. */
 const NOT_SHIPPED = /^(\.|node_modules$)/;
 
@@ -39,7 +41,7 @@ export function readManualFiles(root) {
   /** @type {Record<string, string>} */
   const pictures = {};
   for (const path of manualPaths(root)) {
-    if (path.endsWith(".png")) pictures[path] = readFileSync(join(root, path), "base64");
+    if (PICTURE.test(path)) pictures[path] = readFileSync(join(root, path), "base64");
     else texts[path] = readFileSync(join(root, path), "utf8");
   }
   return { texts, pictures };

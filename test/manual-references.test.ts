@@ -91,9 +91,21 @@ test("every page can be shown: its links lead to pages, and its prose fits 80 co
   }
 });
 
+test("every picture of a page is in the package, with its media type", () => {
+  const types = new Set<string | undefined>();
+  for (const page of MANUAL.pages()) {
+    for (const [, href = ""] of page.text.matchAll(/!\[[^\]]*\]\(([^)]+)\)/g)) {
+      const type = href.endsWith(".svg") ? "image/svg+xml" : "image/png";
+      expect(MANUAL.pictureUrl(page, href)?.split(";")[0], href).toBe(`data:${type}`);
+      types.add(type);
+    }
+  }
+  expect(types.size).toBe(2);
+});
+
 function localLinksIn(blocks: readonly { readonly raw: string }[]): number {
   const markdown = blocks.map(({ raw }) => raw).join("");
-  return markdown.match(/\]\((?!https?:)[^)]*(?<!\.png)\)/g)?.length ?? 0;
+  return markdown.match(/\]\((?!https?:)[^)]*(?<!\.png|\.svg)\)/g)?.length ?? 0;
 }
 
 function filesIn(folders: readonly string[]): string[] {

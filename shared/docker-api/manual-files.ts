@@ -4,6 +4,6 @@
 export interface ManualFiles {
   /** The pages in Markdown, and the examples and templates to which they refer. */
   readonly texts: Readonly<Record<string, string>>;
-  /** PNG in base64. */
+  /** PNG and SVG files, in base64. */
   readonly pictures: Readonly<Record<string, string>>;
 }

@@ -47,8 +47,11 @@ export class Manual {
   }
 
   pictureUrl(from: Page, href: string): string | undefined {
-    const picture = this.#files.pictures[linkedPath(from.path, href)];
-    return picture === undefined ? undefined : `data:image/png;base64,${picture}`;
+    const path = linkedPath(from.path, href);
+    const picture = this.#files.pictures[path];
+    if (picture === undefined) return undefined;
+    const type = path.endsWith(".svg") ? "image/svg+xml" : "image/png";
+    return `data:${type};base64,${picture}`;
   }
 
   #pageAt(path: string): Page {
