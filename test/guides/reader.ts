@@ -6,6 +6,7 @@ import { ensureImage, IMAGE } from "../../deploy/provision/image.mjs";
 import { PrivateSystem } from "../e2e/private-system.js";
 import { SshHosts } from "../e2e/ssh-hosts.js";
 import { type CommandLine, commandLine } from "../setup/command-line.js";
+import { finalScreen } from "./final-screen.js";
 
 export const READER_OBSTACLE = PrivateSystem.obstacle ?? PrivateSystem.dockerObstacle;
 
@@ -17,6 +18,9 @@ skep() {
   case $1\\ \${2-} in "cluster up" | "cluster add") set -- "$@" --node own ;; esac
   ${process.execPath} /mnt/bundle/cli/main.js "$@"
 }`;
+
+/** The output that the manual shows has lines of this width. */
+const COLUMNS = 110;
 
 export class Reader implements AsyncDisposable {
   readonly hosts: SshHosts;
@@ -58,7 +62,16 @@ export class Reader implements AsyncDisposable {
 
   /** In the project's directory on the laptop. @throws Error at the first command that fails */
   run(script: string): Promise<string> {
-    return this.hosts.program("bash").output(["-eo", "pipefail", "-c", `${SHELL}\n${script}`]);
+    return this.hosts.program("bash").output(bashArguments(script));
+  }
+
+  /** As `run`, but returns what a terminal shows at the end, including the standard error. */
+  async runInTerminal(script: string): Promise<string> {
+    const args = bashArguments(`stty cols ${COLUMNS}\n${script}`);
+    const { code, stdout } = await this.hosts.program("bash").startInTerminal(args).finished;
+    const screen = finalScreen(stdout);
+    if (code !== 0) throw new Error(`${script}: exit ${String(code)}: ${screen}`);
+    return screen;
   }
 
   /** @param name of a host, or `laptop` */
@@ -74,4 +87,8 @@ export class Reader implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.hosts[Symbol.asyncDispose]();
   }
+}
+
+function bashArguments(script: string): string[] {
+  return ["-eo", "pipefail", "-c", `${SHELL}\n${script}`];
 }

@@ -43,22 +43,6 @@ describeIf("the guides about deployments", obstacle, () => {
   afterAll(() => reader[Symbol.asyncDispose]());
 
   describe("on three hosts", { timeout: SET_UP_TIMEOUT_MS }, () => {
-    test("a service is created, scaled, updated and rolled back", async () => {
-      const page = new Page("tutorial/services.md");
-      const version = () => run("curl -fsS http://host2:8080");
-      await run(page.next());
-      expect(await run(page.next())).toMatch(/web +replicated +3\/3[^]*200 OK/);
-      await run(page.next());
-      expect(await run(page.next())).toContain("5 tasks stopped, 5 created");
-      expect(await version()).toBe("1.27");
-      await run(page.next());
-      expect(await version()).toBe("1.28");
-      expect(await run(page.next())).toMatch(/web +replicated +5\/5 +nginx:1.27/);
-      await run(page.next());
-      page.expectFinished();
-      expect(await run("skep service ls --quiet")).toBe("");
-    });
-
     test("staging, production and a branch run side by side, and the branch leaves nothing", async () => {
       const page = new Page("guides/environments.md", LOCAL_NAMES);
       reader.write(

@@ -1,40 +1,39 @@
-// Runs the commands of `docs/tutorial/shop.md` on a laptop, with three fresh hosts that have only Docker. They
-// reach no registry, so they get the public images from packages, and Pebble stands in for Let's Encrypt.
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+// Runs the commands of the tutorials on a laptop, and compares what they print with what the pages show.
+// The three hosts reach no registry, so they get the public images from packages, and Pebble stands in for Let's Encrypt.
+import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { archivesObstacle, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
 import { buildOnDebian } from "../../../deploy/lab/images/build-on-debian.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
-import { PrivateSystem } from "../../e2e/private-system.js";
-import { SshHosts } from "../../e2e/ssh-hosts.js";
+import { Page } from "../../guides/page.js";
+import { Reader, READER_OBSTACLE } from "../../guides/reader.js";
 import { copyRecipe, DATABASE_IMAGE, RECIPE_FOLDER } from "../../postgres/images.js";
 import { Pebble } from "../../routes/pebble.js";
 import { CADDY, importRouterImage } from "../../routes/router-image.js";
-import { commandLine } from "../../setup/command-line.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
 import { importImages } from "../../shop/images.js";
 import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
 
-const PAGE = readFileSync(new URL("../../../docs/tutorial/shop.md", import.meta.url), "utf8");
-/** By the number of their section. */
-const STEPS = PAGE.split(/^## (?=\d)/m).map((section) =>
-  [...section.matchAll(/^```sh\n([^`]*)```$/gm)].map(([, script]) => script!).join(""),
-);
-
 const NAMES = ["host1", "host2", "host3"];
 const NAME = "shop.example.com";
 const addressOf = (host: string): string => `192.0.2.${host.slice(-1)}`;
 const DNS = `printf '%s ${NAME}\\n' ${NAMES.map(addressOf).join(" ")} >>/etc/hosts; echo 'multi on' >/etc/host.conf`;
-/** A user types the password, and the laptop cannot download Node.js. */
-const SHELL = `cd /mnt/examples/shop; export DOCKER_BUILDKIT=0 CURL_CA_BUNDLE=/mnt/issuer.pem
-skep() {
-  [ "$1" != cluster ] || set -- "$@" --sudo-password-file /mnt/password --node own
-  ${process.execPath} /mnt/bundle/cli/main.js "$@"
-}`;
+const IN_SHOP = "cd /mnt/examples/shop; export CURL_CA_BUNDLE=/mnt/issuer.pem";
+const SWITCH_OFF =
+  "nft 'table inet off { chain in { type filter hook prerouting priority -400; iifname eth0 drop; }; }'";
+
+/** Stands in for nginx, and answers with its tag. */
+const webServer = (tag: string): string => `FROM busybox
+STOPSIGNAL SIGKILL
+RUN echo ${tag} >/www/index.html
+CMD ["httpd", "-f", "-p", "80", "-h", "/www"]`;
+
+/** `skep status` exits with 2 if there are warnings. */
+const toleratingWarnings = (script: string): string => `${script.trim()} || [ $? -eq 2 ]`;
 
 /** In the output of `skep ps db`. */
 function hostsWith(role: string, printed: string): string[] {
@@ -42,31 +41,61 @@ function hostsWith(role: string, printed: string): string[] {
   return rows.map((row) => /host\d/.exec(row)![0]);
 }
 
-const obstacle =
-  PrivateSystem.obstacle ??
-  PrivateSystem.dockerObstacle ??
-  archivesObstacle() ??
-  condaObstacle(CADDY);
+const obstacle = READER_OBSTACLE ?? archivesObstacle() ?? condaObstacle(CADDY);
 
-describeIf("the tutorial", obstacle, () => {
-  let hosts: SshHosts;
+describeIf("the tutorials", obstacle, () => {
+  let reader: Reader;
   let pebble: Pebble;
-  const engineOf = ({ dockerSocket }: PrivateSystem) =>
-    commandLine(["docker", "--host", `unix://${dockerSocket}`], process.env);
-  const run = (script: string): Promise<string> =>
-    hosts.program("bash").output(["-eo", "pipefail", "-c", `${SHELL}\n${script}`]);
-  const follow = (step: number): Promise<string> => run(STEPS[step]!);
+  const run = (script: string): Promise<string> => reader.run(`${IN_SHOP}\n${script}`);
+  const runInTerminal = (script: string): Promise<string> =>
+    reader.runInTerminal(`${IN_SHOP}\n${script}`);
+
+  /** Runs the page's next commands, whose output it must show. */
+  async function show(page: Page, runScript = runInTerminal): Promise<string> {
+    const printed = await runScript(page.next());
+    page.expectOutput(printed);
+    return printed;
+  }
+
+  /** As `show`, for commands that are repeated until their output passes the check. */
+  async function showWhen(
+    page: Page,
+    check: (printed: string) => void,
+    runScript = runInTerminal,
+  ): Promise<string> {
+    const script = page.next();
+    let printed = "";
+    await eventuallyPasses(async () => {
+      printed = await runScript(script);
+      check(printed);
+    });
+    page.expectOutput(printed);
+    return printed;
+  }
+
+  const showStatus = (page: Page, problem: RegExp): Promise<string> =>
+    showWhen(
+      page,
+      (printed) => {
+        expect(printed).toMatch(problem);
+        expect(printed).not.toMatch(/^Pending:|Its cause is gone/m);
+      },
+      (script) => runInTerminal(toleratingWarnings(script)),
+    );
 
   beforeAll(async () => {
-    hosts = await SshHosts.start(3);
-    const { laptop } = hosts;
+    reader = await Reader.start(NAMES.length);
+    const { laptop } = reader.hosts;
     for (const name of NAMES) {
-      await hosts.on(name, `${DNS}; systemctl start docker`);
-      await importImages(engineOf(hosts.host(name)), ["cache"]);
-      await importRouterImage(hosts.host(name).dockerSocket);
+      await reader.hosts.on(name, DNS);
+      await importImages(reader.engineOf(name), ["cache"]);
+      await importRouterImage(reader.socketOf(name));
+      for (const tag of ["1.27", "1.28"]) {
+        const build = ["build", "--quiet", "--network=none", `--tag=nginx:${tag}`, "-"];
+        expect(await reader.engineOf(name).run(build, webServer(tag))).toMatchObject({ code: 0 });
+      }
     }
-    await laptop.startDocker();
-    await importImages(engineOf(laptop), ["node"]);
+    await importImages(reader.engineOf("laptop"), ["node"]);
     await buildOnDebian([laptop], RECIPE_FOLDER, DATABASE_IMAGE);
     copyRecipe(join(laptop.share, "recipes/postgres"));
     cpSync(SHOP_FOLDER, join(laptop.share, "examples/shop"), { recursive: true });
@@ -84,59 +113,97 @@ describeIf("the tutorial", obstacle, () => {
 
   afterAll(async () => {
     await pebble[Symbol.asyncDispose]();
-    await hosts[Symbol.asyncDispose]();
+    await reader[Symbol.asyncDispose]();
   });
 
-  test(
-    "leads from three empty hosts to a shop that survives that of its primary",
-    { timeout: SET_UP_TIMEOUT_MS },
-    async () => {
-      expect(STEPS).toHaveLength(8);
-      expect((await follow(1)).match(/Ready +Active +(Leader|Reachable)/g)).toHaveLength(3);
+  describe("one step after the other", { timeout: SET_UP_TIMEOUT_MS }, () => {
+    const shop = new Page("tutorial/shop.md");
+    let lost = "";
+
+    test("three empty hosts become a cluster", async () => {
+      // The laptop has the shop's files already.
+      expect(shop.next()).toContain("skep docs --export");
+      await run(shop.next());
+      expect((await show(shop)).match(/Ready +Active +(Leader|Reachable)/g)).toHaveLength(3);
+    });
+
+    test("a service is created, scaled, updated and rolled back", async () => {
+      const page = new Page("tutorial/services.md");
+      const version = () => run("curl -fsS http://host2:8080");
+      await show(page);
+      expect(await show(page)).toMatch(/web +replicated +3\/3/);
+      expect(await run(page.next())).toContain("200 OK");
+      await run(page.next());
+      expect(await show(page)).toContain("5 tasks stopped, 5 created");
+      expect(await version()).toBe("1.27");
+      await show(page);
+      expect(await version()).toBe("1.28");
+      expect(await show(page)).toMatch(/web +replicated +5\/5 +nginx:1.27/);
+      await run(page.next());
+      page.expectFinished();
+      page.expectAllOutputChecked();
+      expect(await run("skep service ls --quiet")).toBe("");
+    });
+
+    test("the shop is deployed, and takes an order", async () => {
       await run(
         `skep router update --acme-directory ${pebble.directory} --acme-roots /mnt/roots.pem`,
       );
-      const deployed = await follow(2);
-      console.log(deployed);
-      expect(deployed).toContain('{"version":"1","order":1,');
-      expect(deployed).toMatch(/ honey\n\(1 row\)\s+db$/);
+      await show(shop);
+      expect(await show(shop, run)).toContain('{"version":"1","order":1,');
+      await show(shop);
+      expect(await run(shop.next())).toMatch(/ honey\n\(1 row\)\s+db$/);
       for (const name of NAMES)
         expect(await run(`curl --connect-to ::${addressOf(name)}: https://${NAME}/health`)).toBe(
           '{"version":"1"}',
         );
-      const members = await run("skep service ps --quiet shop_db shop_db-etcd");
-      expect(await follow(3)).toContain('"version":"2"');
-      expect(await run("skep service ps --quiet shop_db shop_db-etcd")).toBe(members);
+      await showStatus(shop, /^WARNING: .*repository/m);
+    });
 
-      const predicted = await follow(4);
-      console.log(predicted);
+    test("an update leaves the database running", async () => {
+      const members = await run("skep service ps --quiet shop_db shop_db-etcd");
+      await show(shop);
+      expect(await show(shop, run)).toContain('"version":"2"');
+      expect(await run("skep service ps --quiet shop_db shop_db-etcd")).toBe(members);
+    });
+
+    test("the shop survives the loss of its primary's host, as the drill predicts", async () => {
+      const predicted = await show(shop);
       expect(predicted.match(/shop_db +survives/g)).toHaveLength(3);
       expect(predicted).toMatch(/shop_cache +returns/);
-      const [lost = ""] = hostsWith("primary", predicted);
-      await hosts.on(
-        lost,
-        "nft 'table inet off { chain in { type filter hook prerouting priority -400; iifname eth0 drop; }; }'",
-      );
-      await eventuallyPasses(async () => {
-        const printed = await follow(5);
+      [lost = ""] = hostsWith("primary", await show(shop));
+      await reader.hosts.on(lost, SWITCH_OFF);
+      await showWhen(shop, (printed) => {
         expect(printed).toMatch(new RegExp(`${lost} +Down`));
         expect(printed).toMatch(/shop_web +replicated +3\/3/);
+        expect(printed).toMatch(/shop_cache +replicated +1\/1/);
         expect(printed).toMatch(/shop_db +replicated +2\/3/);
+        expect(printed).toMatch(/ Lost +"volume /);
         expect(hostsWith("primary", printed)).toEqual([expect.not.stringMatching(lost)]);
-        expect(printed).toMatch(/"version":"2".* honey\n wax\n candle\n/s);
       });
+      const hasAllOrders = (printed: string): void =>
+        expect(printed).toMatch(/"version":"2".* honey\n wax\n candle\n/s);
+      await showWhen(shop, hasAllOrders, run);
+      const status = await showStatus(shop, new RegExp(`^WARNING: Host ${lost} is down`, "m"));
+      const readme = new Page("../README.md");
+      readme.expectOutput(status);
+      readme.expectAllOutputChecked();
+    });
 
-      await hosts.on(lost, "nft delete table inet off");
+    test("the host returns, and the shop is removed", async () => {
+      await reader.hosts.on(lost, "nft delete table inet off");
       await eventuallyPasses(async () =>
         expect(await run("skep node ls")).not.toMatch(/Down|Unreachable/),
       );
-      expect(await follow(6)).toMatch(new RegExp(` web.\\d .* ${lost} +Running +Running`));
+      expect(await run(shop.next())).toMatch(new RegExp(` web.\\d .* ${lost} +Running +Running`));
       await eventuallyPasses(async () =>
         expect(hostsWith("standby", await run("skep ps db"))).toContain(lost),
       );
-      await follow(7);
+      await run(shop.next());
+      shop.expectFinished();
+      shop.expectAllOutputChecked();
       await eventuallyPasses(async () => expect(await run("skep service ls --quiet")).toBe(""));
       expect(pebble.orders()).toEqual({ [NAME]: 1 });
-    },
-  );
+    });
+  });
 });
