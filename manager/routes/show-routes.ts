@@ -1,4 +1,13 @@
 /** Shows the state of each route and router, and what is wrong with them. */
+import {
+  failing,
+  type Finding,
+  NO_PROBLEM,
+  pending,
+  type State,
+  warning,
+  worstState,
+} from "./core/route-finding.js";
 import type { RouteList, RouterStatus, RouteStatus } from "../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../shared/model/constraint.js";
@@ -41,18 +50,6 @@ import { taskName } from "../store/core/task-name.js";
 import type { StoreView } from "../store/core/view.js";
 import { formatTime } from "../../shared/model/format-time.js";
 import { showAddressJobs } from "./show-address-jobs.js";
-
-type State = RouteStatus["State"];
-
-interface Finding {
-  /** The state that a route has at best with this problem. A problem with the state `ready` is a warning. */
-  readonly state: State;
-  readonly problem: string;
-  /** Caddy has refused the route's configuration. */
-  readonly isRefusal?: boolean;
-}
-
-const NO_PROBLEM: Finding = { state: "ready", problem: "" };
 
 interface Router {
   readonly node: Node;
@@ -150,11 +147,6 @@ function showRoute(
     ],
     Refusals: others.filter(({ isRefusal }) => isRefusal).map((finding) => finding.problem),
   };
-}
-
-function worstState(states: readonly State[]): State {
-  if (states.includes("failing")) return "failing";
-  return states.includes("pending") ? "pending" : "ready";
 }
 
 function findRouters(view: StoreView, observed: RouterObservations | undefined): Router[] {
@@ -384,18 +376,6 @@ function servingTasks(
     findings.push(failing(`no task is running; see skep service explain ${name}`));
   }
   return { names: tasks.map((task) => taskName(view, task)).sort(), findings };
-}
-
-function failing(problem: string): Finding {
-  return { state: "failing", problem };
-}
-
-function pending(problem: string): Finding {
-  return { state: "pending", problem };
-}
-
-function warning(problem: string): Finding {
-  return { state: "ready", problem };
 }
 
 const HOSTS_SHOWN = 3;
