@@ -337,9 +337,7 @@ export class Manager implements ApiManager {
     return whyNotReplacing(node, { managers, store, clock: this.#options.clock });
   }
 
-  /**
-   * Transfers leadership, stops the loops and closes the log. Everything acknowledged is on disk.
-   */
+  /** Transfers leadership, stops the loops, and closes the log. Acknowledged writes are durable. */
   async close(): Promise<void> {
     if (this.#keyConfirmation.last !== undefined) await this.followUnlockKey();
     this.events.close();
