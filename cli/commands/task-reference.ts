@@ -22,8 +22,7 @@ export const REPLICA_FLAGS = { ...PROJECT_FLAGS, index: INDEX_FLAG } satisfies F
 
 /**
  * Finds the ids of the tasks that `web` or `web.2` means in the current project, with a primary
- * first.
- * Without one of the flags, a service or a container that has this full name takes precedence.
+ * first. Without one of the flags, a service or a container that has this full name takes precedence.
  * @returns undefined if the reference means something else
  * @throws UsageError
  */

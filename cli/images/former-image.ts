@@ -16,8 +16,7 @@ interface Document extends ImageManifest {
 
 /**
  * If the cluster already has the local image under this name, writes its manifest again. As after
- * any
- * push, the managers then check that they have all of its content, and record who has pushed it.
+ * any push, the managers then check that they have all of its content, and record who has pushed it.
  * @returns the image's digest, or undefined if the image has to be pushed
  */
 export async function confirmImage(

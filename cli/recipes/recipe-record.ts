@@ -44,7 +44,7 @@ const Content = Type.Object({
   files: Type.Record(Path, Type.String(), { additionalProperties: false }),
   /** The files in which the last update has left markers. */
   conflicts: Type.Optional(Type.Array(Path)),
-  /** The remaining steps of an update, which are stored from its first write until its last. */
+  /** All steps of an update, which are stored from its first write until its last. */
   unfinished: Type.Optional(Steps),
 });
 

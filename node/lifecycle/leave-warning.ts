@@ -20,7 +20,7 @@ export function leaveWarning(manager: Pick<Manager, "managers" | "managerStatus"
   if (managers.length <= 1) {
     return `${INTRODUCTION}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `;
   }
-  // Docker's condition: the others could not afford to lose one more reachable manager.
+  // Docker's condition: the other reachable managers are not a majority of all managers.
   const endangersQuorum = reachable - 2 <= unreachable;
   const loss = endangersQuorum
     ? `Removing this node leaves ${reachable - 1} managers out of ${managers.length}. Without a Raft quorum your swarm will be inaccessible. `

@@ -42,8 +42,7 @@ export function nodeOf({ nodeId }: SeenHost, cluster: SeenCluster | undefined): 
 
 /**
  * Finds the hosts that must not join. Hosts join an existing cluster only if the user clearly means
- * that
- * cluster. A host that is in another cluster is never changed.
+ * that cluster. A host that is in another cluster is never changed.
  * @param knownIds the clusters that the user has chosen to extend
  */
 export function membershipProblems(

@@ -15,7 +15,8 @@ export const TIME_FLAGS = {
 } satisfies FlagSet;
 
 /**
- * @returns the time in RFC 3339, or undefined without these flags @throws UsageError, BadValueError
+ * @returns the time in RFC 3339, or undefined without these flags
+ * @throws UsageError, BadValueError
  */
 export async function chosenTime(
   context: CommandContext,
