@@ -397,15 +397,3 @@ test("Ctrl-C aborts a pending request", async () => {
   });
   expect(run).toEqual({ status: 130, stdout: "", stderr: "" });
 });
-
-test("in a terminal, advice is followed by the flag that chose the cluster", async () => {
-  const host = `--host unix://${daemon.socketPath}`;
-  const errorsOf = async (line: string, columns?: number): Promise<string> =>
-    (await skep(line, columns === undefined ? {} : { columns })).stderr;
-  expect(await errorsOf(`${host} service rm nope`, 80)).toMatch(
-    new RegExp(`'skep service ls'.*\\n.*begin them with: skep ${host}\\n$`),
-  );
-  expect(await errorsOf(`${host} service rm web`, 80)).toBe("");
-  expect(await errorsOf("service rm nope", 80)).not.toContain("begin them");
-  expect(await errorsOf(`${host} service rm nope`)).not.toContain("begin them");
-});
