@@ -49,7 +49,7 @@ export function explainMissingRoute(feature: keyof typeof REFUSALS): (error: unk
 /**
  * Awaits the answer of a route that needs the records of volumes and their copies.
  * @param purpose what the command does, such as `inspect a volume`
- * @throws UsageError the route is missing
+ * @throws UsageError if the route is missing
  */
 export async function requireCopies<T>(purpose: string, answer: Promise<T>): Promise<T> {
   try {

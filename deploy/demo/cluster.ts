@@ -15,11 +15,11 @@ import type { TaskView } from "./task-view.js";
 
 const WORKERS = ["worker-1", "worker-2", "worker-3"];
 
-/** Generous, for busy machines. */
+/** The timeout is generous, because the machine may be busy. */
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 50;
 
-/** Port 0: the system chooses a free one. */
+/** With port 0, the system chooses a free port. */
 const LISTEN: SwarmInitRequest = { ListenAddr: "127.0.0.1:0", AdvertiseAddr: "127.0.0.1" };
 
 export class DemoCluster {
@@ -32,7 +32,7 @@ export class DemoCluster {
   constructor(engine: DemoEngine, clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
     this.#signal = signal;
-    // The real path, since /proc shows only that.
+    // The real path is needed, because /proc shows only real paths.
     const folder = realpathSync(mkdtempSync(join(tmpdir(), FOLDER_PREFIX)));
     const { socket, image } = engine.kind === "docker" ? engine : {};
     this.#record = {
@@ -44,7 +44,7 @@ export class DemoCluster {
     writeRecord(this.#record);
   }
 
-  /** It is removed with the cluster. */
+  /** The cluster's temporary folder, which is removed with the cluster. */
   get folder(): string {
     return this.#record.folder;
   }

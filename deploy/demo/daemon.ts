@@ -14,7 +14,7 @@ import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { SKEPD } from "../lab/built-programs.js";
 import { DemoFailure } from "./demo-failure.js";
 
-/** So many lines are enough to show why the daemon exited. */
+/** This many lines are enough to show why the daemon exited. */
 const TAIL_LINES = 15;
 
 /** Calls take milliseconds; the timeout is for a daemon that hangs. */
@@ -43,7 +43,7 @@ export class Daemon {
   readonly #api: Client;
   readonly #logPath: string;
 
-  /** @throws Error the process cannot be started. */
+  /** @throws Error if the process cannot be started. */
   constructor({ name, folder, engine, signal }: DaemonOptions) {
     this.name = name;
     this.dataDir = join(folder, name);
@@ -64,7 +64,7 @@ export class Daemon {
     this.#api = new Client({ endpoint, apiVersion: API_VERSION, signal });
   }
 
-  /** @throws DemoFailure the call failed or timed out. */
+  /** @throws DemoFailure if the call failed or timed out. */
   async request<R extends JsonRoute>(
     route: R,
     ...options: RequestArguments<R>
@@ -111,8 +111,8 @@ export class Daemon {
       ...(engine.kind === "docker" && { "engine-socket": engine.socket }),
     };
     const args = Object.entries(options).flatMap(([flag, value]) => [`--${flag}`, value]);
-    // In a session of its own, so that Ctrl-C reaches only the demo, which stops its daemons in
-    // order.
+    // The daemon has a session of its own, so that Ctrl-C reaches only the demo, which stops its
+    // daemons in order.
     return spawn(process.execPath, [SKEPD, ...args], {
       detached: true,
       stdio: ["ignore", log, log],

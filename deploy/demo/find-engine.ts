@@ -19,7 +19,7 @@ const DEFAULT_SOCKET = "/var/run/docker.sock";
 /** A live engine responds in milliseconds. */
 const PING_TIMEOUT_MS = 3_000;
 
-/** @throws DemoFailure `docker` was requested and is not usable. */
+/** @throws DemoFailure if `docker` was requested and is not usable. */
 export async function findEngine(
   choice: DemoEngineChoice,
   dockerHost: string | undefined,

@@ -21,7 +21,7 @@ const PULLED_IMAGE = "busybox:latest";
 /** The timeout is enough for 2 MB on a slow connection. */
 const PULL_TIMEOUT_MS = 30_000;
 
-/** @throws ImageUnavailable no candidate works. */
+/** @throws ImageUnavailable if no candidate works. */
 export async function findImage(socket: string, signal: AbortSignal): Promise<DemoImage> {
   const docker = dockerAt(socket);
   const tags = new Set((await docker.listImages()).flatMap(({ RepoTags }) => RepoTags ?? []));

@@ -61,7 +61,9 @@ const command = new Command("npm run demo --")
 const flags = command.opts<Flags>();
 const showsScaling = command.args[0] === SCALE;
 const scenario = showsScaling ? undefined : (command.args[0] as ScenarioName | undefined);
-const misplaced = (scenario === undefined ? ["auto", "runs", "swarm", "report"] : ["keep", "stop"])
+const refusedFlags =
+  scenario === undefined ? ["auto", "runs", "swarm", "report"] : ["keep", "stop"];
+const misplaced = refusedFlags
   .filter((name) => command.getOptionValueSource(name) === "cli")
   .map((name) => command.options.find((option) => option.attributeName() === name)?.long);
 if (misplaced.length > 0)

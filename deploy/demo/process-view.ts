@@ -11,7 +11,10 @@ import type { ObservedTask, TaskView } from "./task-view.js";
 export class ProcessView implements TaskView {
   readonly #folder: string;
 
-  /** @param folder of the demo; tasks are in `<daemon>/tasks/<cluster>.<node>/<task>`. */
+  /**
+   * @param folder is the demo's folder. Tasks are in `<daemon>/tasks/<cluster>.<node>/<task>` below
+   * it.
+   */
   constructor(folder: string) {
     this.#folder = folder;
   }

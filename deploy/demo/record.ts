@@ -23,9 +23,9 @@ export interface DemoRecord {
    */
   readonly ownerPid?: number;
   readonly daemonPids: readonly number[];
-  /** Absent before the cluster is created. */
+  /** This is absent until the cluster has been created. */
   readonly clusterId?: string;
-  /** Absent with the process engine. */
+  /** This is absent if the tasks are plain processes. */
   readonly docker?: { readonly socket: string; readonly image: DemoImage };
 }
 

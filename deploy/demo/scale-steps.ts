@@ -23,40 +23,42 @@ export const SCALE_STEPS: readonly DemoStep[] = [
   {
     doing: "creating a service that scales with a queue",
     done: `a service runs one task, and scales up to ${REPLICAS_MAX}, with one task for ${JOBS_PER_TASK} waiting jobs`,
-    act: async (stage) => {
-      mkdirSync(queueOf(stage));
+    act: async (context) => {
+      mkdirSync(queueOf(context));
       // The tasks may run as another user.
-      chmodSync(queueOf(stage), 0o777);
-      await stage.cluster.manager.request("POST /services/create", { body: serviceSpec(stage) });
-      await untilRunning(stage, "one task", (tasks) => tasks === 1);
+      chmodSync(queueOf(context), 0o777);
+      await context.cluster.manager.request("POST /services/create", {
+        body: serviceSpec(context),
+      });
+      await untilRunning(context, "one task", (tasks) => tasks === 1);
     },
   },
   {
     doing: `adding ${JOBS} jobs`,
     done: `${JOBS} jobs arrived, and the service grew`,
-    act: async (stage) => {
-      for (let job = 0; job < JOBS; job++) writeFileSync(join(queueOf(stage), String(job)), "");
-      await untilRunning(stage, `${REPLICAS_MAX} tasks`, (tasks) => tasks === REPLICAS_MAX);
+    act: async (context) => {
+      for (let job = 0; job < JOBS; job++) writeFileSync(join(queueOf(context), String(job)), "");
+      await untilRunning(context, `${REPLICAS_MAX} tasks`, (tasks) => tasks === REPLICAS_MAX);
     },
-    result: (stage) => describeChanges(stage, ({ From, To }) => To > From),
+    result: (context) => describeChanges(context, ({ From, To }) => To > From),
   },
   {
     doing: "working off the queue",
     done: "the queue is empty",
-    act: (stage) =>
-      stage.cluster.waitUntil("an empty queue", () => {
-        const jobs = readdirSync(queueOf(stage)).length;
+    act: (context) =>
+      context.cluster.waitUntil("an empty queue", () => {
+        const jobs = readdirSync(queueOf(context)).length;
         return Promise.resolve({ holds: jobs === 0, seen: `${jobs} jobs` });
       }),
   },
   {
     doing: "waiting for the service to shrink",
     done: "the service shrank to one task; this demo waits 10 s for that, and the default is 5 minutes",
-    act: async (stage) => {
+    act: async (context) => {
       for (let most = REPLICAS_MAX - 1; most >= 1; most--)
-        await untilRunning(stage, `at most ${most} tasks`, (tasks) => tasks <= most);
+        await untilRunning(context, `at most ${most} tasks`, (tasks) => tasks <= most);
     },
-    result: (stage) => describeChanges(stage, ({ From, To }) => To < From),
+    result: (context) => describeChanges(context, ({ From, To }) => To < From),
   },
 ];
 
@@ -64,10 +66,10 @@ function queueOf({ cluster }: DemoContext): string {
   return join(cluster.folder, "queue");
 }
 
-function serviceSpec(stage: DemoContext): ServiceSpec {
-  const { engine } = stage;
+function serviceSpec(context: DemoContext): ServiceSpec {
+  const { engine } = context;
   const { labels } = AUTOSCALE;
-  const queue = queueOf(stage);
+  const queue = queueOf(context);
   return {
     Name: SERVICE,
     Labels: {
@@ -90,22 +92,22 @@ function serviceSpec(stage: DemoContext): ServiceSpec {
 }
 
 async function untilRunning(
-  stage: DemoContext,
+  context: DemoContext,
   awaited: string,
   holds: (tasks: number) => boolean,
 ): Promise<void> {
-  await stage.cluster.waitUntil(awaited, async () => {
-    const tasks = (await stage.cluster.tasks.running()).length;
-    const status = await readStatus(stage);
+  await context.cluster.waitUntil(awaited, async () => {
+    const tasks = (await context.cluster.tasks.running()).length;
+    const status = await readStatus(context);
     return { holds: holds(tasks), seen: `${tasks} running; ${status?.Reason ?? ""}` };
   });
 }
 
 async function describeChanges(
-  stage: DemoContext,
+  context: DemoContext,
   isShown: (change: AutoscalingStatus["Changes"][number]) => boolean,
 ): Promise<string[]> {
-  const changes = (await readStatus(stage))?.Changes ?? [];
+  const changes = (await readStatus(context))?.Changes ?? [];
   return changes
     .filter(isShown)
     .map(({ From, Reason, To }) => `${From} to ${To} replicas: ${Reason}`);

@@ -25,17 +25,17 @@ export class StepRunner {
     process.stderr.write(`demo: ${message}\n`);
   }
 
-  /** @throws DemoFailure a step failed. */
-  async runSteps(steps: readonly DemoStep[], stage: DemoContext): Promise<void> {
-    for (const step of steps) await this.#runStep(step, stage);
+  /** @throws DemoFailure if a step failed. */
+  async runSteps(steps: readonly DemoStep[], context: DemoContext): Promise<void> {
+    for (const step of steps) await this.#runStep(step, context);
   }
 
   /** Runs a step. On a terminal, it also shows the step in progress. */
-  async #runStep({ doing, done, act, result }: DemoStep, stage: DemoContext): Promise<void> {
+  async #runStep({ doing, done, act, result }: DemoStep, context: DemoContext): Promise<void> {
     const beganMs = this.#clock.nowMs();
     if (this.#stream.isTTY) this.#stream.write(`${"…".padStart(TIME_WIDTH)}  ${doing}`);
     try {
-      await act(stage);
+      await act(context);
     } catch (cause) {
       if (!(cause instanceof DemoFailure)) throw cause;
       throw new DemoFailure(`while ${doing}: ${cause.message}`, { cause });
@@ -43,7 +43,7 @@ export class StepRunner {
     const seconds = ((this.#clock.nowMs() - beganMs) / 1000).toFixed(1);
     if (this.#stream.isTTY) this.#stream.write(CLEAR_LINE);
     this.print(`${`${seconds} s`.padStart(TIME_WIDTH)}  ${done}`);
-    for (const line of (await result?.(stage)) ?? [])
+    for (const line of (await result?.(context)) ?? [])
       this.print(`${" ".repeat(TIME_WIDTH)}    ${line}`);
   }
 }

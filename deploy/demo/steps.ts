@@ -19,9 +19,9 @@ export interface DemoStep {
   readonly doing: string;
   /** Shown after the step. */
   readonly done: string;
-  readonly act: (stage: DemoContext) => Promise<void>;
+  readonly act: (context: DemoContext) => Promise<void>;
   /** Lines that are shown below `done`. */
-  readonly result?: (stage: DemoContext) => Promise<readonly string[]>;
+  readonly result?: (context: DemoContext) => Promise<readonly string[]>;
 }
 
 export const SERVICE = "web";
@@ -42,9 +42,11 @@ export const MAIN_STEPS: readonly DemoStep[] = [
   {
     doing: "creating a service of six replicas",
     done: "a service of six replicas runs, two on each worker",
-    act: async (stage) => {
-      await stage.cluster.manager.request("POST /services/create", { body: serviceSpec(stage) });
-      await untilSpread(stage, [2, 2, 2]);
+    act: async (context) => {
+      await context.cluster.manager.request("POST /services/create", {
+        body: serviceSpec(context),
+      });
+      await untilSpread(context, [2, 2, 2]);
     },
   },
   {
@@ -55,28 +57,28 @@ export const MAIN_STEPS: readonly DemoStep[] = [
   {
     doing: "scaling the service to nine",
     done: "the service was scaled to nine, three on each worker",
-    act: async (stage) => {
-      await scale(stage, 9);
-      await untilSpread(stage, [3, 3, 3]);
+    act: async (context) => {
+      await scale(context, 9);
+      await untilSpread(context, [3, 3, 3]);
     },
   },
   {
     doing: "suspending a worker, as if its host had failed",
     done: "a worker stopped responding, and its three tasks were replaced on the other two",
-    act: async (stage) => {
-      process.kill(lastWorker(stage).pid, "SIGSTOP");
-      await untilTasks(stage, "nine tasks on the two other workers", (tasks) => {
-        return onOtherWorkers(stage, tasks).length === 9;
+    act: async (context) => {
+      process.kill(lastWorker(context).pid, "SIGSTOP");
+      await untilTasks(context, "nine tasks on the two other workers", (tasks) => {
+        return onOtherWorkers(context, tasks).length === 9;
       });
     },
   },
   {
     doing: "resuming that worker",
     done: "the worker responded again, and its three surplus tasks were stopped",
-    act: async (stage) => {
-      process.kill(lastWorker(stage).pid, "SIGCONT");
-      await untilTasks(stage, "nine tasks, all on the two other workers", (tasks) => {
-        return tasks.length === 9 && onOtherWorkers(stage, tasks).length === 9;
+    act: async (context) => {
+      process.kill(lastWorker(context).pid, "SIGCONT");
+      await untilTasks(context, "nine tasks, all on the two other workers", (tasks) => {
+        return tasks.length === 9 && onOtherWorkers(context, tasks).length === 9;
       });
     },
   },
@@ -111,12 +113,12 @@ function serviceSpec({ engine }: DemoContext): ServiceSpec {
   };
 }
 
-async function killOne(stage: DemoContext): Promise<void> {
-  const { tasks } = stage.cluster;
+async function killOne(context: DemoContext): Promise<void> {
+  const { tasks } = context.cluster;
   const [victim] = await tasks.running();
   if (victim === undefined) return;
   await tasks.kill(victim);
-  await untilTasks(stage, "six tasks without the killed one", (seen) => {
+  await untilTasks(context, "six tasks without the killed one", (seen) => {
     return seen.length === 6 && seen.every(({ taskId }) => taskId !== victim.taskId);
   });
 }
@@ -135,29 +137,29 @@ function lastWorker({ cluster }: DemoContext): Daemon {
 }
 
 function onOtherWorkers(
-  stage: DemoContext,
+  context: DemoContext,
   tasks: readonly ObservedTask[],
 ): readonly ObservedTask[] {
-  const suspended = stage.cluster.nodeIdOf(lastWorker(stage));
+  const suspended = context.cluster.nodeIdOf(lastWorker(context));
   return tasks.filter(({ nodeId }) => nodeId !== suspended);
 }
 
-async function untilSpread(stage: DemoContext, expected: readonly number[]): Promise<void> {
+async function untilSpread(context: DemoContext, expected: readonly number[]): Promise<void> {
   const all = expected.reduce((sum, count) => sum + count, 0);
-  await untilTasks(stage, `tasks on the workers: ${expected.join(", ")}`, (tasks) => {
-    const counts = countsOf(stage, tasks);
+  await untilTasks(context, `tasks on the workers: ${expected.join(", ")}`, (tasks) => {
+    const counts = countsOf(context, tasks);
     return tasks.length === all && expected.every((count, index) => counts[index]?.[1] === count);
   });
 }
 
 async function untilTasks(
-  stage: DemoContext,
+  context: DemoContext,
   awaited: string,
   holds: (tasks: readonly ObservedTask[]) => boolean,
 ): Promise<void> {
-  await stage.cluster.waitUntil(awaited, async () => {
-    const tasks = await stage.cluster.tasks.running();
-    return { holds: holds(tasks), seen: Object.fromEntries(countsOf(stage, tasks)) };
+  await context.cluster.waitUntil(awaited, async () => {
+    const tasks = await context.cluster.tasks.running();
+    return { holds: holds(tasks), seen: Object.fromEntries(countsOf(context, tasks)) };
   });
 }
 

@@ -57,8 +57,8 @@ export class LabCgroups {
   readonly #name: string;
 
   /**
-   * @param name of the laboratory.
-   * @throws LabError no cgroup that supports freezing is mounted.
+   * @param name is the name of the laboratory.
+   * @throws LabError if no cgroup that supports freezing is mounted.
    */
   constructor(name: string) {
     const mounts = cgroupMounts(readFileSync("/proc/self/mounts", "utf8"));
@@ -87,7 +87,7 @@ export class LabCgroups {
 
   /**
    * Limits the memory and the processes of a host. The first call must precede its boot.
-   * @throws LabError this machine lacks a controller.
+   * @throws LabError if this machine lacks a controller.
    */
   limit(host: string, memoryBytes: number): void {
     const memoryFile = this.#mounts.freezer.version === 1 ? "memory.limit_in_bytes" : "memory.max";
@@ -195,7 +195,7 @@ function thawFolder(folder: string, version: 1 | 2): void {
   if (existsSync(join(folder, file))) writeFileSync(join(folder, file), word);
 }
 
-/** Parents first. */
+/** Lists the folder and all folders below it, with parents before their children. */
 function foldersBelow(top: string): string[] {
   if (!existsSync(top)) return [];
   const below = readdirSync(top, { recursive: true, withFileTypes: true })

@@ -19,7 +19,7 @@ import { launchDaemon, SYSTEM_PATH } from "./run-program.js";
 export const DAEMONS = ["skepd", "dockerd"] as const;
 export type DaemonName = (typeof DAEMONS)[number];
 
-/** So many lines are enough to show why the daemon exited. */
+/** This many lines are enough to show why the daemon exited. */
 const LOG_TAIL_LINES = 8;
 
 /** Pid files of earlier daemons. dockerd refuses to start if any process has that pid by now. */
@@ -70,7 +70,7 @@ export class HostDaemons {
   /** Pid on this machine; undefined while the daemon is not running. */
   pidOf(name: DaemonName): number | undefined {
     const daemon = this.#daemons[name];
-    const matching = processesOfHost(this.#target).filter((one) => daemon.is(one));
+    const matching = processesOfHost(this.#target).filter((candidate) => daemon.is(candidate));
     // A child of the daemon has the same command line until it runs its own program.
     const startedAt = ({ pid }: { pid: number }): number => Number(startTicks(pid) ?? Infinity);
     return matching.toSorted((a, b) => startedAt(a) - startedAt(b))[0]?.pid;
@@ -83,7 +83,7 @@ export class HostDaemons {
   /**
    * Resolves once the daemon's API responds.
    * @param flags additional command line arguments for this start only.
-   * @throws LabError it is already running, or it exited; with the end of its log.
+   * @throws LabError with the end of its log, if it is already running, or it exited.
    */
   async start(name: DaemonName, wait: WaitOptions, flags: readonly string[] = []): Promise<void> {
     const daemon = this.#daemons[name];
@@ -116,7 +116,7 @@ export class HostDaemons {
     const pid = this.pidOf(name);
     if (pid === undefined) throw new LabError(`${name} on ${host} is not running`);
     sendSignal(pid, signal);
-    // Not only until it is a zombie: its other threads may still hold its ports then.
+    // A zombie does not count as ended, because its other threads may still hold its ports.
     await pollUntil(`${name} on ${host} to end`, wait, () =>
       existsSync(`/proc/${pid}`) ? undefined : "gone",
     );
@@ -182,8 +182,9 @@ export function hasLiveRestore({ number }: LabHost, liveRestore: LiveRestore): b
 
 function dockerdCommand(host: LabHost, containerParent: string): Argv {
   return [
-    // Without it, Docker's Swarm mode asks a registry for the image of every task that it starts.
-    ...(["env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"] as const),
+    "env",
+    // Without this, Docker's Swarm mode asks a registry for the image of every task that it starts.
+    "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1",
     "dockerd",
     "--host",
     `unix://${host.dockerSocket}`,
@@ -204,7 +205,7 @@ function dockerdCommand(host: LabHost, containerParent: string): Argv {
 
 function skepdCommand(host: LabHost, program: string, taskGroup: string): Argv {
   return [
-    // Earlier releases would refuse the flag.
+    // The group is passed as a variable, because earlier releases would refuse the flag.
     "env",
     `SKEP_TASK_CGROUP=${taskGroup}`,
     process.execPath,

@@ -34,7 +34,7 @@ const MOUNT = `
   done
 `;
 
-/** @throws LabError the tools to create the file system cannot be installed. */
+/** @throws LabError if the tools to create the file system cannot be installed. */
 export async function provideDiskTools(
   data: DataFileSystem,
   log: (line: string) => void,
@@ -65,7 +65,7 @@ export async function mountDataDisk(
   await runProgram(commandInHost(target, command), { signal });
 }
 
-/** @throws LabError `discardUnsynced` does not work with it. */
+/** @throws LabError if `discardUnsynced` does not work with this file system. */
 export async function requireDiscardableDisk(data: DataFileSystem): Promise<void> {
   if (data !== "ext4" && data !== "xfs")
     throw new LabError("only a laboratory with --data ext4 or --data xfs can lose unsynced writes");
@@ -77,7 +77,10 @@ export async function discardUnsynced(hostPid: number): Promise<void> {
   await runProgram(["xfs_io", "-x", "-c", "shutdown", `/proc/${hostPid}/root/run/disk`]);
 }
 
-/** Until then, another mount would get the file system that was shut down. */
+/**
+ * Waits until the disk is unmounted. Until then, another mount would get the file system that was
+ * shut down.
+ */
 export async function waitForUnmount(
   { dataDisk, name }: LabHost,
   wait: WaitOptions,

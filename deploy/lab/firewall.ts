@@ -26,7 +26,7 @@ const START_UFW = `
   done
 `;
 
-/** @throws LabError the firewall is not cached and cannot be downloaded; with the reason. */
+/** @throws LabError with the reason, if the firewall is not cached and cannot be downloaded. */
 export async function provideFirewall(
   firewall: Firewall,
   options: { readonly log: (line: string) => void; readonly signal: AbortSignal },

@@ -18,7 +18,7 @@ export function apiOf({ skepSocket }: LabHost, signal: AbortSignal): Client {
 /**
  * Resolves once all nodes are ready. The first host runs `init`, the next ones up to `managers`
  * join as managers, the rest as workers.
- * @throws LabError a host could not join; with skepd's message.
+ * @throws LabError with skepd's message, if a host could not join.
  */
 export async function formCluster(
   hosts: readonly LabHost[],
@@ -34,9 +34,11 @@ export async function formCluster(
   );
   const { JoinTokens } = await api.request("GET /swarm");
   const join = (host: LabHost, role: "manager" | "worker"): Promise<void> => {
-    const JoinToken = role === "manager" ? JoinTokens.Manager : JoinTokens.Worker;
-    const RemoteAddrs = [`${first.address}:${CLUSTER_PORT}`];
-    const body: SwarmJoinRequest = { ...addressesOf(host), RemoteAddrs, JoinToken };
+    const body: SwarmJoinRequest = {
+      ...addressesOf(host),
+      RemoteAddrs: [`${first.address}:${CLUSTER_PORT}`],
+      JoinToken: role === "manager" ? JoinTokens.Manager : JoinTokens.Worker,
+    };
     return withContext(`${host.name} could not join as a ${role}`, () =>
       apiOf(host, wait.signal).request("POST /swarm/join", { body }),
     );

@@ -12,7 +12,7 @@ export type LiveRestore = (typeof LIVE_RESTORE)[number];
 const RELEASES = ["installed", "20.10.5", "20.10", "26.1", "28.5", "newest"] as const;
 export type EngineRelease = (typeof RELEASES)[number];
 
-/** `mixed`: this machine's, and on every other host the newest. */
+/** With `mixed`, the hosts alternate between this machine's release and the newest one. */
 export const ENGINES = [...RELEASES, "mixed"] as const;
 type Engine = (typeof ENGINES)[number];
 
@@ -63,7 +63,7 @@ export const DEFAULT_SETTINGS: HostSettings = {
   skepd: SKEPD,
 };
 
-/** @param number of the host, from 1 */
+/** @param number is the number of the host, counted from 1. */
 export function engineOf({ number }: { readonly number: number }, engine: Engine): EngineRelease {
   if (engine !== "mixed") return engine;
   return number % 2 === 1 ? "installed" : "newest";

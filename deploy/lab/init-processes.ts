@@ -29,7 +29,7 @@ export function hasInitProcesses(dir: string): boolean {
   return marked(dir).some(isHolder);
 }
 
-/** @returns its pid; undefined if the host is off */
+/** @returns the pid of the host's init process, or undefined if the host is off */
 export function findInitProcess(
   dir: string,
   host: string,
@@ -40,7 +40,7 @@ export function findInitProcess(
 
 /**
  * @returns the pid.
- * @throws LabError the namespaces could not be created; with the message of `unshare`.
+ * @throws LabError with the message of `unshare`, if the namespaces could not be created.
  */
 export async function startInitProcess(
   dir: string,

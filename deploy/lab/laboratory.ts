@@ -113,7 +113,7 @@ export class Laboratory implements AsyncDisposable {
 
   /**
    * Opens a running laboratory.
-   * @throws LabError there is none.
+   * @throws LabError if there is none.
    */
   static open(dir: string, clock: Clock = systemClock): Laboratory {
     requireRoot();
@@ -155,7 +155,7 @@ export class Laboratory implements AsyncDisposable {
     this.#cgroups = new LabCgroups(labName(dir));
   }
 
-  /** @throws LabError unknown host. */
+  /** @throws LabError if the host is unknown. */
   host(name: string): LabHost {
     const found = this.hosts.find((host) => host.name === name);
     if (found !== undefined) return found;
@@ -171,7 +171,7 @@ export class Laboratory implements AsyncDisposable {
   /**
    * Disconnects the host from the network; or, with `other`, blocks all traffic between the two
    * hosts.
-   * @throws LabError they are already disconnected, or a host is off.
+   * @throws LabError if they are already disconnected, or a host is off.
    */
   async cut(host: string, other?: string, direction?: Direction): Promise<void> {
     if (other === undefined) await this.#changeLink(host, "cut");
@@ -180,7 +180,7 @@ export class Laboratory implements AsyncDisposable {
 
   /**
    * Undoes `cut`.
-   * @throws LabError they are connected.
+   * @throws LabError if they are connected.
    */
   async mend(host: string, other?: string, direction?: Direction): Promise<void> {
     if (other === undefined) await this.#changeLink(host, "up");
@@ -199,7 +199,7 @@ export class Laboratory implements AsyncDisposable {
 
   /**
    * As `off`, for all these hosts at once, and their disks lose what was not synced.
-   * @throws LabError they have no disk of their own, or one is off.
+   * @throws LabError if they have no disk of their own, or one is off.
    */
   async cutPower(hosts: readonly string[]): Promise<void> {
     const pids = hosts.map((host) => this.#pidOf(this.host(host).name));
@@ -213,7 +213,7 @@ export class Laboratory implements AsyncDisposable {
 
   /**
    * Boots the host and connects it. Resolves once its daemons respond.
-   * @throws LabError it is already on.
+   * @throws LabError if it is already on.
    */
   async on(host: string, signal = NEVER): Promise<void> {
     if (this.isOn(host)) throw new LabError(`${host} is already on`);
@@ -233,7 +233,7 @@ export class Laboratory implements AsyncDisposable {
 
   /**
    * Sends SIGKILL. Resolves once the daemon has exited.
-   * @throws LabError it is not running, or the host is paused.
+   * @throws LabError if it is not running, or the host is paused.
    */
   async kill(host: string, daemon: DaemonName): Promise<void> {
     this.#requireRunning(host);
@@ -251,7 +251,7 @@ export class Laboratory implements AsyncDisposable {
 
   /**
    * Resolves once the daemon responds.
-   * @throws LabError it is already running, or the host is paused.
+   * @throws LabError if it is already running, or the host is paused.
    */
   async start(host: string, daemon: DaemonName, options: StartOptions = {}): Promise<void> {
     this.#requireRunning(host);
@@ -266,7 +266,7 @@ export class Laboratory implements AsyncDisposable {
     await this.#cgroups.freeze(host, this.#waitOptions());
   }
 
-  /** @throws LabError the host is not paused. */
+  /** @throws LabError if the host is not paused. */
   resume(host: string): void {
     if (!this.isPaused(host)) throw new LabError(`${host} is not paused`);
     this.#cgroups.thaw(host);
@@ -313,7 +313,7 @@ export class Laboratory implements AsyncDisposable {
     return listPartitions(this.#pidOf(SWITCH));
   }
 
-  /** @throws LabError the host is off. */
+  /** @throws LabError if the host is off. */
   daemonsOf(host: string): HostDaemons {
     return this.#daemonsOf(host);
   }
@@ -336,11 +336,11 @@ export class Laboratory implements AsyncDisposable {
   }
 
   async #setPartition(
-    [one, other]: readonly [string, string],
+    [host, other]: readonly [string, string],
     state: "apart" | "together",
     direction: Direction = "both ways",
   ): Promise<void> {
-    const pair = [this.host(one).name, this.host(other).name] as const;
+    const pair = [this.host(host).name, this.host(other).name] as const;
     await setPartition(this.#pidOf(SWITCH), pair, state, direction);
   }
 

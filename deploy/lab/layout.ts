@@ -59,7 +59,7 @@ export function labName(dir: string): string {
   return `skep-lab-${createHash("sha256").update(dir).digest("hex").slice(0, ID_CHARS)}`;
 }
 
-/** @throws LabError the folder or a number is invalid. */
+/** @throws LabError if the folder or a number is invalid. */
 export function checkLabSize(
   dir: string,
   size: { readonly hosts: number; managers: number },

@@ -13,7 +13,7 @@ export interface Lock extends AsyncDisposable {
 
 /**
  * @param holder description of the owner, for the error message.
- * @throws LabError another process holds the lock.
+ * @throws LabError if another process holds the lock.
  */
 export async function takeLock(name: string, holder: string): Promise<Lock> {
   const server = createServer();

@@ -46,7 +46,7 @@ const CONFIGURE = `
   ip link set eth0 up
 `;
 
-/** @param switchPid init process of the switch. */
+/** @param switchPid is the init process of the switch. */
 export async function makeSwitch(switchPid: number, signal: AbortSignal): Promise<void> {
   await runProgram(
     commandInNetworkOf(switchPid, ["sh", "-c", MAKE_SWITCH, "sh", PARTITIONS_TABLE]),
@@ -66,7 +66,10 @@ export async function connectHost(
   await runProgram(commandInNetworkOf(hostPid, configure), { signal });
 }
 
-/** Immediate, whereas the kernel removes an unused network namespace with a delay. */
+/**
+ * Removes the host's link at once. The kernel would remove an unused network namespace only after a
+ * delay.
+ */
 export async function disconnectHost(switchPid: number, host: string): Promise<void> {
   await runProgram(commandInNetworkOf(switchPid, ["ip", "link", "delete", host]));
 }

@@ -7,7 +7,10 @@ import { RECORD_FILE } from "./record.js";
 /** The watchers, by folder of the laboratory. */
 const watchers = new Map<string, AfterExit>();
 
-/** By then, the folder may contain a laboratory of another process. */
+/**
+ * This script checks the owner first, because the folder may by then contain a laboratory of
+ * another process.
+ */
 const REMOVE_IF_OWNED = `
   record="$SKEP_LAB_DIR/$1" owner=$2; shift 2
   [ -e "$record" ] && ! grep -q -F "$owner" "$record" && exit
@@ -19,7 +22,7 @@ export function ownerId(): string {
   return `${process.pid}-${startTicks(process.pid) ?? ""}`;
 }
 
-/** @param dir of a laboratory that is recorded as owned by this process. */
+/** @param dir is the folder of a laboratory that is recorded as owned by this process. */
 export function watchOwner(dir: string): void {
   const down = [process.execPath, LAB, "down"];
   const args = ["sh", RECORD_FILE, `"${ownerId()}"`, ...down];

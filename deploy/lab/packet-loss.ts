@@ -6,11 +6,14 @@ import { runProgram } from "./run-program.js";
 export interface PacketLoss {
   /** The loss, from 1 to 100. */
   readonly percent: number;
-  /** Names of hosts. Default: between all. */
+  /**
+   * The names of the sending and the receiving host. By default, frames between all hosts are
+   * dropped.
+   */
   readonly path?: readonly [from: string, to: string];
 }
 
-/** Until the result is disposed of; one at a time. */
+/** Drops frames until the result is disposed of. Only one such loss can be active at a time. */
 export async function dropPackets(
   lab: Laboratory,
   { path, percent }: PacketLoss,

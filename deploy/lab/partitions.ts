@@ -20,17 +20,17 @@ table bridge lab {
 /** `one way`: only the frames that the first host sends to the second. */
 export type Direction = "both ways" | "one way";
 
-/** @throws LabError nothing would change. */
+/** @throws LabError if nothing would change. */
 export async function setPartition(
   switchPid: number,
-  [one, other]: readonly [string, string],
+  [host, other]: readonly [string, string],
   state: "apart" | "together",
   direction: Direction,
 ): Promise<void> {
-  if (one === other) throw new LabError(`${one} cannot be cut off from itself`);
+  if (host === other) throw new LabError(`${host} cannot be cut off from itself`);
   const blocked = await listPartitions(switchPid);
-  const paths = [{ from: one, to: other }];
-  if (direction === "both ways") paths.push({ from: other, to: one });
+  const paths = [{ from: host, to: other }];
+  if (direction === "both ways") paths.push({ from: other, to: host });
   const changed = paths.filter(
     ({ from, to }) => (blocked.get(from) ?? []).includes(to) !== (state === "apart"),
   );
@@ -38,8 +38,8 @@ export async function setPartition(
     const present = state === "apart" ? "already" : "not";
     throw new LabError(
       direction === "one way"
-        ? `the way from ${one} to ${other} is ${present} cut`
-        : `${one} and ${other} are ${present} cut off from each other`,
+        ? `the way from ${host} to ${other} is ${present} cut`
+        : `${host} and ${other} are ${present} cut off from each other`,
     );
   }
   const verb = state === "apart" ? "add" : "delete";
@@ -58,14 +58,11 @@ export async function listPartitions(
     nftables: { set?: { elem?: { concat: [string, string] }[] } }[];
   };
   const pairs = nftables.flatMap(({ set }) => set?.elem ?? []).map(({ concat }) => concat);
-  const hosts = [...new Set(pairs.map(([one]) => one))];
-  return new Map(
-    hosts.map((host) => [
-      host,
-      pairs
-        .filter(([one]) => one === host)
-        .map(([, other]) => other)
-        .sort(),
-    ]),
-  );
+  const senders = new Set(pairs.map(([sender]) => sender));
+  const receiversOf = (host: string): string[] =>
+    pairs
+      .filter(([sender]) => sender === host)
+      .map(([, receiver]) => receiver)
+      .sort();
+  return new Map([...senders].map((host) => [host, receiversOf(host)]));
 }

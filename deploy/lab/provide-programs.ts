@@ -4,14 +4,14 @@ import { provideFirewall } from "./firewall.js";
 import { DEFAULT_SETTINGS, engineOf, type HostSettings } from "./host-settings.js";
 import { provideUserlands } from "./userland.js";
 
-/** @throws LabError something is neither cached nor available; with its name and the reason. */
+/** @throws LabError with its name and the reason, if something is neither cached nor available. */
 export async function provideHostPrograms(
   settings: Partial<HostSettings>,
   options: { readonly log: (line: string) => void; readonly signal: AbortSignal },
 ): Promise<void> {
   const { engine, nft, firewall, data } = { ...DEFAULT_SETTINGS, ...settings };
   const engines = new Set([1, 2].map((number) => engineOf({ number }, engine)));
-  for (const one of engines) await provideUserlands({ engine: one, nft }, options);
+  for (const release of engines) await provideUserlands({ engine: release, nft }, options);
   await provideFirewall(firewall, options);
   await provideDiskTools(data, options.log);
 }

@@ -36,7 +36,7 @@ export interface LabRecord extends HostSettings {
 
 /**
  * @returns undefined if the folder contains no laboratory.
- * @throws LabError it was created by another version.
+ * @throws LabError if it was created by another version.
  */
 export function readRecord(dir: string): LabRecord | undefined {
   const path = join(dir, RECORD_FILE);
@@ -50,7 +50,7 @@ export function readRecord(dir: string): LabRecord | undefined {
   return { ...DEFAULT_SETTINGS, ...record };
 }
 
-/** @throws LabError the folder contains other files. */
+/** @throws LabError if the folder contains other files. */
 export function writeFirstRecord(
   dir: string,
   settings: Pick<LabRecord, "hosts" | "managers" | "owner" | keyof HostSettings>,

@@ -27,7 +27,7 @@ export interface RunOptions {
 
 /**
  * @returns the standard output.
- * @throws LabError the program failed; with its error output.
+ * @throws LabError with its error output, if the program failed.
  */
 export async function runProgram(
   [program, ...args]: readonly [string, ...string[]],
@@ -40,7 +40,7 @@ export async function runProgram(
   throw new LabError(`${program} failed (${status}): ${stderr.trim() || stdout.trim()}`);
 }
 
-/** @throws LabError the program cannot be started; the signal's reason. */
+/** @throws LabError if the program cannot be started, or the signal's reason if it is aborted. */
 export function runForResult(
   [program, ...args]: readonly [string, ...string[]],
   { env = {}, cwd, signal }: RunOptions = {},
@@ -82,7 +82,7 @@ export interface LaunchOptions {
 /**
  * Runs a program that starts a daemon, without the user's environment.
  * @returns the output on descriptor 3, complete once every process has closed it.
- * @throws LabError it failed; its output is in the log.
+ * @throws LabError if it failed; its output is in the log.
  */
 export function launchDaemon(
   [program, ...args]: readonly [string, ...string[]],

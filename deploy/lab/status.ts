@@ -12,7 +12,7 @@ const CALL_TIMEOUT_MS = 3_000;
 export interface DaemonStatus {
   /** Pid on this machine. */
   readonly pid: number;
-  /** Undefined: it is running but does not respond. */
+  /** The version is undefined if the daemon is running but does not respond. */
   readonly version: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface HostStatus {
   /** Hosts to which traffic is blocked, although both links are up. */
   readonly cutOffFrom: readonly string[];
   readonly runs: "yes" | "paused" | "no";
-  /** Undefined: not running. */
+  /** The status of a daemon is undefined if it is not running. */
   readonly dockerd: DaemonStatus | undefined;
   readonly skepd: DaemonStatus | undefined;
   /**

@@ -55,7 +55,7 @@ const PACKAGES = [
   "libstdc++6",
   "libatomic1",
 ];
-/** Before, the command line was in docker.io. */
+/** In earlier releases of Debian, the command line was in the package docker.io. */
 const HAS_DOCKER_CLI: readonly DebianRelease[] = ["trixie", "sid"];
 
 const CHECKOUT = fileURLToPath(new URL("../..", import.meta.url));
@@ -112,7 +112,7 @@ export interface HostPrograms {
   readonly nft: NftRelease;
 }
 
-/** @throws LabError the programs are not cached and cannot be downloaded; with the reason. */
+/** @throws LabError with the reason, if the programs are not cached and cannot be downloaded. */
 export async function provideUserlands(
   { engine, nft }: HostPrograms,
   options: { readonly log: (line: string) => void; readonly signal: AbortSignal },

@@ -18,7 +18,10 @@ import type { Progress } from "../progress.js";
 
 const POLL_MS = SECOND_MS;
 
-/** @throws FailedPreconditionError another command is rebooting hosts */
+/**
+ * Reads the record of reboots, once it is certain that no other command holds the lease.
+ * @throws FailedPreconditionError if another command is rebooting hosts
+ */
 export async function readIdleReboot(
   progress: Progress,
   managers: Managers,
@@ -57,15 +60,18 @@ export class Lease implements AsyncDisposable {
     this.progress = progress;
   }
 
-  /** @throws ClusterError the record has changed since this version */
-  async acquire(Version: number): Promise<void> {
+  /** @throws ClusterError if the record has changed since this version */
+  async acquire(version: number): Promise<void> {
     await this.#managers.request("POST /skep/v1/reboot", {
-      body: { Holder: this.#holder, Action: "acquire", Version, Progress: this.progress },
+      body: { Holder: this.#holder, Action: "acquire", Version: version, Progress: this.progress },
     });
     this.#renewals = keepRenewing(this.#context.clock, REBOOT_LEASE, () => this.#renew());
   }
 
-  /** @throws ClusterError another command has taken over */
+  /**
+   * Stores the progress, and renews the lease.
+   * @throws ClusterError if another command has taken over
+   */
   async save(progress = this.progress): Promise<void> {
     await this.#managers.request("POST /skep/v1/reboot", {
       body: { Holder: this.#holder, Action: "renew", Progress: progress },
@@ -95,9 +101,9 @@ export class Lease implements AsyncDisposable {
     }
   }
 
-  /** After a failure, the lease expires by itself. */
-  async #attempt(Action: "renew" | "release"): Promise<void> {
-    const body = { Holder: this.#holder, Action };
+  /** Sends the request once, and ignores a failure, after which the lease expires by itself. */
+  async #attempt(action: "renew" | "release"): Promise<void> {
+    const body = { Holder: this.#holder, Action: action };
     try {
       await unless("failed", this.#managers.requestOnce("POST /skep/v1/reboot", { body }));
     } catch (error) {

@@ -25,7 +25,7 @@ const BRIEF_END_MS = 3 * SECOND_MS;
 const END = "POST /skep/v1/stacks/:id/deployments/:deployment/end";
 
 export class Lease {
-  /** The operation gets the same id. */
+  /** The id of the deployment. Its operation on the leader gets the same id. */
   readonly id = randomUUID();
   readonly stack: string;
   readonly #context: CommandContext;

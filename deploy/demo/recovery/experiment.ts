@@ -71,7 +71,10 @@ export class Experiment {
     };
   }
 
-  /** @returns a function that records its end */
+  /**
+   * Reports the start of an incident.
+   * @returns a function that records the incident's end
+   */
   begin(kind: Incident["kind"], host = ""): () => void {
     const incident = { kind, host, wasLeader: host === this.observer.leader, atMs: Date.now() };
     this.print(describeIncident(incident));
@@ -109,7 +112,10 @@ export class Experiment {
     end();
   }
 
-  /** Until the intact hosts are ready and run all replicas, no more, and all of them answer. */
+  /**
+   * Waits until the intact hosts are ready and run exactly the wanted number of replicas, all of
+   * which answer.
+   */
   async waitUntilWhole(): Promise<void> {
     const { brokenHosts, requests, samples } = this.observer;
     const sampled = samples.length;
@@ -136,7 +142,10 @@ export class Experiment {
     console.log(`${(this.elapsedMs / 1000).toFixed(1).padStart(6)} s  ${line}`);
   }
 
-  /** @returns the time of its end */
+  /**
+   * Creates the service and plays the scenario.
+   * @returns the time at which it ended
+   */
   async #play(scenario: Scenario): Promise<number> {
     const { observer } = this;
     await this.waitUntil(
@@ -158,7 +167,10 @@ export class Experiment {
     return Date.now();
   }
 
-  /** Repeated while there is no leader; the request id keeps a change from being made twice. */
+  /**
+   * Sends a request, and repeats it while there is no leader. The request id keeps a change from
+   * being made twice.
+   */
   async #call<R extends JsonRoute>(
     route: R,
     ...options: RequestArguments<R>

@@ -20,7 +20,7 @@ const STATE_EVERY_MS = 100;
 
 export interface PressedKey {
   readonly key: string;
-  /** Since the key before it was handled. */
+  /** The time since the previous key was handled. */
   readonly afterMs: number;
   /** The cluster had recovered from all faults so far. */
   readonly hadRecovered: boolean;
@@ -58,7 +58,10 @@ export function byKeyboard(prepared: Scenario, pressed: PressedKey[]): Scenario 
   };
 }
 
-/** The same keys after the same pauses; where the user saw a recovery, this cluster gets the time for it, too. */
+/**
+ * Presses the same keys after the same pauses. Where the user saw a recovery, this cluster gets the
+ * time to recover, too.
+ */
 export function replay(prepared: Scenario, pressed: readonly PressedKey[]): Scenario {
   return async (experiment) => {
     for (const { afterMs, hadRecovered, key } of pressed) {

@@ -24,7 +24,7 @@ export class Observer {
   /** These hosts are not asked. */
   readonly brokenHosts = new Set<string>();
   requestsPerSecond = REQUESTS_PER_SECOND;
-  /** As the cluster has last listed them. */
+  /** The nodes and targets that the cluster listed most recently. */
   nodes: readonly Node[] = [];
   targets: readonly Target[] = [];
   readonly #testbed: Testbed;
@@ -117,7 +117,11 @@ export class Observer {
     this.samples.push({ atMs: Date.now(), running: running.flat(), readyHosts });
   }
 
-  /** @throws DemoFailure one of the hosts breaks first: waiting for it would delay the measurements */
+  /**
+   * Waits for the answer, but not for a host that breaks meanwhile, because that would delay the
+   * measurements.
+   * @throws DemoFailure if one of the hosts breaks first
+   */
   async #untilBroken<T extends object>(hosts: readonly string[], answer: Promise<T>): Promise<T> {
     for (;;) {
       const result = await Promise.race([answer, sleep(LOOK_EVERY_MS, undefined)]);

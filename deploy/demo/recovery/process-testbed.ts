@@ -50,10 +50,10 @@ export class ProcessTestbed implements Testbed {
   }
 
   get server(): Testbed["server"] {
-    const Env = [`PORT_FILE=${join(this.#folder, "{{.Task.ID}}.port")}`];
+    const env = [`PORT_FILE=${join(this.#folder, "{{.Task.ID}}.port")}`];
     return {
       TaskTemplate: {
-        ContainerSpec: { Image: "none", Command: [process.execPath, "-e", SERVE], Env },
+        ContainerSpec: { Image: "none", Command: [process.execPath, "-e", SERVE], Env: env },
       },
     };
   }
@@ -85,9 +85,9 @@ export class ProcessTestbed implements Testbed {
     }
     const tasks = fault === "partition" ? [] : await this.#tasksOn(host);
     const suspended = [pid, ...tasks.map(({ handle }) => -Number(handle))];
-    for (const one of suspended) sendSignal(one, "SIGSTOP");
+    for (const target of suspended) sendSignal(target, "SIGSTOP");
     return () => {
-      for (const one of suspended) sendSignal(one, "SIGCONT");
+      for (const target of suspended) sendSignal(target, "SIGCONT");
       return Promise.resolve();
     };
   }
@@ -107,8 +107,8 @@ export class ProcessTestbed implements Testbed {
     await first.request("POST /swarm/init", { body: LISTEN });
     const { JoinTokens } = await first.request("GET /swarm");
     const { members } = await first.request("GET /skep/v1/swarm/raft");
-    const RemoteAddrs = members.map(({ address }) => address);
-    const body = { ...LISTEN, JoinToken: JoinTokens.Manager, RemoteAddrs };
+    const addresses = members.map(({ address }) => address);
+    const body = { ...LISTEN, JoinToken: JoinTokens.Manager, RemoteAddrs: addresses };
     for (const daemon of this.#daemons.values()) {
       if (daemon !== first) await daemon.request("POST /swarm/join", { body });
       const info = await daemon.request("GET /info");

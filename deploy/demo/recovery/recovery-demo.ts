@@ -32,21 +32,21 @@ export interface RecoveryFlags {
   readonly report?: string;
 }
 
-/** @throws DemoFailure, LabError, the signal's reason; everything is removed before */
+/** @throws DemoFailure, LabError or the signal's reason, after everything has been removed */
 export async function demonstrate(
   name: ScenarioName,
   flags: RecoveryFlags,
   signal: AbortSignal,
 ): Promise<void> {
   const path = reportPath(flags.report ?? `skep-${name}.html`);
-  const obstacle = labObstacle(flags.engine);
+  const noLabReason = whyNoLab(flags.engine);
   const hosts =
-    obstacle === undefined
+    noLabReason === undefined
       ? "laboratory hosts with Docker"
-      : `this machine, with processes as tasks (${obstacle})`;
+      : `this machine, with processes as tasks (${noLabReason})`;
   const setting = `Three managers on ${hosts}. ${REPLICAS} web servers get ${REQUESTS_PER_SECOND} requests per second.`;
   console.log(setting);
-  const testbed = await (obstacle === undefined ? LabTestbed : ProcessTestbed).start(signal);
+  const testbed = await (noLabReason === undefined ? LabTestbed : ProcessTestbed).start(signal);
   const runs: Recording[] = [];
   try {
     const isAutomatic = flags.auto === true || flags.runs > 1 || !process.stdin.isTTY;
@@ -93,7 +93,9 @@ async function* runAll(
   }
 }
 
-/** @param socket of an intact manager: the dashboard changes to another one with it */
+/**
+ * @param socket returns the socket of an intact manager. When that changes, the dashboard follows.
+ */
 export async function openDashboard(socket: () => string): Promise<Disposable> {
   const paths = new Map<Socket, string>();
   const following = setInterval(() => {
@@ -114,15 +116,21 @@ export async function openDashboard(socket: () => string): Promise<Disposable> {
   };
 }
 
-/** Packages are installed only if the user asks for Docker. */
-export function labObstacle(engine: DemoEngineChoice): string | undefined {
+/**
+ * Returns why the demonstration does not use a laboratory, or undefined if it does. Missing
+ * packages are installed only if the user asks for Docker.
+ */
+export function whyNoLab(engine: DemoEngineChoice): string | undefined {
   if (engine !== "auto") return engine === "process" ? "as requested" : undefined;
   const missing = ENGINE_PACKAGES.find(({ files }) => !files.some((file) => existsSync(file)));
   const reason = labUnsupportedReason() ?? (missing && `--engine docker installs ${missing.name}`);
   return reason && `no laboratory: ${reason}`;
 }
 
-/** Checked first, so that no run is lost. */
+/**
+ * Resolves the path of the report, and checks that it can be written. This is done first, so that
+ * no run is lost.
+ */
 export function reportPath(file: string): string {
   // npm has changed to the folder of the package.
   const path = resolve(process.env["INIT_CWD"] ?? ".", file);
@@ -141,7 +149,9 @@ export function printFigures(rows: Table): void {
   for (const row of rows)
     console.log(
       row
-        .map((cell, column) => cell[column === 0 ? "padEnd" : "padStart"](width(column)))
+        .map((cell, column) =>
+          column === 0 ? cell.padEnd(width(column)) : cell.padStart(width(column)),
+        )
         .join("   "),
     );
 }

@@ -7,7 +7,7 @@ import { REPLICAS } from "./core/figures.js";
 import { CALM_MS, type Experiment, type Scenario } from "./experiment.js";
 import { REQUESTS_PER_SECOND } from "./observer.js";
 
-/** Twice the silence after which a node is down. */
+/** The overload lasts twice as long as the silence after which a node counts as down. */
 const OVERLOAD_MS = 6_000;
 const OVERLOAD_FACTOR = 5;
 

@@ -18,7 +18,10 @@ export interface Testbed {
   outside(command: readonly [string, ...string[]]): readonly [string, ...string[]];
   /** Ids of the running tasks, from the host's engine and not from the cluster. */
   runningOn(host: string): Promise<readonly string[]>;
-  /** @returns a function that repairs it */
+  /**
+   * Breaks a host.
+   * @returns a function that repairs it
+   */
   inject(fault: Fault, host: string): Promise<() => Promise<void>>;
   remove(): Promise<void>;
 }

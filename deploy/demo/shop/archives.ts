@@ -19,7 +19,7 @@ import { appletsOf, findStaticBusybox } from "../../provision/busybox.mjs";
 import { cachedFolder, provideCached } from "../../provision/cache.mjs";
 import { IMAGE_NAMES, type ImageKind, PACKAGES, type Recipe, RECIPES } from "./recipes.js";
 
-/** In the sources, also when this code runs from `dist/`. */
+/** The example's folder in the sources, even when this code runs from `dist/`. */
 export const SHOP_FOLDER = join(BUNDLE, "../../deploy/examples/shop");
 
 /** Increment it when this file makes other archives from the same recipes. */
@@ -29,7 +29,7 @@ const PREFIX = "/usr/local";
 const USERS = { root: 0, postgres: 999, node: 1000 };
 const WRITABLE_BY_ALL = ["tmp", "var/lib/postgresql"];
 
-/** Changes with all that the archives are made from. */
+/** This id changes whenever anything changes that the archives are made from. */
 const RECIPE_ID = createHash("sha256")
   .update(JSON.stringify([FORMAT, PACKAGES, RECIPES, process.version]))
   .update(readFileSync(join(SHOP_FOLDER, "app/package-lock.json")))
@@ -37,14 +37,14 @@ const RECIPE_ID = createHash("sha256")
   .slice(0, 12);
 const CACHE_NAME = `shop-images-${RECIPE_ID}`;
 
-/** Why this machine cannot have the archives. */
-export function archivesObstacle(): string | undefined {
+/** Returns why this machine cannot have the archives, or undefined if it can. */
+export function whyNoArchives(): string | undefined {
   if (existsSync(cachedFolder(CACHE_NAME)) || isInstalled("micromamba")) return undefined;
   return "micromamba is not installed, which downloads the shop's programs from conda-forge";
 }
 
 /**
- * Leaves out the engine of a kept laboratory that has the image.
+ * Imports the image into an engine, unless it already has it, as in a laboratory that was kept.
  * @param docker runs the engine's command line, and returns its output
  */
 export async function importImage(
@@ -72,7 +72,10 @@ function provideArchives(): Promise<string> {
   });
 }
 
-/** @param root a folder in which the file system is assembled @param packages from `installPrograms` */
+/**
+ * @param root is the folder in which the file system is assembled.
+ * @param packages is the folder that `installPrograms` returned.
+ */
 export async function writeArchive(
   file: string,
   root: string,
@@ -93,7 +96,10 @@ export async function installPrograms(
 ): Promise<string> {
   const folder = join(realpathSync(scratch), "packages");
   await execute([
-    ...(["micromamba", "create", "--quiet", "--yes"] as const),
+    "micromamba",
+    "create",
+    "--quiet",
+    "--yes",
     "--root-prefix",
     join(scratch, "mamba"),
     "--prefix",
@@ -151,7 +157,9 @@ async function addPrograms(root: string, recipe: Recipe, packages: string): Prom
     await execute(["strip", ...binaries.keys()]);
 }
 
-/** Empty for a static program, for which `ldd` fails. */
+/**
+ * Lists the libraries of a program. The list is empty for a static program, for which `ldd` fails.
+ */
 async function librariesOf(program: string): Promise<string[]> {
   const { stdout } = await run(["ldd", program]);
   return [...stdout.matchAll(/(?:^\t|=> )(\/.*) \(0x/gm)].map(([, path = ""]) => resolve(path));

@@ -27,7 +27,7 @@ services:
 volumes:
   db-member: { x-backup: { schedule: !reset null, verify: !reset null } }
 `;
-/** Three each of `web`, `db`, `db-etcd` and the router, and the cache. */
+/** The shop has three tasks each of `web`, `db`, `db-etcd` and the router, and one of the cache. */
 const TASKS = 13;
 const POLL_MS = 200;
 const LIMIT_MS = 180_000;

@@ -11,7 +11,7 @@ import type { LookupFunction } from "node:net";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { type Order, ORDERS_PER_SECOND, type ShopAddress } from "./orders.js";
 
-/** Longer than the shop waits for its database. */
+/** A customer waits longer than the shop waits for its database. */
 const LIMIT_MS = 20_000;
 const { addresses, name, rootPem } = JSON.parse(process.argv[2] ?? "") as ShopAddress;
 const series = randomUUID();

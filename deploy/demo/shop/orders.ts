@@ -12,14 +12,14 @@ export const STORED_ITEMS = "select item from orders";
 
 export interface ShopAddress {
   readonly name: string;
-  /** The A records of the name. That of a lost host stays. */
+  /** The A records of the name. The record of a lost host stays among them. */
   readonly addresses: readonly string[];
   /** What `skep route ca` prints. */
   readonly rootPem: string;
 }
 
 export interface Order {
-  /** Unique, also among several runs. */
+  /** The item is unique, even among several runs. */
   readonly item: string;
   readonly sentAtMs: number;
   readonly endedAtMs: number;
@@ -29,7 +29,7 @@ export interface Order {
 
 export interface OrdersVerdict {
   readonly acknowledged: number;
-  /** These may be stored or not. */
+  /** The number of orders that got an error. They may or may not be stored. */
   readonly failed: number;
   /** Items that were acknowledged and are not stored. */
   readonly lost: readonly string[];

@@ -5,9 +5,11 @@
 import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/router.js";
 
 export interface Recipe {
-  /** Without its busybox an image has no shell. */
+  /** An image without busybox has no shell. */
   readonly busybox: "included" | "left out";
-  /** In `bin/` of the packages, or absolute paths. They get their libraries. */
+  /**
+   * Programs in `bin/` of the packages, or absolute paths. Their libraries are copied with them.
+   */
   readonly programs: readonly string[];
   /** `strip` refuses some programs. */
   readonly symbols?: "kept";
@@ -19,10 +21,13 @@ export interface Recipe {
   readonly settings: readonly string[];
 }
 
-/** The newest of conda-forge. In laboratories it stands in for the release of the router's image. */
+/**
+ * The newest release of Caddy on conda-forge. In laboratories it stands in for the release of the
+ * router's image.
+ */
 export const CADDY_VERSION = "2.11.2";
 
-/** Of conda-forge. */
+/** These packages come from conda-forge. */
 export const PACKAGES = [
   "traefik=3",
   "postgresql=18",

@@ -8,28 +8,28 @@ import { reportPage } from "../../../cli/report/core/report.js";
 import { Laboratory } from "../../lab/laboratory.js";
 import { DemoFailure } from "../demo-failure.js";
 import {
-  labObstacle,
   openDashboard,
   printFigures,
   type RecoveryFlags,
   reportPath,
+  whyNoLab,
 } from "../recovery/recovery-demo.js";
 import { HOSTS } from "../recovery/testbed.js";
-import { archivesObstacle } from "./archives.js";
+import { whyNoArchives } from "./archives.js";
 import { LabShop } from "./lab-shop.js";
 import { type HostLoss, loseHost } from "./lose-host.js";
 import { judgeOrders, ORDERS_PER_SECOND } from "./orders.js";
 
 const SETTING = `The shop runs on three laboratory hosts, each with a member of PostgreSQL. It gets ${ORDERS_PER_SECOND} orders per second.`;
 
-/** @throws DemoFailure, also if an order is lost; LabError; the signal's reason */
+/** @throws DemoFailure if a step fails or an order is lost, LabError, or the signal's reason */
 export async function demonstrateShop(flags: RecoveryFlags, signal: AbortSignal): Promise<void> {
   const path = reportPath(flags.report ?? "skep-failover.html");
-  const obstacle =
+  const refusal =
     flags.engine === "process"
       ? "it needs containers"
-      : (labObstacle(flags.engine) ?? archivesObstacle());
-  if (obstacle !== undefined) throw new DemoFailure(`cannot run the shop: ${obstacle}`);
+      : (whyNoLab(flags.engine) ?? whyNoArchives());
+  if (refusal !== undefined) throw new DemoFailure(`cannot run the shop: ${refusal}`);
   const { log } = console;
   log(SETTING);
   const dir = join(tmpdir(), `skep-shop-${process.pid}`);

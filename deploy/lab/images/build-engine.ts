@@ -12,9 +12,11 @@ import { waitUntil } from "../../provision/processes.mjs";
 import { LabError } from "../lab-error.js";
 import { runProgram, SYSTEM_PATH } from "../run-program.js";
 
-/** Builds do not use it, but `--bridge=none` would delete the `docker0` of another engine. */
+/**
+ * Builds do not use this bridge, but `--bridge=none` would delete the `docker0` of another engine.
+ */
 const BRIDGE = "skep-build0";
-/** Reserved for benchmarks (RFC 2544). */
+/** This range is reserved for benchmarks (RFC 2544). */
 const BRIDGE_ADDRESS = "198.18.1.1/30";
 const START_TIMEOUT_MS = 60_000;
 

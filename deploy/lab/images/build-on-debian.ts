@@ -34,7 +34,7 @@ export async function buildOnDebian(
   );
 }
 
-/** @param name of both the image and the cached folder */
+/** @param name is the name of both the image and the cached folder. */
 async function provideBuildCache(context: string, name: string): Promise<string> {
   const folder = await provideCached(name, async (scratch) => {
     const base = await provideDebianBase();

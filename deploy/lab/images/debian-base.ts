@@ -29,7 +29,7 @@ export async function provideDebianBase(): Promise<string> {
     const source = await debianSource(scratch, "trixie");
     const bootstrap = ["mmdebstrap", "--variant=minbase", ...LIKE_OFFICIAL];
     const place = { cwd: scratch, env: { PATH: `${tools}/usr/bin:${SYSTEM_PATH}` } };
-    // In a namespace, so that an interrupted run leaves nothing mounted.
+    // The bootstrap runs in a mount namespace, so that an interrupted run leaves nothing mounted.
     await runProgram(["unshare", "--mount", ...bootstrap, "trixie", "root", source], place);
     await runProgram(["sh", "-c", CONFIGURE], place);
     mkdirSync(join(scratch, "kept"));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { beforeAll, beforeEach, expect, test } from "vitest";
 
-import { archivesObstacle, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
+import { SHOP_FOLDER, whyNoArchives } from "../../../deploy/demo/shop/archives.js";
 import { isWhole, LabShop } from "../../../deploy/demo/shop/lab-shop.js";
 import { loseHost } from "../../../deploy/demo/shop/lose-host.js";
 import { isAcknowledged, judgeOrders, type Order } from "../../../deploy/demo/shop/orders.js";
@@ -30,7 +30,7 @@ const SET_UP_TIMEOUT_MS = patienceMs(15 * 60_000);
 /** It passes the health check of the shop's image, and fails every other request. */
 const BROKEN_SERVER = `http.createServer(({ url }, answer) => answer.writeHead(url === "/health" ? 200 : 500).end()).listen(3000)`;
 
-const obstacle = archivesObstacle() ?? condaObstacle(RESTIC) ?? releaseMissing(LAST_RELEASE);
+const obstacle = whyNoArchives() ?? condaObstacle(RESTIC) ?? releaseMissing(LAST_RELEASE);
 
 function edit(path: string, text: string | RegExp, replacement: string): void {
   const before = readFileSync(path, "utf8");

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
+import { whyNoArchives } from "../../../deploy/demo/shop/archives.js";
 import { IMAGE } from "../../../deploy/provision/image.mjs";
 import { BackupClient } from "../../backups/backup-client.js";
 import { importResticImage } from "../../backups/restic-image.js";
@@ -54,7 +54,7 @@ function withVolume(name: string): string[] {
   ];
 }
 
-describeIf("the loss of all hosts", condaObstacle(MINIO) ?? archivesObstacle(), () => {
+describeIf("the loss of all hosts", condaObstacle(MINIO) ?? whyNoArchives(), () => {
   describeWithLab("of the shop", () => {
     const cluster = useOwnLab({ hosts: 5, managers: 0 });
     const client = new BackupClient(cluster);

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
+import { whyNoArchives } from "../../../deploy/demo/shop/archives.js";
 import { chromiumObstacle, launchChromium } from "../../browser/chromium.js";
 import { reviewPage } from "../../browser/review-page.js";
 import { Terminal } from "../../e2e/terminal.js";
@@ -70,7 +70,7 @@ describeWithLab("with a laboratory", () => {
     expect(printed).toMatch(/answered elsewhere +[\d.]+ s\n.*by the engines +[\d.]+ s\n/);
   });
 
-  describeIf("and the shop's images", archivesObstacle(), () => {
+  describeIf("and the shop's images", whyNoArchives(), () => {
     test("the shop loses its primary, and no order", { timeout: SET_UP_TIMEOUT_MS }, async () => {
       const printed = await demo("failover", "--shop", "--engine=docker");
       console.log(printed);

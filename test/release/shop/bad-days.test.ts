@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 
 import { beforeAll, expect, test } from "vitest";
 
-import { archivesObstacle } from "../../../deploy/demo/shop/archives.js";
+import { whyNoArchives } from "../../../deploy/demo/shop/archives.js";
 import { readView } from "../../e2e/cluster/cluster-view.js";
 import { useCalmLab } from "../../e2e/cluster/labs.js";
 import { HOSTS } from "../../e2e/cluster/test-cluster.js";
@@ -38,7 +38,7 @@ const ECHO = `
 `;
 
 describeWithLab("the shop on bad days", () => {
-  describeIf("with images made from packages", archivesObstacle(), () => {
+  describeIf("with images made from packages", whyNoArchives(), () => {
     const cluster = useCalmLab("shop");
 
     beforeAll(async () => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import { archivesObstacle, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
+import { whyNoArchives, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
 import { buildOnDebian } from "../../../deploy/lab/images/build-on-debian.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { Page } from "../../guides/page.js";
@@ -41,7 +41,7 @@ function hostsWith(role: string, printed: string): string[] {
   return rows.map((row) => /host\d/.exec(row)![0]);
 }
 
-const obstacle = READER_OBSTACLE ?? archivesObstacle() ?? condaObstacle(CADDY);
+const obstacle = READER_OBSTACLE ?? whyNoArchives() ?? condaObstacle(CADDY);
 
 describeIf("the tutorials", obstacle, () => {
   let reader: Reader;

@@ -37,7 +37,8 @@ function metFault(
   { endedAtMs, host, sentAtMs }: RequestOutcome,
 ): boolean {
   return incidents.some(
-    (one) => one.host === host && endedAtMs >= one.atMs && sentAtMs <= one.untilMs,
+    (incident) =>
+      incident.host === host && endedAtMs >= incident.atMs && sentAtMs <= incident.untilMs,
   );
 }
 
@@ -53,7 +54,7 @@ function allAnsweredMs(run: Recording, { atMs, host, untilMs }: Incident): numbe
 
 function allRanMs({ samples }: Recording, { atMs, untilMs }: Incident): number | undefined {
   const first = samples.find(
-    (one) => one.atMs > atMs && one.atMs < untilMs && one.running.length >= REPLICAS,
+    (sample) => sample.atMs > atMs && sample.atMs < untilMs && sample.running.length >= REPLICAS,
   );
   return (first?.atMs ?? Infinity) - atMs;
 }
