@@ -31,10 +31,8 @@ describeIf("the guides about deployments", obstacle, () => {
     reader = await Reader.start(3);
     for (const name of reader.names) {
       await importRouterImage(reader.socketOf(name));
-      for (const tag of ["1.27", "1.28", "alpine"]) {
-        const build = ["build", "--quiet", "--network=none", `--tag=nginx:${tag}`, "-"];
-        expect(await reader.engineOf(name).run(build, serving(tag))).toMatchObject({ code: 0 });
-      }
+      const build = ["build", "--quiet", "--network=none", "--tag=nginx:alpine", "-"];
+      expect(await reader.engineOf(name).run(build, serving("alpine"))).toMatchObject({ code: 0 });
     }
     await run(`skep cluster up admin@host1 admin@host2 admin@host3
       skep swarm update --silence-limit 20s`);
