@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import { whyNoArchives, SHOP_FOLDER } from "../../../deploy/demo/shop/archives.js";
+import { SHOP_FOLDER, whyNoArchives } from "../../../deploy/demo/shop/archives.js";
 import { buildOnDebian } from "../../../deploy/lab/images/build-on-debian.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { Page } from "../../guides/page.js";
