@@ -1,4 +1,4 @@
-/** Plans the changes of the services that Skep runs for itself. Their specs do not pass the checks of the API. */
+/** Plans the changes of the services that Skep runs for itself. The checks of the API do not apply to their specs. */
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../shared/model/ids.js";

@@ -6,10 +6,10 @@
  *      \_ web.1  n1  failed: task: non-zero exit (1)
  */
 import { historyPage } from "../../cli/output/history-page.js";
-import { showHistory } from "../../manager/services/core/show/show-history.js";
 import { backOffSettings } from "../../manager/orchestration/orchestrator/core/orchestration-settings.js";
 import { describeBackOff } from "../../manager/orchestration/orchestrator/core/restart.js";
 import { groupBySlot, type Slot } from "../../manager/orchestration/orchestrator/core/slot.js";
+import { showHistory } from "../../manager/services/core/show/show-history.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal } from "../../shared/model/task-state.js";
 import { genericEnvironment } from "../../worker/engine/core/generic-environment.js";
@@ -40,7 +40,7 @@ export function describeRebalance(world: World, name: string): string {
 
 type Row = readonly string[];
 
-/** @param places services and slots to show, `web` or `web.1`; empty: all */
+/** @param slotNames services and slots to show, `web` or `web.1`; empty: all */
 export function describeWorld(world: World, slotNames: readonly string[] = []): string {
   const ids = world.view.servicesWithTasks();
   const named = ids.map((id) => ({ id, name: world.names.get(id) ?? id }));

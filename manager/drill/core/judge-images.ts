@@ -13,8 +13,8 @@ import {
 import { type Observation, staysDown, unchecked } from "../../../shared/model/verdict.js";
 import { holdersOf } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
-import { isLostHost, type SimulatedLoss } from "./simulated-loss.js";
 import { isDrilled } from "./service-facts.js";
+import { isLostHost, type SimulatedLoss } from "./simulated-loss.js";
 
 /** Each question about an image is a request to an engine, and all requests together have a few seconds. */
 const QUESTIONS_MAX = 256;
@@ -63,7 +63,7 @@ export function judgeImage(
 }
 
 /**
- * Whether a registry outside the lost hosts is known to have the image. A client adds the digest only when a registry
+ * Whether a registry is known to have the image. A client adds the digest only when a registry
  * has answered. A registry on a loopback address does not count, because it runs in the cluster.
  */
 function isInRegistry({ ContainerSpec }: TaskSpec): boolean {

@@ -5,8 +5,10 @@
  *
  * An encrypted file has this after its header:
  *
- * ```  0  24 bytes  reference to the key (`shared/encryption/encrypted-file.ts`) 24  u32
- * CRC-32C of the reference ```
+ * ```
+ *  0  24 bytes  reference to the key (`shared/encryption/encrypted-file.ts`)
+ * 24  u32       CRC-32C of the reference
+ * ```
  */
 import {
   createEncryptedFile,
@@ -60,7 +62,8 @@ export class DiskEncryption {
   }
 
   /**
-   * Whether a file is encrypted with the newest key. @param cipher undefined if it is not encrypted
+   * Whether a file is encrypted with the newest key.
+   * @param cipher undefined if it is not encrypted
    */
   async isCurrent(cipher: FileCipher | undefined): Promise<boolean> {
     return cipher !== undefined && this.#keyIds.get(cipher) === (await this.keys.current()).id;

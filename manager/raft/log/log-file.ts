@@ -68,7 +68,8 @@ export class LogFile {
   #failure: StorageFailedError | undefined;
 
   /**
-   * Recovers the log in the folder, or creates a new one. @throws DamagedLogError, MissingKeyError
+   * Recovers the log in the folder, or creates a new one.
+   * @throws DamagedLogError, MissingKeyError
    */
   static async open(options: LogFileOptions): Promise<LogFile> {
     const { sizes = SEGMENT_SIZES } = options;

@@ -11,8 +11,7 @@ const VNI_MAX = (1 << 24) - 1;
 
 /**
  * @param sequence the store's sequence number, which selects the first candidate. It is unique per
- *   command, so a
- *   released VNI is not reused before sixteen million commands.
+ *   command, so a released VNI is not reused before sixteen million commands.
  * @returns undefined if all are in use
  */
 export function freeVni(networks: readonly Network[], sequence: number): number | undefined {

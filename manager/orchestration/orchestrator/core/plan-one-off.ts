@@ -24,7 +24,7 @@ const UNPLACED_MAX_MS = 5 * SECOND_MS;
 /** The logs and the exit status of a detached task can be read for this time. */
 const DETACHED_KEPT_MS = HOUR_MS;
 /**
- * A task without a node is checked at this interval, because neither the scheduler's refusal nor
+ * A task is checked at this interval until it starts, because neither the scheduler's refusal nor
  * the placement of another service's task causes an event for it.
  */
 const WAITING_PERIOD_MS = SECOND_MS;

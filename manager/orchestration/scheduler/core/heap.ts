@@ -15,7 +15,6 @@ export class Heap<T> {
   }
 
   /** The smallest item, which stays in the heap. */
-
   peek(): T | undefined {
     return this.#items[0];
   }

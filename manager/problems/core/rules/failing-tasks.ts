@@ -159,7 +159,7 @@ function remedyOf(view: StoreView, service: Service, { kind, task }: SlotFault):
   return adviseRepair(view, service, inspectCommand);
 }
 
-/** @param look the command that shows the cause, between backticks */
+/** @param inspectCommand the command that shows the cause, between backticks */
 export function adviseRepair(view: StoreView, service: Service, inspectCommand: string): string {
   const name = serviceName(service.frame);
   if (!hasFormerVersion(view, service))

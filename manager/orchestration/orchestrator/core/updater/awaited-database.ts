@@ -57,7 +57,8 @@ function templateOf(view: StoreView, { id, revision }: Service): TaskSpec | unde
 }
 
 /**
- * The target identifies a secret across versions, because a stack gives each version another name.
+ * The target identifies a secret across versions, because a stack may replace a secret by one of
+ * another name.
  */
 function secretsOf(template: TaskSpec | undefined): { id: string; target: string | undefined }[] {
   const references = template?.ContainerSpec?.Secrets ?? [];
