@@ -90,6 +90,22 @@ export const FAILING_ARCHIVE: Trouble = {
   },
 };
 
+/** The only copy is removed while two hand-made ones exist, so Skep cannot know which of them is meant. */
+export const UNDECIDED_COPIES: Trouble = {
+  kind: "volume.copies",
+  subject: "notes",
+  async run(site, trial) {
+    await createWithPolicy(site, "notes", {});
+    await site.run("until skep exec notes true; do sleep 1; done; skep service scale notes=0");
+    for (const host of ["host2", "host3"]) await site.runOn(host, "docker volume create notes");
+    await site.run('until [ "$(skep volume ls | grep -c "^notes ")" = 3 ]; do sleep 1; done');
+    const sinceMs = Date.now();
+    await site.run(`skep volume rm --node ${site.manager} notes`);
+    await trial.notice(sinceMs);
+    await site.run(trial.advised("skep volume revert"));
+  },
+};
+
 export const EXPIRING_ROUTE: Trouble = {
   kind: "certificate.route",
   subject: "own.test",

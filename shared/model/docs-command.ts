@@ -32,6 +32,7 @@ export const CITED_TOPICS = [
   "routes when-a-host-is-lost",
   "stacks",
   "uploads",
+  "volumes a-copy-whose-owner-is-unknown",
   "volumes when-the-node-is-not-available",
 ] as const;
 

@@ -18,7 +18,7 @@ export type Disk = Record<string, { id?: string; slot?: string; restoredMs?: num
 
 export const RELEASE = { Version: "1", StateFormat: STATE_FORMAT };
 
-function describeDisk(disk: Disk): NodeDescription {
+export function describeDisk(disk: Disk): NodeDescription {
   const entries = Object.entries(disk);
   return {
     Volumes: Object.fromEntries(entries.map(([name, { slot = "" }]) => [name, slot])),

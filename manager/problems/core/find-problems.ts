@@ -14,6 +14,7 @@ import { findFailingCertificates } from "./rules/route-certificates.js";
 import { findScalingLimits } from "./rules/scaling-limits.js";
 import { findFailingServices } from "./rules/services.js";
 import { findUndoneReleases } from "./rules/undone-releases.js";
+import { findUndecidedCopies } from "./rules/volume-copies.js";
 
 const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding[])[] = [
   findDownNodes,
@@ -26,6 +27,7 @@ const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding
   findFailingRoutes,
   findScalingLimits,
   findUndoneReleases,
+  findUndecidedCopies,
   findBackupProblems,
   findArchiveProblems,
   findFailingCertificates,

@@ -21,6 +21,7 @@ export type ProblemKind =
   | "route.failing"
   | "job.failing"
   | "release.undone"
+  | "volume.copies"
   | "backup.repository"
   | "backup.failing"
   | "backup.overdue"

@@ -9,7 +9,7 @@ const DECISION = "revision).decide();";
 const BUGS: readonly Bug[] = [
   [
     "a volume is recovered although its host has joined again",
-    "manager/volumes/core/reconcile/follow-copies.ts",
+    "manager/volumes/core/reconcile/match-reports.ts",
     "return node.createdAtMs > former.createdAtMs;",
     "return false;",
   ],
@@ -69,7 +69,7 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "a restored state removes what it knows as a scratch copy",
-    "manager/volumes/core/reconcile/follow-copies.ts",
+    "manager/volumes/core/reconcile/draft.ts",
     '{ ...copy, role: "kept" }',
     "copy",
   ],
@@ -106,7 +106,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "an ended task claims a volume that arrived later",
-    file: "manager/volumes/core/reconcile/reconcile-volumes.ts",
+    file: "manager/volumes/core/reconcile/assign-slots.ts",
     find: "usedMs < copy.origin.atMs",
     replace: "false",
     caughtBy: "test/scenarios/member-volumes.test.ts",

@@ -28,6 +28,7 @@ import {
   suspectNodes,
 } from "./service-causes.js";
 import type { SlotFault } from "./slot-faults.js";
+import { volumeCauses } from "./volume-copies.js";
 
 const OPENS_AFTER_MS: Readonly<Record<SlotFault["kind"], number>> = {
   // The restarts that make a loop have already taken some time.
@@ -89,6 +90,7 @@ export function describeFailingTasks(
     ),
     causedBy: [
       ...hostCauses(input, nodes),
+      ...(fault.kind === "not-placed" ? volumeCauses(view, fault.task) : []),
       ...(hasRun ? [findingKey("node.memory", name), ...dependencyCauses(view, service)] : []),
     ],
     ...(hasRun && { failedTaskId: fault.task.id }),

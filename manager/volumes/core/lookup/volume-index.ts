@@ -25,8 +25,9 @@ import { declaredSources, distributedPolicy } from "../model/distributed.js";
 import { hasPlaceholders, namesOfTask, parseSlot, sourcesOfName } from "../model/mounts.js";
 import { copyNamesOn, type Report, reportOf } from "../model/reports.js";
 import { hasBackups, nameOfKey } from "../model/volume-state.js";
+import type { VolumeInput } from "../reconcile/draft.js";
 import { reconcileVolumes } from "../reconcile/reconcile-volumes.js";
-import { leftoversOf, takeOverVolume } from "../reconcile/take-over.js";
+import { leftoversOf, takeOverEarlierRelease } from "../reconcile/take-over.js";
 import { Namesakes } from "./named-volumes.js";
 
 type Edit = "add" | "delete";
@@ -104,28 +105,11 @@ export class VolumeIndex implements StateIndex {
     const known = this.#cache.get(name);
     if (known !== undefined) return known;
     const view = this.#view;
-    const stored = this.stored(name);
-    const earlier =
-      name === CLUSTER_BACKUP || stored[0]?.key === name ? undefined : view.backup(name);
-    if (earlier !== undefined) stored.unshift(takeOverVolume(view, earlier));
-    const present = this.operations().filter(({ epoch }) => epoch === epochOf(view));
-    const services = this.servicesOf(name);
-    const all = reconcileVolumes(view, {
-      name,
-      stored,
-      isTakenOver: earlier !== undefined,
-      reports: this.#reports(name, stored),
-      services,
-      distributed: this.declarersOf(name).flatMap(
-        (one) => distributedPolicy(view, one, name) ?? [],
-      )[0],
-      busy: new Set(present.filter((one) => !one.isAutomatic).flatMap(({ volumes }) => volumes)),
-      verified: new Set(present.filter((one) => one.isAutomatic).flatMap(({ volumes }) => volumes)),
-    });
-    const namesakes = new Namesakes(view, all);
-    // Clients can ask for any name.
-    if (all.length + services.length > 0) this.#cache.set(name, namesakes);
-    return namesakes;
+    const input = this.#inputOf(name);
+    const volumes = new Namesakes(view, reconcileVolumes(view, input));
+    // Clients can ask for any name, and those names must not fill the cache.
+    if (volumes.all.length > 0 || input.services.length > 0) this.#cache.set(name, volumes);
+    return volumes;
   }
 
   /** The records as they are in the store, ordered by key. */
@@ -229,21 +213,41 @@ export class VolumeIndex implements StateIndex {
     ].sort();
   }
 
-  #reports(name: string, stored: readonly Volume[]): readonly Report[] {
-    if (this.#recordsOfCopyName.get(name).length > 0) return [];
-    const names = new Set([
+  #inputOf(name: string): VolumeInput {
+    const view = this.#view;
+    const records = takeOverEarlierRelease(view, name, this.stored(name));
+    const operations = this.operations().filter(({ epoch }) => epoch === epochOf(view));
+    const blocking = operations.filter(({ isAutomatic }) => !isAutomatic);
+    const verifications = operations.filter(({ isAutomatic }) => isAutomatic);
+    return {
       name,
-      ...stored.flatMap(({ copies }) => copies.map((copy) => copy.name)),
-    ]);
-    return [...names].flatMap((one) =>
-      this.#nodesOfName
-        .get(one)
-        .sort()
-        .flatMap((id) => {
-          const node = this.#view.node(id);
-          return (copyNamesOn(node).get(one) ?? []).flatMap((copy) => reportOf(node, copy) ?? []);
-        }),
-    );
+      ...records,
+      reports: this.#reportsOf(name, records.stored),
+      services: this.servicesOf(name),
+      distributedPolicy: this.declarersOf(name)
+        .map((service) => distributedPolicy(view, service, name))
+        .find((policy) => policy !== undefined),
+      busyKeys: new Set(blocking.flatMap(({ volumes }) => volumes)),
+      verifyingKeys: new Set(verifications.flatMap(({ volumes }) => volumes)),
+    };
+  }
+
+  #reportsOf(name: string, stored: readonly Volume[]): readonly Report[] {
+    const isCopyOfOtherVolume = this.#recordsOfCopyName.get(name).length > 0;
+    if (isCopyOfOtherVolume) return [];
+    const recordedNames = stored.flatMap(({ copies }) => copies.map((copy) => copy.name));
+    const names = [name, ...recordedNames];
+    const reports: Report[] = [];
+    for (const volumeName of new Set(names)) {
+      for (const nodeId of this.#nodesOfName.get(volumeName).sort()) {
+        const node = this.#view.node(nodeId);
+        const copyNames = copyNamesOn(node).get(volumeName) ?? [];
+        reports.push(
+          ...copyNames.map((copy) => reportOf(node, copy)).filter((report) => report !== undefined),
+        );
+      }
+    }
+    return reports;
   }
 
   #editNode(how: Edit, node: Node): void {

@@ -52,8 +52,8 @@ export function copyNamesOn(node: Node | undefined): ReadonlyMap<string, readonl
 }
 
 /** The entry of a copy that no record has yet. It begins a lineage, unless its disk names one. */
-export function copyOfReport({ id, name, node, restoredMs }: Report): VolumeCopy {
-  const continued = node.description?.VolumeDetails?.[name]?.Labels?.[VOLUME_LINEAGE_LABEL];
+export function copyOfReport(report: Report): VolumeCopy {
+  const { id, name, node, restoredMs } = report;
   return {
     id,
     name,
@@ -65,8 +65,15 @@ export function copyOfReport({ id, name, node, restoredMs }: Report): VolumeCopy
       restoredMs > 0
         ? { kind: "archive", atMs: restoredMs }
         : { kind: "found", atMs: node.updatedAtMs },
-    lineage: continued ?? (isProvisional(id) ? formatHash(stableHash([id, node.updatedAtMs])) : id),
+    lineage: lineageOf(report),
   };
+}
+
+function lineageOf({ id, name, node }: Report): string {
+  const labelled = node.description?.VolumeDetails?.[name]?.Labels?.[VOLUME_LINEAGE_LABEL];
+  if (labelled !== undefined) return labelled;
+  // A volume that is created again gets the same provisional id, but must not continue the lineage.
+  return isProvisional(id) ? formatHash(stableHash([id, node.updatedAtMs])) : id;
 }
 
 /** Undefined if the node does not report them. */

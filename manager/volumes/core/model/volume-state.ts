@@ -81,3 +81,32 @@ export function isSpare({ name }: Volume, copy: VolumeCopy): boolean {
     copy.role === "kept" && copy.name === name && (copy.replacedAtMs ?? copy.renameTo) === undefined
   );
 }
+
+/**
+ * Makes one of the copies the current one, and keeps the copy that was current.
+ * @param chosen undefined leaves no copy current
+ */
+export function withCurrent(
+  copies: readonly VolumeCopy[],
+  chosen: VolumeCopy | undefined,
+  atMs: number,
+): VolumeCopy[] {
+  const result: VolumeCopy[] = [];
+  for (const copy of copies) {
+    if (copy === chosen) result.push({ ...withoutMarks(copy), role: "current" });
+    else if (copy.role !== "current") result.push(copy);
+    // A missing copy is on no node, so there is nothing to keep.
+    else if (copy.doubt !== "missing") result.push(asReplaced(copy, atMs));
+  }
+  return result;
+}
+
+export function asReplaced(copy: VolumeCopy, atMs: number): VolumeCopy {
+  return { ...withoutMarks(copy), role: "kept", replacedAtMs: atMs };
+}
+
+/** These fields hold only for the role that the copy had. */
+function withoutMarks(copy: VolumeCopy): VolumeCopy {
+  const { doubt: _doubt, renameTo: _renameTo, replacedAtMs: _replacedAtMs, ...plain } = copy;
+  return plain;
+}

@@ -1,84 +1,129 @@
-/** Decides whether a copy that no operation has made becomes the current one. */
-import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
-import type { StoreView } from "../../../store/core/view.js";
+/** Step 3 of `reconcileVolumes`: decides whether a copy that no operation has made becomes the current one. */
+import { onlyOne } from "../../../../shared/core/choose.js";
+import type { Node } from "../../../../shared/model/node.js";
+import type { VolumeCopy } from "../../../../shared/records/volume.js";
 import { type Report, reportOf } from "../model/reports.js";
-import { currentCopy, currentNode, isSpare } from "../model/volume-state.js";
-import type { Claim } from "./claims.js";
+import {
+  currentCopy,
+  currentNode,
+  hasBackups,
+  isSpare,
+  withCurrent,
+} from "../model/volume-state.js";
+import { type Claim, IN_USE } from "./claims.js";
+import type { Candidate, Draft, DraftVolume } from "./draft.js";
 
-/** A copy that has the volume's name, and has got it since the record was stored. */
-export interface Arrival {
-  readonly copy: VolumeCopy;
-  readonly report: Report;
-  /** Those of the volume's own slots. */
-  readonly claims: readonly Claim[];
-}
-
-export interface CopyChanges {
-  readonly arrivals: readonly Arrival[];
-  /** The copies that were removed from their nodes. */
-  readonly removed: readonly VolumeCopy[];
-}
-
-/** @returns undefined if the record stays as it is, which may leave the choice to a user */
-export function chooseCurrent(
-  view: StoreView,
-  volume: Volume,
-  { arrivals, removed }: CopyChanges,
-): VolumeCopy | undefined {
-  const current = currentCopy(volume);
-  const node = currentNode(view, volume);
-  if (current !== undefined && node !== undefined) {
-    const { atMs, kind } = current.origin;
-    const label = reportOf(node, current.name)?.restoredMs ?? 0;
-    const sinceMs = label > 0 || kind === "found" ? label : atMs;
-    return latest(
-      arrivals.filter(({ report }) => report.restoredMs > sinceMs),
-      ({ report }) => report.restoredMs,
-    );
+export function chooseCurrentCopies(draft: Draft): void {
+  for (const volume of draft.volumes()) {
+    if (draft.isBusy(volume)) continue;
+    const node = currentNode(draft.view, volume);
+    if (node !== undefined) reviewCurrent(draft, volume, node);
+    else if (volume.candidates.length > 0) chooseAmongCandidates(draft, volume);
+    else chooseLastSpare(draft, volume);
   }
-  if (arrivals.length > 0)
-    return latest(arrivals, ({ claims, report }) =>
-      // Of two tasks that run, either may keep the record. The other's copy gets its own.
-      claims.reduce((ms, { usedMs }) => Math.max(ms, usedMs), report.restoredMs),
-    );
-  // A user has chosen by removing the others, which is also how clients of earlier releases end a move.
-  const spares = volume.copies.filter((copy) => isSpare(volume, copy));
-  const isChosen = current === undefined && removed.some(({ name }) => name === volume.name);
-  return isChosen && spares.length === 1 ? spares[0] : undefined;
 }
 
-/** Whether a slot has begun another copy, of which a restored state cannot know if it is the newer one. */
-export function isContested(
-  view: StoreView,
-  volume: Volume,
-  arrivals: readonly Arrival[],
-): boolean {
-  return (
-    currentCopy(volume)?.doubt !== undefined &&
-    currentNode(view, volume) !== undefined &&
-    arrivals.some(({ report }) => report.restoredMs === 0 && volume.slots.includes(report.slot))
+/** The current copy is on this node. It stays current (rule 3a), with two exceptions. */
+function reviewCurrent(draft: Draft, volume: DraftVolume, node: Node): void {
+  const current = currentCopy(volume);
+  const [firstCandidate] = volume.candidates;
+  if (current === undefined || firstCandidate === undefined) return;
+
+  // Rule 3b.
+  const sinceMs = currentSinceMs(current, node);
+  const newer = volume.candidates.filter(({ report }) => report.restoredMs > sinceMs);
+  const restoredLast = onlyOne(latest(newer, ({ report }) => report.restoredMs));
+  if (restoredLast !== undefined) {
+    promote(draft, volume, restoredLast);
+    return;
+  }
+
+  // Rule 3c.
+  const hasSlotStartedEmpty = volume.candidates.some(
+    ({ report }) => report.restoredMs === 0 && volume.slots.includes(report.slot),
   );
+  if (current.doubt !== undefined && hasSlotStartedEmpty)
+    volume.copies = withCurrent(volume.copies, undefined, firstCandidate.copy.origin.atMs);
 }
 
+/** An archive must have been restored after this time to replace the current copy. */
+function currentSinceMs(current: VolumeCopy, node: Node): number {
+  const restoredMs = reportOf(node, current.name)?.restoredMs ?? 0;
+  if (restoredMs > 0) return restoredMs;
+  // The time at which a copy was found says nothing about its age.
+  return current.origin.kind === "found" ? 0 : current.origin.atMs;
+}
+
+/** Rules 3d and 3e. */
+function chooseAmongCandidates(draft: Draft, volume: DraftVolume): void {
+  const lastUseMs = (candidate: Candidate): number =>
+    ownClaims(draft, volume, candidate).reduce(
+      (latestMs, { usedMs }) => Math.max(latestMs, usedMs),
+      candidate.report.restoredMs,
+    );
+  const usedLast = latest(volume.candidates, lastUseMs);
+  // Of two copies that are in use, either may keep the record. Step 4 gives the other one a volume of its own.
+  const chosen = usedLast.find((candidate) => lastUseMs(candidate) === IN_USE) ?? onlyOne(usedLast);
+  if (chosen !== undefined) promote(draft, volume, chosen);
+}
+
+/** Rule 3f. Clients of earlier releases also end a move in this way. */
+function chooseLastSpare(draft: Draft, volume: DraftVolume): void {
+  const { name, removedCopies } = volume;
+  if (currentCopy(volume) !== undefined || !removedCopies.some((copy) => copy.name === name))
+    return;
+  const spare = onlyOne(volume.copies.filter((copy) => isSpare(volume, copy)));
+  const report = spare && reportOf(draft.view.node(spare.nodeId), name);
+  if (spare === undefined || report === undefined) return;
+
+  // Such a move has given the copy the label of its original.
+  const original = removedCopies.find(({ role }) => role === "current");
+  if (original !== undefined && report.slot !== "") {
+    spare.lineage = original.lineage;
+    spare.origin = { kind: "move", atMs: spare.origin.atMs, from: original.hostname };
+  }
+  volume.copies = withCurrent(volume.copies, spare, replacementMs(report));
+}
+
+function promote(draft: Draft, volume: DraftVolume, chosen: Candidate): void {
+  const { copy, report } = chosen;
+  const isEmptyStart = report.restoredMs === 0 && ownClaims(draft, volume, chosen).length > 0;
+  if (isEmptyStart && !hasBackups(volume)) releaseOtherSlots(draft, volume, report);
+
+  // A restored archive also outdates the older candidates, unless the slot of another volume has used them.
+  const atMs = replacementMs(report);
+  for (const other of volume.candidates) {
+    const isUsedByOthers = draft.claims
+      .onNode(other.copy.nodeId)
+      .some(({ slot }) => draft.volumeOfSlot.get(slot) !== volume);
+    if (other.report.restoredMs < report.restoredMs && !isUsedByOthers)
+      other.copy.replacedAtMs = atMs;
+  }
+  volume.copies = withCurrent(volume.copies, copy, atMs);
+}
+
+/** Slots that shared a lost copy start empty each by itself, and perhaps on different nodes. */
+function releaseOtherSlots(draft: Draft, volume: DraftVolume, chosen: Report): void {
+  for (const slot of volume.slots)
+    if (draft.claims.ofSlot(slot)?.report !== chosen) draft.volumeOfSlot.delete(slot);
+}
+
+/** The claims that the volume's own slots have on the candidate. */
+function ownClaims(draft: Draft, volume: DraftVolume, { copy }: Candidate): Claim[] {
+  return draft.claims
+    .onNode(copy.nodeId)
+    .filter(({ slot }) => draft.volumeOfSlot.get(slot) === volume);
+}
+
+function replacementMs({ node, restoredMs }: Report): number {
+  return restoredMs > 0 ? restoredMs : node.updatedAtMs;
+}
+
+/** The candidates that share the latest time. */
 function latest(
-  arrivals: readonly Arrival[],
-  timeOf: (arrival: Arrival) => number,
-): VolumeCopy | undefined {
-  const lastMs = Math.max(...arrivals.map(timeOf));
-  const last = arrivals.filter((arrival) => timeOf(arrival) === lastMs);
-  return last.length === 1 || lastMs === Infinity ? last[0]?.copy : undefined;
-}
-
-/** @param chosen one of the copies; undefined leaves none current */
-export function withCurrent(
-  copies: readonly VolumeCopy[],
-  chosen: VolumeCopy | undefined,
-  atMs: number,
-): VolumeCopy[] {
-  return copies.flatMap((copy): VolumeCopy[] => {
-    const { doubt, renameTo: _renameTo, replacedAtMs: _replacedAtMs, ...plain } = copy;
-    if (copy === chosen) return [{ ...plain, role: "current" }];
-    if (copy.role !== "current") return [copy];
-    return doubt === "missing" ? [] : [{ ...plain, role: "kept", replacedAtMs: atMs }];
-  });
+  candidates: readonly Candidate[],
+  timeOf: (candidate: Candidate) => number,
+): Candidate[] {
+  const latestMs = Math.max(...candidates.map(timeOf));
+  return candidates.filter((candidate) => timeOf(candidate) === latestMs);
 }
