@@ -45,7 +45,9 @@ export function beginOperation(tx: Transaction, request: OperationRequest, rando
 
 export function storeOperation(tx: Transaction, operation: VolumeOperation): void {
   // A volume that no service has used has no stored record yet, and gets no current copy during an operation.
-  const volumes = operation.volumes.flatMap((key) => findVolume(tx.view, key) ?? []);
+  const volumes = operation.volumes
+    .map((key) => findVolume(tx.view, key))
+    .filter((volume) => volume !== undefined);
   write(tx, { operation, volumes });
 }
 
@@ -78,7 +80,9 @@ export function releaseFile(tx: Transaction, fileId: string): void {
 /** The repository itself stays as it is. @throws FailedPreconditionError */
 export function disconnectRepository(tx: Transaction): void {
   if (repositoryFacts(tx.view).settings === undefined) fail(NO_REPOSITORY);
-  for (const operation of allOperations(tx.view).filter((one) => isBackupOperation(one.operation)))
+  for (const operation of allOperations(tx.view).filter((running) =>
+    isBackupOperation(running.operation),
+  ))
     cancelOperation(tx, firstKey(operation));
   removeRepository(tx, "repository");
   putRepository(tx, { backups: withListing(repositoryFacts(tx.view).backups, []) });

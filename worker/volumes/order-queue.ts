@@ -17,11 +17,15 @@ export class OrderQueue {
     signal: AbortSignal,
   ): Promise<void> {
     signal.throwIfAborted();
-    const earlier = [...this.#running].filter((one) => one.keys.some((key) => keys.includes(key)));
-    for (const one of earlier)
-      one.controller.abort(new UnavailableError("a later order for the volume replaced this one"));
+    const earlier = [...this.#running].filter((order) =>
+      order.keys.some((key) => keys.includes(key)),
+    );
+    for (const order of earlier)
+      order.controller.abort(
+        new UnavailableError("a later order for the volume replaced this one"),
+      );
     using controller = childController(signal);
-    const ended = Promise.allSettled(earlier.map((one) => one.ended)).then(() =>
+    const ended = Promise.allSettled(earlier.map((order) => order.ended)).then(() =>
       work(controller.signal),
     );
     const order = { keys, controller, ended };

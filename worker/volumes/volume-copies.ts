@@ -42,7 +42,7 @@ import { uncancelled, type VolumeEngine } from "./volume-engine.js";
 import type { VolumeHolds } from "./volume-holds.js";
 import type { VolumeUsers } from "./volume-users.js";
 
-/** It can be repeated after each of its steps, and replaces only an empty directory. */
+/** This script can be repeated after each of its steps, and replaces only an empty directory. */
 const MOVE_DATA = `set -e
   cd /volumes
   if [ -e "$1" ] || [ -L "$1" ]; then
@@ -265,14 +265,14 @@ export class VolumeCopies {
 /** @throws FailedPreconditionError the copy has another name, so the order is outdated */
 function find(all: readonly LocalCopy[], { id, name }: CopyName): LocalCopy | undefined {
   const unfinished = unfinishedRenames(all).map(({ to }) => to);
-  const same = all.filter((one) => one.id === id && !unfinished.includes(one));
+  const same = all.filter((copy) => copy.id === id && !unfinished.includes(copy));
   const found = same.find(({ Name }) => Name === name);
   if (found === undefined && same[0] !== undefined)
     throw new FailedPreconditionError(`volume ${name} has the name ${same[0].Name} now`);
   return found;
 }
 
-/** It is false for a daemon that cannot see the engine's directories. */
+/** Whether the data is still in the first volume. A daemon that cannot see the engine's directories answers false. */
 async function isUnmoved(from: EngineVolume, to: EngineVolume): Promise<boolean> {
   if (!existsSync(from.Mountpoint)) return false;
   return !existsSync(to.Mountpoint) || (await readdir(to.Mountpoint)).length === 0;

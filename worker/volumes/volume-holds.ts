@@ -69,7 +69,7 @@ export class VolumeHolds {
    */
   confirm(stored: readonly string[]): void {
     // The order of a hold precedes its listing, so an unknown one was lost in a restart.
-    for (const holdId of stored.filter((one) => !this.#holds.has(one)))
+    for (const holdId of stored.filter((id) => !this.#holds.has(id)))
       this.#add(holdId).ended.abort(interrupted());
     for (const [holdId, hold] of this.#holds) {
       if (stored.includes(holdId)) {

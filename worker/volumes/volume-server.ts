@@ -35,7 +35,7 @@ import type { VolumeContent } from "./volume-content.js";
 import type { OrderSource, VolumeCopies } from "./volume-copies.js";
 import type { VolumeHolds } from "./volume-holds.js";
 
-/** Between attempts to remove leftovers while the engine is away. */
+/** The pauses between attempts to remove leftovers while the engine is away. */
 const ENGINE_RETRY = { firstMs: 1_000, limitMs: 30_000 };
 /** rsync reports after each file. */
 const PROGRESS_PERIOD_MS = 250;
@@ -116,7 +116,7 @@ export class VolumeServer {
     const orders = stream.messages[Symbol.asyncIterator]();
     const first = await orders.next();
     if (first.done === true) return;
-    // Otherwise its container would count as one.
+    // The clean-up at the start would take this order's container for a leftover.
     await this.#cleaned;
     const failure = await this.#execute(first.value, { address, orders, stream });
     stream.send({ kind: "done", ...(failure && { failure }) });

@@ -89,14 +89,16 @@ export class VolumeUsers {
   ): Promise<readonly EngineContainer[]> {
     const { clock, clusterId, engine } = this.#options;
     const isTask = ({ Labels }: EngineContainer): boolean => isTaskOfCluster(Labels, clusterId);
-    const isOwn = (one: EngineContainer): boolean =>
-      isTask(one) || one.Labels?.[HELPER_LABEL] !== undefined;
+    const isOwn = (container: EngineContainer): boolean =>
+      isTask(container) || container.Labels?.[HELPER_LABEL] !== undefined;
     const deadlineMs = clock.nowMs() + TASK_END_MS;
     for (;;) {
       const all = await engine.containersWith(name, signal);
-      const foreign = all.find((one) => !isOwn(one) && (stopped === "refuse" || isRunning(one)));
+      const foreign = all.find(
+        (container) => !isOwn(container) && (stopped === "refuse" || isRunning(container)),
+      );
       if (foreign !== undefined) throw inUseError(name, foreign);
-      const task = all.find((one) => isTask(one) && isRunning(one));
+      const task = all.find((container) => isTask(container) && isRunning(container));
       if (task === undefined) return all.filter(isOwn);
       if (clock.nowMs() >= deadlineMs) throw inUseError(name, task);
       await clock.sleep(POLL_MS, signal);

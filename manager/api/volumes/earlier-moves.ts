@@ -25,7 +25,8 @@ export function originalOfMove(
   target: Node,
   name: string,
 ): CopyOrder["from"] | undefined {
-  const [slot, restoredAt = ""] = [queryText(request, "slot"), queryText(request, "restoredAt")];
+  const slot = queryText(request, "slot");
+  const restoredAt = queryText(request, "restoredAt") ?? "";
   // Other programs may send any archive with a slot.
   const isMove = slot !== undefined && request.headers["user-agent"]?.endsWith("(skep)");
   if (!isMove || target.description?.VolumeDetails === undefined) return undefined;

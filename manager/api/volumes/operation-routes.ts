@@ -1,6 +1,7 @@
 /** Begins, shows and cancels operations on volumes. A request only stores its operation, which the leader carries out. */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
+import { onlyOne } from "../../../shared/core/choose.js";
 import type { BegunOperation } from "../../../shared/docker-api/backups.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -55,7 +56,8 @@ export function serveOperations(app: FastifyInstance, context: ApiContext): void
   );
 
   serve(app, "POST /skep/v1/volumes/:id/revert", async (request) => {
-    const [operation, volume] = ["revert" as const, pathId(request)];
+    const operation = "revert";
+    const volume = pathId(request);
     return await writeOnce(request, context, { operation, volume }, (tx) =>
       begin(tx, { operation, ...copyToRevertTo(tx.view, choiceOf(request)) }, context.random),
     );
@@ -65,7 +67,7 @@ export function serveOperations(app: FastifyInstance, context: ApiContext): void
     serve(app, `POST /skep/v1/${subject}/:id/cancel`, async (request) => {
       const cancel = (tx: Transaction): void => {
         const busy = keysOf(tx.view, pathId(request)).filter((key) => operationOf(tx.view, key));
-        cancelOperation(tx, (busy.length === 1 ? busy[0] : undefined) ?? pathId(request));
+        cancelOperation(tx, onlyOne(busy) ?? pathId(request));
       };
       await writerFor(request, context, BACKUP_SECRETS).update(
         cancel,
@@ -117,9 +119,9 @@ function begunBy(
 ): BegunOperation {
   const [kind, created] = objectId.split("/");
   const keys = keysOf(view, volume);
-  const running = keys.flatMap((key) => operationOf(view, key) ?? []);
+  const running = keys.map((key) => operationOf(view, key)).filter((found) => found !== undefined);
   const ended = keys.flatMap((key) => backupLogOf(view, key).history);
-  const newest = [...running, ...ended].find((one) => one.operation === operation);
+  const newest = [...running, ...ended].find((found) => found.operation === operation);
   const ID = (kind === "volume-operation" ? created : newest?.id) ?? "";
   const Volumes =
     running.find(({ id }) => id === ID)?.volumes ??
@@ -157,8 +159,8 @@ function move(tx: Transaction, request: RequestWithId, random: Random): BegunOpe
     return { ID: running.id, Volumes: running.volumes };
   }
   const group = groupOf(view, key);
-  if (running === undefined && group.every((one) => homeOf(view, one)?.id === target.id))
-    return { ID: "", Volumes: group.map((one) => one.key) };
+  if (running === undefined && group.every((volume) => homeOf(view, volume)?.id === target.id))
+    return { ID: "", Volumes: group.map((volume) => volume.key) };
   return begin(
     tx,
     {

@@ -43,7 +43,7 @@ export async function removeCopy(
   const node = reachableNode(store.committed, copy);
   checkUnused(store.committed, copy);
   const key = copy.Key ?? "";
-  if (copy.Role === "current" && isInDoubt(findVolume(store.committed, key)))
+  if (copy.Role === "current" && predatesRestoredState(findVolume(store.committed, key)))
     await writerFor(request, context).update((tx) => expectRemoval(tx, key));
   if (id === undefined || node.description?.VolumeDetails === undefined) {
     await volumes.remove(node.id, name, signal);
@@ -59,7 +59,7 @@ function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {
   return copy;
 }
 
-function isInDoubt(volume: Volume | undefined): boolean {
+function predatesRestoredState(volume: Volume | undefined): boolean {
   return volume?.copies.some(({ doubt }) => doubt !== undefined) === true;
 }
 

@@ -73,7 +73,8 @@ function serveContent(app: FastifyInstance, context: ApiContext): void {
       const copy = copyToAccess(view, choiceOf(request), "read");
       return { name: copy.Name, node: reachableNode(view, copy), volumes };
     });
-    const [unused, signal] = [queryFlag(request, "unused"), disconnection(reply)];
+    const unused = queryFlag(request, "unused");
+    const signal = disconnection(reply);
     const content = await volumes.read(node.id, { kind: "read", name, unused }, signal);
     reply.headers({ "content-type": VOLUME_ARCHIVE_TYPE });
     return Readable.from(content, { objectMode: false });
@@ -97,7 +98,8 @@ function serveContent(app: FastifyInstance, context: ApiContext): void {
       return { node, original: originalOfMove(view, request, node, name), volumes };
     });
     const { warnings, ...volume } = await newVolume(context, request, node);
-    const [content, signal] = [request.body as Readable, disconnection(reply)];
+    const content = request.body as Readable;
+    const signal = disconnection(reply);
     await volumes.write(node.id, { kind: "write", name, ...volume }, content, signal);
     await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
     if (original !== undefined) await addAttributes(context, original, node, signal);

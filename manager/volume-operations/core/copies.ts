@@ -13,7 +13,7 @@ import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/lookup/rea
 import { usersOf } from "../../volumes/core/lookup/volume-users.js";
 import type { VolumeUser } from "../../volumes/core/model/mounts.js";
 import { currentCopy } from "../../volumes/core/model/volume-state.js";
-import type { Situation, Step } from "./step.js";
+import type { Step, VolumePlanningInput } from "./step.js";
 
 export function volumeOf(view: StoreView, key: string): Volume {
   return findVolume(view, key) ?? newVolume(view, key);
@@ -33,7 +33,7 @@ export function copyOfPart(view: StoreView, { copyId, key }: Part): VolumeCopy {
 }
 
 /** An agent of release 0.3.0 reports only names. */
-export function reports({ description }: Node, { id, name }: CopyName): boolean {
+export function reportsCopy({ description }: Node, { id, name }: CopyName): boolean {
   const { VolumeDetails: details, Volumes: names = {} } = description ?? {};
   return details === undefined ? Object.hasOwn(names, name) : details[name]?.ID === id;
 }
@@ -44,7 +44,7 @@ export function liveNodeOf(view: StoreView, copy: VolumeCopy | undefined): Node 
   if (copy === undefined || node === undefined || isDown(node)) return undefined;
   // A node whose engine has not answered yet reports no volumes, and a rename may hide one for a moment.
   const isUnknown = node.description?.Volumes === undefined || copy.renameTo !== undefined;
-  return isUnknown || reports(node, copy) ? node : undefined;
+  return isUnknown || reportsCopy(node, copy) ? node : undefined;
 }
 
 /** The node on which the current copy is within reach. */
@@ -77,7 +77,7 @@ export function canRestore({ backups, memberOf }: Volume): boolean {
   return memberOf === undefined && backups.snapshots.length > 0;
 }
 
-/** Those of the driver. A new copy would lack them, and be on the engine's own disk. */
+/** Whether the volume has options of its driver. A new copy would lack them, and be on the engine's own disk. */
 export function hasOptions(view: StoreView, volume: Volume): boolean {
   const reported = homeOf(view, volume)?.description?.VolumeDetails?.[volume.name]?.Options;
   return Object.keys({ ...volume.options.driver, ...reported }).length > 0;
@@ -100,10 +100,10 @@ export function tasksOfUser(view: StoreView, { service, slot }: VolumeUser): rea
 }
 
 /** After an election, nodes take a moment to return. @throws FailedPreconditionError */
-export function untilConnected(now: Situation, nodeId: NodeId): Step | undefined {
-  const node = now.view.node(nodeId) ?? fail("the node was removed");
+export function untilConnected(input: VolumePlanningInput, nodeId: NodeId): Step | undefined {
+  const node = input.view.node(nodeId) ?? fail("the node was removed");
   if (node.status.state === "ready") return undefined;
   const name = `node ${nodeHostname(node)}`;
   if (isDown(node)) fail(`${name} is down`);
-  return waitUpTo(now, name, MINUTE_MS) ?? fail(`${name} is not connected`);
+  return waitUpTo(input, name, MINUTE_MS) ?? fail(`${name} is not connected`);
 }

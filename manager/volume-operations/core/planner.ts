@@ -39,7 +39,7 @@ import { planRecovery } from "./replace/recovery.js";
 import { planReplacement } from "./replace/replace.js";
 import { planSchedule, withVerification } from "./schedules/schedule.js";
 import { planArchive } from "./schedules/watch-archive.js";
-import { change, insist, type Run, type Situation, type Step } from "./step.js";
+import { change, retryUntilDone, type Run, type Step, type VolumePlanningInput } from "./step.js";
 import { planCopies } from "./steps/clean-up.js";
 
 /** An operation that ends one leader after the other is given up. */
@@ -50,7 +50,8 @@ const BACKUPS_AT_ONCE = 4;
 const PLANS = {
   operation: planOperation,
   schedule: planSchedule,
-  recovery: (now: Situation, key: string) => planRecovery(now, key) ?? planFailback(now, key),
+  recovery: (input: VolumePlanningInput, key: string) =>
+    planRecovery(input, key) ?? planFailback(input, key),
   copies: planCopies,
   holders: planHolders,
   archive: planArchive,
@@ -64,51 +65,53 @@ export function idOfSubject(subject: Subject): string {
 }
 
 /** Undefined: there is nothing to do, and the memory of the subject is not needed. */
-export function nextStep(now: Situation, subject: Subject): Step | undefined {
+export function nextStep(input: VolumePlanningInput, subject: Subject): Step | undefined {
   const kind = subject.slice(0, subject.indexOf("/")) as keyof typeof PLANS;
-  const step = PLANS[kind](now, idOfSubject(subject));
-  if (step?.kind !== "change" || isReadableByManagers(now.view, RECORDS_FORMAT)) return step;
+  const step = PLANS[kind](input, idOfSubject(subject));
+  if (step?.kind !== "change" || isReadableByManagers(input.view, RECORDS_FORMAT)) return step;
   return { kind: "wait", name: "upgrade" };
 }
 
-function planOperation(now: Situation, id: string): Step | undefined {
-  const operation = findRecord(now.view, "volume-operation", id)?.facts;
+function planOperation(input: VolumePlanningInput, id: string): Step | undefined {
+  const operation = findRecord(input.view, "volume-operation", id)?.facts;
   if (operation === undefined)
-    return now.unclosed().includes(id) ? insist(now, "close", { kind: "close" }) : undefined;
+    return input.unclosed().includes(id)
+      ? retryUntilDone(input, "close", { kind: "close" })
+      : undefined;
   try {
-    return withVerification(now, advance(now, operation));
+    return withVerification(input, advance(input, operation));
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return end({ ...now, operation }, "failed", error.message, reasonOfFailure(now));
+    return end({ ...input, operation }, "failed", error.message, reasonOfFailure(input));
   }
 }
 
-function advance(now: Situation, operation: VolumeOperation): Step {
+function advance(input: VolumePlanningInput, operation: VolumeOperation): Step {
   const { committed, nodeId, operation: kind, volumes } = operation;
   // The backup of the state always contains its own operation.
   const isStateBackup = kind === "backup" && volumes.includes(CLUSTER_BACKUP);
-  const isOfEarlierEpoch = operation.epoch !== epochOf(now.view);
+  const isOfEarlierEpoch = operation.epoch !== epochOf(input.view);
   if (isStateBackup && isOfEarlierEpoch) return change({ ended: operation });
-  if (operation.isAutomatic && (isOfEarlierEpoch || havePoliciesChanged(now.view, operation)))
+  if (operation.isAutomatic && (isOfEarlierEpoch || havePoliciesChanged(input.view, operation)))
     return change({ ended: operation });
-  checkEpoch(now.view, operation);
-  checkNotRefused(now);
-  if (committed && nodeId) return planHandover({ ...now, operation, nodeId }, committed);
-  if (!now.results.has("begin")) return begin(now, operation);
+  checkEpoch(input.view, operation);
+  checkNotRefused(input);
+  if (committed && nodeId) return planHandover({ ...input, operation, nodeId }, committed);
+  if (!input.results.has("begin")) return begin(input, operation);
   const limit = {
     from: "begin",
-    limitMs: limitOf(now, operation),
+    limitMs: limitOf(input, operation),
     what: `the ${operationNoun(kind)}`,
   };
   if (operation.usesRestoredCopy === true && operation.snapshotId === undefined)
-    return within(now, limit, () => planDumpOfCopy(now, operation));
+    return within(input, limit, () => planDumpOfCopy(input, operation));
   if (operation.access !== undefined) {
     const plan = kind === "backup" ? planDistributedBackup : planDistributedRestore;
-    return within(now, limit, () => planAttempt(now, operation, plan));
+    return within(input, limit, () => planAttempt(input, operation, plan));
   }
-  if (nodeId === undefined) return begin(now, operation);
-  if (needsAccess(now, operation)) fail("its policy has changed");
-  const run = { ...now, operation, nodeId };
+  if (nodeId === undefined) return begin(input, operation);
+  if (needsAccess(input, operation)) fail("its policy has changed");
+  const run = { ...input, operation, nodeId };
   return within(run, limit, () => untilConnected(run, nodeId) ?? planKind(run));
 }
 
@@ -133,7 +136,7 @@ function planKind(run: Run): Step {
 }
 
 /** A new leader first ends the former one's stop. A move goes on with what has been copied. */
-function begin(now: Situation, stored: VolumeOperation): Step {
+function begin(input: VolumePlanningInput, stored: VolumeOperation): Step {
   // No task may start on data that is half overwritten.
   if (stored.overwrite !== undefined) return { kind: "change", name: "begin" };
   const { claimed: _claimed, momentMs: _moment, parts, pruning: _pruning, stop, ...rest } = stored;
@@ -144,16 +147,16 @@ function begin(now: Situation, stored: VolumeOperation): Step {
     fail(`it was interrupted ${ATTEMPTS_MAX} times by a change of leader`);
   const { nodeId: _node, ...unplaced } = operation;
   const place =
-    stored.access !== undefined || needsAccess(now, operation)
+    stored.access !== undefined || needsAccess(input, operation)
       ? { access: { failures: [] } }
-      : { nodeId: chooseNode(now.view, operation) };
+      : { nodeId: chooseNode(input.view, operation) };
   if (attempts === 0 && (operation.operation === "backup" || operation.isAutomatic)) {
-    const running = allOperations(now.view).filter(
-      (one) => one.operation === operation.operation && one.attempts,
+    const running = allOperations(input.view).filter(
+      (running) => running.operation === operation.operation && running.attempts,
     );
     if (running.length >= BACKUPS_AT_ONCE) return { kind: "wait", name: "turn" };
   }
-  const policies = hashPolicies(now.view, operation.volumes);
+  const policies = hashPolicies(input.view, operation.volumes);
   return {
     kind: "change",
     name: "begin",
@@ -161,16 +164,18 @@ function begin(now: Situation, stored: VolumeOperation): Step {
   };
 }
 
-/** Whether it reads or writes distributed data, which a verification does not. */
-function needsAccess({ view }: Situation, operation: VolumeOperation): boolean {
+/** Whether the operation reads or writes distributed data, which a verification does not. */
+function needsAccess({ view }: VolumePlanningInput, operation: VolumeOperation): boolean {
   const kinds = ["backup", "restore", "revert"];
   return (
     kinds.includes(operation.operation) && findDistributed(view, firstKey(operation)) !== undefined
   );
 }
 
-function limitOf({ view }: Situation, operation: VolumeOperation): number {
+function limitOf({ view }: VolumePlanningInput, operation: VolumeOperation): number {
   if (!isBackupOperation(operation.operation) && !operation.access) return Infinity;
-  const limits = operation.volumes.flatMap((key) => policyOf(view, key)?.policy.timeoutMs ?? []);
+  const limits = operation.volumes
+    .map((key) => policyOf(view, key)?.policy.timeoutMs)
+    .filter((timeoutMs) => timeoutMs !== undefined);
   return limits.length === 0 ? DEFAULT_BACKUP_TIMEOUT_MS : Math.max(...limits);
 }

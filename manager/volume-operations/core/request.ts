@@ -30,7 +30,7 @@ import { checkRestoredCopy } from "./backups/restore-beside.js";
 import { homeOf, volumeOf } from "./copies.js";
 import { checkDistributed, distributedWarnings } from "./distributed/request.js";
 import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./nodes/choose-node.js";
-import type { Situation } from "./step.js";
+import type { VolumePlanningInput } from "./step.js";
 import {
   checkMayStop,
   keptSources,
@@ -99,14 +99,10 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
   if (leavesDataAlone(request) || backups === undefined) return { volumes, nodeId, warnings: [] };
   const sources = withRestOfGroup(view, intent, kept?.sources ?? backups);
   checkMayStop(view, intent, sources);
-  const unchanged =
-    kind === "move"
-      ? []
-      : volumes.filter(
-          (key) =>
-            homeOf(view, volumeOf(view, key)) &&
-            !(kept?.sources ?? backups).some((one) => one.key === key),
-        );
+  const replacedKeys = (kept?.sources ?? backups).map(({ key }) => key);
+  const keepsContent = (key: string): boolean =>
+    !replacedKeys.includes(key) && homeOf(view, volumeOf(view, key)) !== undefined;
+  const unchanged = kind === "move" ? [] : volumes.filter(keepsContent);
   const warnings = [
     ...backupWarnings(backups),
     ...unfinishedWarnings(view, sources),
@@ -120,7 +116,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
 }
 
 export function newOperation(
-  { atMs, newId, view }: Pick<Situation, "atMs" | "newId" | "view">,
+  { atMs, newId, view }: Pick<VolumePlanningInput, "atMs" | "newId" | "view">,
   intent: Intent,
 ): VolumeOperation {
   return { ...intent, id: newId(), startedAtMs: atMs, epoch: epochOf(view), step: "waiting" };
@@ -131,10 +127,12 @@ export function membersOf(view: StoreView, { operation, volumes }: OperationRequ
   const [first = ""] = volumes;
   if (operation === "restore-beside" || operation === "verify-archive") return [first];
   const group = groupOf(view, first);
-  const stranger = volumes.find((key) => key !== first && !group.some((one) => one.key === key));
-  if (stranger !== undefined)
+  const outsideGroup = volumes.find(
+    (key) => key !== first && !group.some((volume) => volume.key === key),
+  );
+  if (outsideGroup !== undefined)
     throw new InvalidArgumentError(
-      `no service uses ${first} together with ${stranger}: ask for each by itself`,
+      `no service uses ${first} together with ${outsideGroup}: ask for each by itself`,
     );
   const homeId = homeOf(view, volumeOf(view, first))?.id;
   const takesPart = (volume: Volume): boolean => {

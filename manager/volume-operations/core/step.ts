@@ -32,7 +32,7 @@ import {
 
 /** Nodes need a moment to connect to a new leader. */
 const ORDER_TRIES = 10;
-/** For what is tried until it works. */
+/** The pauses of `retryUntilDone`. */
 const RETRY = { firstMs: 250, limitMs: 30 * SECOND_MS };
 
 export type Step = OperationStep<Writes, Effect>;
@@ -44,7 +44,7 @@ export interface Writes {
   /** By the key of a volume, or `CLUSTER_BACKUP`. */
   readonly logs?: readonly (readonly [key: string, log: BackupLog])[];
   readonly operation?: VolumeOperation;
-  /** Its record is removed. */
+  /** The record of this operation is removed. */
   readonly ended?: VolumeOperation;
   /** This helper stays beyond its operation. */
   readonly restoredCopy?: { readonly serviceId: ServiceId; readonly source: string };
@@ -84,7 +84,7 @@ export interface Answer {
   readonly sizeBytes?: number | undefined;
 }
 
-export interface Situation extends PlanningInput<Answer> {
+export interface VolumePlanningInput extends PlanningInput<Answer> {
   readonly newId: () => string;
   /** The operations that have something to close in the storage. */
   readonly unclosed: () => readonly string[];
@@ -92,8 +92,8 @@ export interface Situation extends PlanningInput<Answer> {
   readonly problemOf: (key: string) => string | undefined;
 }
 
-/** The situation of an operation that has its node. */
-export interface Run extends Situation {
+/** The planner's input for an operation that has its node. */
+export interface Run extends VolumePlanningInput {
   readonly operation: VolumeOperation;
   readonly nodeId: NodeId;
 }
@@ -102,41 +102,45 @@ export function change(writes: Writes): ChangeStep {
   return { kind: "change", ...writes };
 }
 
-export function changeOnce(now: Situation, name: string, writes: () => Writes): Step | undefined {
-  return now.results.has(name) ? undefined : { kind: "change", name, ...writes() };
+export function changeOnce(
+  input: VolumePlanningInput,
+  name: string,
+  writes: () => Writes,
+): Step | undefined {
+  return input.results.has(name) ? undefined : { kind: "change", name, ...writes() };
 }
 
-export function ordering(nodeId: NodeId, order: NodeOrder): Effect {
+export function orderEffect(nodeId: NodeId, order: NodeOrder): Effect {
   return { kind: "order", nodeId, order };
 }
 
 /** Undefined once the effect has a result, which may be a failure. */
 export function attempt(
-  now: Situation,
+  input: VolumePlanningInput,
   name: string,
   effect: Effect,
   text?: string,
 ): Step | undefined {
-  const result = now.results.get(name);
+  const result = input.results.get(name);
   const step: Step = { kind: "effect", name, effect, text };
   if (result === undefined) return step;
   const isRepeated =
     effect.kind === "order" && result.error?.isUnavailable && result.tries < ORDER_TRIES;
-  return isRepeated ? notBefore(now, result.endedMs + SECOND_MS, step) : undefined;
+  return isRepeated ? notBefore(input, result.endedMs + SECOND_MS, step) : undefined;
 }
 
 /** Undefined once the effect has succeeded. @throws FailedPreconditionError it has failed */
 export function perform(
-  now: Situation,
+  input: VolumePlanningInput,
   name: string,
   effect: Effect,
   text?: string,
 ): Step | undefined {
-  const step = attempt(now, name, effect, text);
-  const error = now.results.get(name)?.error;
+  const step = attempt(input, name, effect, text);
+  const error = input.results.get(name)?.error;
   if (step !== undefined || error === undefined) return step;
   return fail(
-    describeError(error, effect.kind === "close" ? undefined : now.view.node(effect.nodeId)),
+    describeError(error, effect.kind === "close" ? undefined : input.view.node(effect.nodeId)),
   );
 }
 
@@ -149,14 +153,14 @@ export function describeError(
 }
 
 /** Repeats an effect, ever more rarely, for as long as the state calls for it. */
-export function insist(now: Situation, name: string, effect: Effect): Step {
-  const result = now.results.get(name);
+export function retryUntilDone(input: VolumePlanningInput, name: string, effect: Effect): Step {
+  const result = input.results.get(name);
   const step: Step = { kind: "effect", name, effect };
   if (result === undefined) return step;
   const pauseMs = result.error ? backOffMs(RETRY, result.tries) : RETRY.limitMs;
-  return notBefore(now, result.endedMs + pauseMs, step);
+  return notBefore(input, result.endedMs + pauseMs, step);
 }
 
-function notBefore({ nowMs }: Situation, dueMs: number, step: Step): Step {
+function notBefore({ nowMs }: VolumePlanningInput, dueMs: number, step: Step): Step {
   return nowMs >= dueMs ? step : { kind: "wait", name: "pause", wakeInMs: dueMs - nowMs };
 }

@@ -1,26 +1,25 @@
 /** Which subjects the planner must look at again after a change of the state. */
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import type { Volume } from "../../../shared/records/volume.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { allOperations, allVolumes, operationOf } from "../../volumes/core/lookup/read-volumes.js";
 import type { Subject } from "./planner.js";
 
 export function allSubjects(view: StoreView, unclosed: readonly string[]): Subject[] {
+  const operationIds = [...allOperations(view).map(({ id }) => id), ...unclosed];
+  const volumes = allVolumes(view).filter(needsPlanner);
   return [
-    ...[...allOperations(view).map(({ id }) => id), ...unclosed].map(
-      (id): Subject => `operation/${id}`,
-    ),
+    ...operationIds.map((id): Subject => `operation/${id}`),
     `schedule/${CLUSTER_BACKUP}`,
-    ...allVolumes(view)
-      .filter(
-        ({ backups, copies, policy }) =>
-          policy ??
-          backups.plan ??
-          backups.archive ??
-          copies.some(({ renameTo, role }) => renameTo ?? role === "scratch"),
-      )
-      .flatMap(({ key }) => subjectsOfVolume(key)),
+    ...volumes.flatMap(({ key }) => subjectsOfVolume(key)),
   ];
+}
+
+function needsPlanner({ backups, copies, policy }: Volume): boolean {
+  if (policy !== undefined || backups.plan !== undefined || backups.archive !== undefined)
+    return true;
+  return copies.some(({ renameTo, role }) => renameTo !== undefined || role === "scratch");
 }
 
 export function affectedSubjects(

@@ -82,13 +82,13 @@ export async function relayCopy(
 }
 
 function join(a: Duplex, b: Duplex): void {
-  for (const [from, to] of [
-    [a, b],
-    [b, a],
-  ] as const) {
-    from.once("close", () => to.end()).pipe(to);
-    if (from.destroyed) to.end();
-  }
+  forward(a, b);
+  forward(b, a);
+}
+
+function forward(from: Duplex, to: Duplex): void {
+  from.once("close", () => to.end()).pipe(to);
+  if (from.destroyed) to.end();
 }
 
 function throwUnlessCutOff(error: unknown): void {

@@ -41,7 +41,8 @@ export function planRecords(view: StoreView, name: string, atMs: number): Record
   );
   return {
     changed: all.filter(
-      (one) => !removed.has(one) && canonicalText(one) !== canonicalText(stored.get(one.key)),
+      (volume) =>
+        !removed.has(volume) && canonicalText(volume) !== canonicalText(stored.get(volume.key)),
     ),
     removedKeys: [...removed].map(({ key }) => key),
     ...(wakeInMs < Infinity && { wakeInMs }),

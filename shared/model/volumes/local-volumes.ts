@@ -3,6 +3,7 @@
  * tasks of a slot return to the node that has them, unless a label of the service disables it.
  */
 import type { Driver } from "../../docker-api/driver.js";
+import type { Mount } from "../../docker-api/mount.js";
 import type { TaskSpec } from "../../docker-api/task-spec.js";
 import type { Service } from "../service.js";
 import { type Labels, readSetting } from "../settings/setting.js";
@@ -44,10 +45,12 @@ export function hasOneCopy({ frame }: Service): boolean {
 
 /** The names of the template's local volumes, which may contain placeholders. */
 export function localVolumes({ ContainerSpec }: TaskSpec): readonly string[] {
-  return (ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source = "", VolumeOptions }) => {
-    const isNamed = Type === "volume" && Source !== "" && !PER_TASK.test(Source);
-    return isNamed && isLocalVolume(VolumeOptions?.DriverConfig ?? {}) ? [Source] : [];
-  });
+  return (ContainerSpec?.Mounts ?? []).filter(isLocalMount).map(({ Source = "" }) => Source);
+}
+
+function isLocalMount({ Source = "", Type, VolumeOptions }: Mount): boolean {
+  const isNamed = Type === "volume" && Source !== "" && !PER_TASK.test(Source);
+  return isNamed && isLocalVolume(VolumeOptions?.DriverConfig ?? {});
 }
 
 export function writableVolumes({ ContainerSpec }: TaskSpec = {}): readonly string[] {

@@ -76,7 +76,7 @@ const BUGS: readonly Bug[] = [
   [
     "a service that cannot start after a recovery never returns to its host",
     "manager/volume-operations/core/replace/failback.ts",
-    "hasFailed ? beginRevert(now, volume, copy) : undefined",
+    "hasFailed ? beginRevert(input, volume, copy) : undefined",
     "undefined",
   ],
   [

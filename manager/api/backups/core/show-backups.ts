@@ -18,7 +18,7 @@ import { earlierRunOn } from "../../../earlier-releases/core/backups.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { lastFailure } from "../../../volume-operations/core/backup-log/failures.js";
 import { firstVerificationOf } from "../../../volume-operations/core/backup-log/first-verification.js";
-import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
+import { uncertainContentReason } from "../../../volume-operations/core/distributed/content.js";
 import { recoveryOf } from "../../../volume-operations/core/replace/recovery.js";
 import {
   isOverdue,
@@ -70,7 +70,7 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
   const running = runningOn(view, key);
   const data = running ? undefined : findDistributed(view, key);
   const copy = findRestoredCopy(view, key);
-  const doubt = data && contentDoubt(view, data);
+  const doubt = data && uncertainContentReason(view, data);
   return {
     Name: key,
     ...(key !== CLUSTER_BACKUP && { Group: groupOf(view, key).map((member) => member.key) }),

@@ -24,9 +24,9 @@ type Running = Start & Pick<VolumeOperation, "nodeId" | "progress" | "step" | "v
 
 /** @throws NotFoundError */
 export function showOperation(view: StoreView, id: string): OperationStatus {
-  const running = allOperations(view).find((one) => one.id === id);
+  const running = allOperations(view).find((operation) => operation.id === id);
   if (running !== undefined) return showRunning(running);
-  const ended = endedOperations(view).find((one) => one.id === id);
+  const ended = endedOperations(view).find((operation) => operation.id === id);
   if (ended === undefined) throw new NotFoundError("operation", id);
   return showEnded(ended);
 }

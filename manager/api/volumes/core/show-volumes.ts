@@ -13,7 +13,8 @@ export function showVolumes(view: StoreView): VolumeStatus[] {
   const copies = new Multimap<ClusterVolume>();
   for (const copy of listCopies(view)) copies.add(copy.Key ?? "", copy);
   return allVolumes(view).map(({ backups, key, name, options, policy, slots }) => {
-    const [running, [last]] = [operationOf(view, key), backups.snapshots];
+    const running = operationOf(view, key);
+    const [last] = backups.snapshots;
     return {
       Key: key,
       Name: name,

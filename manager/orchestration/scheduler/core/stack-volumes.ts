@@ -21,16 +21,17 @@ export function nodesOfStackVolumes(
 ): ReadonlySet<NodeId> {
   const service = services.get(serviceId);
   const stack = service?.frame.Labels?.[STACK_LABEL];
-  const hasSingleVolume = (one: Service): boolean =>
-    localVolumes(templateOf(one)).length > 0 && hasOneCopy(one);
+  const hasSingleVolume = (other: Service): boolean =>
+    localVolumes(templateOf(other)).length > 0 && hasOneCopy(other);
   if (service === undefined || stack === undefined || !hasSingleVolume(service)) return NONE;
   const others = [...services.values()].filter(
-    (one) => one !== service && one.frame.Labels?.[STACK_LABEL] === stack && hasSingleVolume(one),
+    (other) =>
+      other !== service && other.frame.Labels?.[STACK_LABEL] === stack && hasSingleVolume(other),
   );
   const nodesOf = ({ id }: Service): NodeId[] => [...index.holders(id)].map(({ node }) => node.id);
   // Services of one image with a volume each may be the members of a replicated database.
   const image = imageOf(templateOf(service));
-  const ofMembers = others.filter((one) => imageOf(templateOf(one)) === image).flatMap(nodesOf);
+  const ofMembers = others.filter((other) => imageOf(templateOf(other)) === image).flatMap(nodesOf);
   return new Set(others.flatMap(nodesOf).filter((id) => !ofMembers.includes(id)));
 }
 

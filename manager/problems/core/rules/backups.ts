@@ -15,7 +15,7 @@ import type { EndedOperation } from "../../../../shared/records/volume-operation
 import type { StoreView } from "../../../store/core/view.js";
 import { isLasting, lastFailure } from "../../../volume-operations/core/backup-log/failures.js";
 import { volumeOf } from "../../../volume-operations/core/copies.js";
-import { contentDoubt } from "../../../volume-operations/core/distributed/content.js";
+import { uncertainContentReason } from "../../../volume-operations/core/distributed/content.js";
 import { isOverdue, policyInEffect } from "../../../volume-operations/core/schedules/schedule.js";
 import {
   allVolumes,
@@ -153,7 +153,7 @@ function remedyOf(view: StoreView, failure: Failure): string {
   if (!isBackup(failure)) return `Remove the cause, and run ${verify}.`;
   const data = findDistributed(view, key);
   // A user's backup accepts the present content, which may be empty.
-  if (data !== undefined && contentDoubt(view, data) !== undefined)
+  if (data !== undefined && uncertainContentReason(view, data) !== undefined)
     return `If data is missing, restore it first with \`skep backup restore ${key}\`. Then run ${run}.`;
   return `Remove the cause, and run ${run}.`;
 }

@@ -1,4 +1,5 @@
 /** The end of an operation: its record goes, and its result enters the history of each of its volumes. */
+import type { VolumeCopy } from "../../../../shared/records/volume.js";
 import type {
   EndedOperation,
   VolumeOperation,
@@ -7,7 +8,7 @@ import { RepositoryError } from "../../../backups/core/repository-error.js";
 import { revertCommand } from "../../../volumes/core/lookup/advice.js";
 import { backupLogOf, nodeOfCopy } from "../../../volumes/core/lookup/read-volumes.js";
 import { findCopy, volumeOf } from "../copies.js";
-import { change, type ChangeStep, type Run, type Situation } from "../step.js";
+import { change, type ChangeStep, type Run, type VolumePlanningInput } from "../step.js";
 import { nextLastingFromMs } from "./failures.js";
 import { afterAutomaticFailure } from "./first-verification.js";
 import { withoutNeedless } from "./log-limits.js";
@@ -42,7 +43,7 @@ export function end(
   return change({ ended: run.operation, logs });
 }
 
-export function reasonOfFailure({ results }: Situation): EndedOperation["reason"] {
+export function reasonOfFailure({ results }: VolumePlanningInput): EndedOperation["reason"] {
   const causes = [...results.values()].map(({ error }) => error?.cause);
   return causes.some((cause) => cause instanceof RepositoryError) ? "repository" : undefined;
 }
@@ -69,16 +70,18 @@ export function describeKept({ overwrite: { keptId } = {}, volumes }: VolumeOper
   return `; the former content is in backup ${keptId} (to return to it: \`skep volume revert --copy ${keptId} ${volumes.join()}\`)`;
 }
 
-/** For an operation that has replaced the current copies, and then met a problem. */
+/** The result of an operation that has replaced the current copies, and then met a problem. */
 export function describeUnfinished({ operation, view }: Ending, problem: string): string {
   const { committed, parts = [] } = operation;
-  const kept = parts.flatMap(({ formerId, key }) => {
+  const result = `${committed?.message ?? ""}, but ${problem}`;
+  const kept: { key: string; former: VolumeCopy }[] = [];
+  for (const { formerId, key } of parts) {
     const former = findCopy(view, key, formerId);
-    return former && nodeOfCopy(view, former) ? { key, former } : [];
-  });
+    if (former !== undefined && nodeOfCopy(view, former) !== undefined) kept.push({ key, former });
+  }
+  const [first] = kept;
+  if (first === undefined) return result;
   const names = kept.map(({ former }) => former.renameTo ?? former.name).join(" and ");
-  const back =
-    kept[0] &&
-    `; the former content is in the volume ${names} (to return to it: ${revertCommand(view, volumeOf(view, kept[0].key), kept[0].former)})`;
-  return `${committed?.message ?? ""}, but ${problem}${back ?? ""}`;
+  const command = revertCommand(view, volumeOf(view, first.key), first.former);
+  return `${result}; the former content is in the volume ${names} (to return to it: ${command})`;
 }

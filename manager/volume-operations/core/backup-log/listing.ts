@@ -11,12 +11,19 @@ import {
   operationOf,
   repositoryFacts,
 } from "../../../volumes/core/lookup/read-volumes.js";
-import { change, changeOnce, perform, type Run, type Situation, type Step } from "../step.js";
+import {
+  change,
+  changeOnce,
+  perform,
+  type Run,
+  type Step,
+  type VolumePlanningInput,
+} from "../step.js";
 import { end } from "./ending.js";
 import { isNeedless, VOLUMES_PER_COMMAND, withSnapshots } from "./log-limits.js";
 import type { SnapshotsOf } from "./moments.js";
 
-/** Whoever can write to the repository must not be able to fill the state. */
+/** Write access to the repository must not be enough to fill the cluster's state. */
 const VOLUMES_MAX = 1_000;
 const INCOMPLETE_MAX = 100;
 
@@ -30,30 +37,31 @@ export function planListing(run: Run): Step {
   if (step !== undefined) return step;
   const listing = listingOf(run, "list");
   const found = [...listing.keys()].filter(isVolumeKey).slice(0, VOLUMES_MAX);
-  const logs = [...new Set([...allVolumes(view).map(({ key }) => key), ...found])].flatMap(
-    (key) => {
-      const log = backupLogOf(view, key);
-      // A backup that ran meanwhile may have stored a snapshot that this listing lacks.
-      const isNewer =
-        operationOf(view, key)?.momentMs !== undefined ||
-        log.history.some(
-          (one) =>
-            one.operation === "backup" &&
-            one.result === "completed" &&
-            one.endedAtMs > operation.startedAtMs &&
-            one.endedAtMs <= run.atMs,
-        );
-      const listed = withListing(log, listing.get(key));
-      return isNewer || canonicalText(listed) === canonicalText(log)
-        ? []
-        : [[key, listed] as const];
-    },
-  );
+  const keys = new Set([...allVolumes(view).map(({ key }) => key), ...found]);
+  const logs: [key: string, log: BackupLog][] = [];
+  for (const key of keys) {
+    if (mayHaveNewerBackup(run, key)) continue;
+    const log = backupLogOf(view, key);
+    const listed = withListing(log, listing.get(key));
+    if (canonicalText(listed) !== canonicalText(log)) logs.push([key, listed]);
+  }
   if (logs.length > 0) return change({ logs: logs.slice(0, VOLUMES_PER_COMMAND) });
   const count = [...listing.values()].flat().length;
   const repository = { ...inPresentEpoch(run), knownEpoch: epochOf(view) };
   const message = `the repository ${repository.settings?.repository ?? ""} has ${count} backup${count === 1 ? "" : "s"}`;
   return { ...end(run, "completed", message), repository };
+}
+
+/** A backup that ran during the listing may have stored a snapshot that the listing lacks. */
+function mayHaveNewerBackup({ atMs, operation: listing, view }: Run, key: string): boolean {
+  if (operationOf(view, key)?.momentMs !== undefined) return true;
+  return backupLogOf(view, key).history.some(
+    ({ endedAtMs, operation, result }) =>
+      operation === "backup" &&
+      result === "completed" &&
+      endedAtMs > listing.startedAtMs &&
+      endedAtMs <= atMs,
+  );
 }
 
 /** Whether schedules and recoveries wait for the repository to be read. A failure ends the wait. */
@@ -65,7 +73,7 @@ export function awaitsListing(view: StoreView): boolean {
   );
 }
 
-export function inPresentEpoch({ atMs, view }: Situation): RepositoryFacts {
+export function inPresentEpoch({ atMs, view }: VolumePlanningInput): RepositoryFacts {
   const facts = repositoryFacts(view);
   const listedEpoch = epochOf(view);
   return facts.listedEpoch === listedEpoch ? facts : { ...facts, listedEpoch, checksLostMs: atMs };
@@ -90,9 +98,9 @@ export function listedSnapshots(run: Run, name: string): SnapshotsOf {
 }
 
 export function withListing(log: BackupLog, stored: readonly StoredSnapshot[] = []): BackupLog {
-  const known = log.incomplete.filter((one) => stored.some(({ id }) => id.startsWith(one)));
+  const known = log.incomplete.filter((prefix) => stored.some(({ id }) => id.startsWith(prefix)));
   const marked = stored
-    .filter((one) => isUnwanted(log, one) && !isRejected(log, one))
+    .filter((snapshot) => isUnwanted(log, snapshot) && !isRejected(log, snapshot))
     // A mark is newer than the snapshot that it names, and must not be removed before it.
     .toReversed()
     .slice(0, Math.max(0, INCOMPLETE_MAX - known.length));
@@ -120,7 +128,7 @@ function isRejected({ incomplete }: BackupLog, { id }: Snapshot): boolean {
 function goodSnapshots(log: BackupLog, stored: readonly StoredSnapshot[]): readonly Snapshot[] {
   const recorded = new Map(log.snapshots.map((snapshot) => [snapshot.id, snapshot]));
   return stored
-    .filter((one) => !isUnwanted(log, one) && !isRejected(log, one))
+    .filter((snapshot) => !isUnwanted(log, snapshot) && !isRejected(log, snapshot))
     .map((snapshot) => {
       const { check, mayExpire } = recorded.get(snapshot.id) ?? {};
       return { ...snapshot, ...(check && { check }), ...(mayExpire && { mayExpire }) };

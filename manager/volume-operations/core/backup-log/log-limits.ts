@@ -4,23 +4,24 @@ import type { BackupLog, Snapshot } from "../../../../shared/records/backups.js"
 
 /** One command holds so many records of the full size. */
 export const VOLUMES_PER_COMMAND = 20;
-/** Older snapshots can be restored all the same. */
+/** A record lists this many snapshots. Older ones can still be restored. */
 const SNAPSHOTS_MAX = 100;
 /** The schedule counts its three tries in the history. */
 const HISTORY = { min: 3, max: 20 };
 const MESSAGE_LENGTH = { min: 200, max: 1_000 };
 
-/** @param records how many are written together: those of a large group remember less */
+/** @param records how many records are written together. The records of a large group remember less. */
 export function bounded(log: BackupLog, records: number): BackupLog {
   const share = Math.min(1, VOLUMES_PER_COMMAND / records);
   const limit = ({ max, min }: typeof HISTORY): number => Math.max(min, share * max);
   const history = log.history
     // The last result of a weekly verification outlasts the hourly backups.
     .filter(
-      (one, at, all) =>
-        at < limit(HISTORY) || all.find(({ operation }) => operation === one.operation) === one,
+      (entry, index, all) =>
+        index < limit(HISTORY) ||
+        all.find(({ operation }) => operation === entry.operation) === entry,
     )
-    .map((one) => ({ ...one, message: one.message.slice(0, limit(MESSAGE_LENGTH)) }));
+    .map((entry) => ({ ...entry, message: entry.message.slice(0, limit(MESSAGE_LENGTH)) }));
   return {
     ...log,
     history,
@@ -36,7 +37,9 @@ export function withSnapshots(
 ): BackupLog {
   const needed = new Set([...newestByLineage(all), ...lastVerified(all)]);
   const snapshots = all
-    .filter((one, at) => at < limit || needed.has(one) || one.check === "failed")
+    .filter(
+      (snapshot, index) => index < limit || needed.has(snapshot) || snapshot.check === "failed",
+    )
     .slice(0, 2 * SNAPSHOTS_MAX);
   const last = newestBackup(snapshots);
   return { ...log, snapshots, ...(last && { lastGoodMs: last.atMs }) };
@@ -49,19 +52,19 @@ export function isNeedless({ history }: BackupLog, { lineage = "" }: Snapshot): 
   );
 }
 
-/** The next pruning removes them from the repository, with the incomplete ones. */
+/** Marks the needless snapshots as incomplete, so that the next pruning removes them from the repository. */
 export function withoutNeedless(log: BackupLog): BackupLog {
-  const ids = log.snapshots.filter((one) => isNeedless(log, one)).map(({ id }) => id);
+  const ids = log.snapshots.filter((snapshot) => isNeedless(log, snapshot)).map(({ id }) => id);
   if (ids.length === 0) return log;
   const snapshots = log.snapshots.filter(({ id }) => !ids.includes(id));
   return { ...log, snapshots, incomplete: [...log.incomplete, ...ids], needsPruning: true };
 }
 
 export function newestBackup(snapshots: readonly Snapshot[]): Snapshot | undefined {
-  return snapshots.find((one) => !isKeptBackup(one));
+  return snapshots.find((snapshot) => !isKeptBackup(snapshot));
 }
 
-/** Those that retention keeps: one for each lineage. */
+/** The last verified snapshot of each lineage, which retention keeps. */
 export function lastVerified(snapshots: readonly Snapshot[]): readonly Snapshot[] {
   return newestByLineage(
     snapshots.filter(({ check, mayExpire }) => check === "passed" && !mayExpire),
@@ -69,5 +72,9 @@ export function lastVerified(snapshots: readonly Snapshot[]): readonly Snapshot[
 }
 
 function newestByLineage(snapshots: readonly Snapshot[]): readonly Snapshot[] {
-  return [...new Map(snapshots.toReversed().map((one) => [one.lineage ?? "", one])).values()];
+  return [
+    ...new Map(
+      snapshots.toReversed().map((snapshot) => [snapshot.lineage ?? "", snapshot]),
+    ).values(),
+  ];
 }

@@ -22,48 +22,71 @@ export type SnapshotsOf = (key: string) => readonly Snapshot[];
 /** The time of the newest moment that all of the lists have. */
 export function newestMoment(lists: readonly (readonly Snapshot[])[]): number | undefined {
   const times = lists.map((list) => new Set(list.map(({ atMs }) => atMs)));
-  return lists[0]?.find(({ atMs }) => times.every((one) => one.has(atMs)))?.atMs;
+  return lists[0]?.find(({ atMs }) => times.every((timesOfList) => timesOfList.has(atMs)))?.atMs;
 }
 
-/** For a user or a schedule. Volumes that have no fitting backup are left out, unless they were named. @throws FailedPreconditionError */
+/**
+ * Chooses the backups for a user or a schedule. Volumes that have no fitting backup are left out, unless they were named.
+ * @throws FailedPreconditionError
+ */
 export function chooseBackups(
   view: StoreView,
   intent: Intent,
   snapshotsOf: SnapshotsOf,
 ): readonly Backup[] {
-  const { snapshotId, untilMs = Infinity, volumes, named = volumes } = intent;
-  const members = volumes.flatMap((key) => {
-    const volume = volumeOf(view, key);
-    const all = snapshotsOf(key).filter((one) => snapshotId !== undefined || !isKeptBackup(one));
-    const own = snapshotId === undefined && untilMs === Infinity ? ofLineage(volume, all) : [];
-    const id = key === firstKey(intent) ? snapshotId : undefined;
-    // Times are shown in whole seconds, and one that was shown must select its backup.
-    const fitting = (own.length > 0 ? own : all).filter(
-      (one) => one.id.startsWith(id ?? "") && one.atMs - (one.atMs % SECOND_MS) <= untilMs,
+  const { volumes, named = volumes } = intent;
+  const members = volumes
+    .map((key) => ({
+      key,
+      fitting: fittingSnapshots(view, intent, key, snapshotsOf(key)),
+      // The old backups of a volume that has lost its policy must not hold the others back.
+      decidesMoment: named.includes(key) || policyOf(view, key) !== undefined,
+    }))
+    .filter(({ fitting }) => fitting.length > 0);
+  const deciding = members.filter(({ decidesMoment }) => decidesMoment);
+  const first = members.find(({ key }) => key === firstKey(intent));
+  const momentMs =
+    newestMoment(deciding.map(({ fitting }) => fitting)) ?? first?.fitting[0]?.atMs ?? 0;
+
+  const backups: Backup[] = [];
+  for (const { decidesMoment, fitting, key } of members) {
+    const snapshot = fitting.reduce((closest, other) =>
+      Math.abs(other.atMs - momentMs) < Math.abs(closest.atMs - momentMs) ? other : closest,
     );
-    const isNamed = named.includes(key);
-    if (isNamed && all.length === 0) fail(`the repository has no backup of ${key}`);
-    if (isNamed && (id === undefined ? fitting.length === 0 : fitting.length !== 1))
-      fail(
-        `the repository has ${fitting.length > 0 ? "several backups" : "no backup"} of ${key} ${id === undefined ? "up to that time" : `with the id ${id}`}: see \`skep backup ls ${key}\``,
-      );
-    // The old backups of a volume that has lost its policy must not hold the others back.
-    const counts = isNamed || policyOf(view, key) !== undefined;
-    return fitting.length === 0 ? [] : { key, fitting, counts, isLost: !homeOf(view, volume) };
-  });
-  const atMs =
-    newestMoment(members.filter(({ counts }) => counts).map(({ fitting }) => fitting)) ??
-    members.find(({ key }) => key === firstKey(intent))?.fitting[0]?.atMs ??
-    0;
-  return members.flatMap(({ counts, fitting, isLost, key }) => {
-    const snapshot = fitting.reduce((a, b) =>
-      Math.abs(b.atMs - atMs) < Math.abs(a.atMs - atMs) ? b : a,
-    );
-    return counts || isLost || snapshot.atMs === atMs ? { key, snapshot } : [];
-  });
+    const isLost = homeOf(view, volumeOf(view, key)) === undefined;
+    if (decidesMoment || isLost || snapshot.atMs === momentMs) backups.push({ key, snapshot });
+  }
+  return backups;
 }
 
-/** For a recovery, which no user confirms. @throws FailedPreconditionError */
+/** @throws FailedPreconditionError the request names the volume, and no snapshot fits, or several have the id */
+function fittingSnapshots(
+  view: StoreView,
+  intent: Intent,
+  key: string,
+  snapshots: readonly Snapshot[],
+): readonly Snapshot[] {
+  const { snapshotId, untilMs = Infinity, volumes, named = volumes } = intent;
+  const all = snapshots.filter((snapshot) => snapshotId !== undefined || !isKeptBackup(snapshot));
+  const wantsNewest = snapshotId === undefined && untilMs === Infinity;
+  const ofOwnLineage = wantsNewest ? ofLineage(volumeOf(view, key), all) : [];
+  const id = key === firstKey(intent) ? snapshotId : undefined;
+  const fitting = (ofOwnLineage.length > 0 ? ofOwnLineage : all)
+    .filter((snapshot) => snapshot.id.startsWith(id ?? ""))
+    // Times are shown in whole seconds, and a time that was shown must select its backup.
+    .filter(({ atMs }) => atMs - (atMs % SECOND_MS) <= untilMs);
+  if (!named.includes(key)) return fitting;
+
+  if (all.length === 0) fail(`the repository has no backup of ${key}`);
+  const wanted = id === undefined ? "up to that time" : `with the id ${id}`;
+  const advice = `see \`skep backup ls ${key}\``;
+  if (fitting.length === 0) fail(`the repository has no backup of ${key} ${wanted}: ${advice}`);
+  if (id !== undefined && fitting.length > 1)
+    fail(`the repository has several backups of ${key} ${wanted}: ${advice}`);
+  return fitting;
+}
+
+/** Chooses the backups for a recovery, which no user confirms. @throws FailedPreconditionError */
 export function usableBackups(
   group: readonly Volume[],
   snapshotsOf: SnapshotsOf,
@@ -82,32 +105,32 @@ export function usableBackups(
   const all = group.map(({ key }) => snapshotsOf(key));
   const areSeparate =
     newestMoment(all) === undefined && all.flat().every(({ lineage }) => !lineage);
-  return group.map(({ key }, at) => ({
+  return group.map(({ key }, index) => ({
     key,
     snapshot:
-      lists[at]?.find((one) => areSeparate || one.atMs === atMs) ??
+      lists[index]?.find((snapshot) => areSeparate || snapshot.atMs === atMs) ??
       fail(
-        `the volumes ${group.map((one) => one.key).join(", ")} have no usable backups of one moment`,
+        `the volumes ${group.map((volume) => volume.key).join(", ")} have no usable backups of one moment`,
       ),
   }));
 }
 
 export function backupWarnings(backups: readonly Backup[]): string[] {
   const failed = backups.filter(({ snapshot }) => snapshot.check === "failed");
-  const areApart = new Set(backups.map(({ snapshot }) => snapshot.atMs)).size > 1;
-  return [
-    ...failed.map(
-      ({ key, snapshot }) => `${describeSnapshot(snapshot)} of ${key} has failed its check`,
-    ),
-    ...(areApart
-      ? [`the backups of ${backups.map(({ key }) => key).join(", ")} are not of one moment`]
-      : []),
-  ];
+  const warnings = failed.map(
+    ({ key, snapshot }) => `${describeSnapshot(snapshot)} of ${key} has failed its check`,
+  );
+  const moments = new Set(backups.map(({ snapshot }) => snapshot.atMs));
+  if (moments.size > 1)
+    warnings.push(
+      `the backups of ${backups.map(({ key }) => key).join(", ")} are not of one moment`,
+    );
+  return warnings;
 }
 
-/** Those of the current copy's lineage, or without such a copy, of the newest backup's. */
+/** The snapshots of the current copy's lineage. Without such a copy, the lineage of the newest backup counts. */
 export function ofLineage(volume: Volume, snapshots: readonly Snapshot[]): readonly Snapshot[] {
   const copy = volume.policy?.distributed ? undefined : currentCopy(volume);
-  const own = (copy ?? snapshots.find((one) => !isKeptBackup(one)))?.lineage ?? "";
+  const own = (copy ?? snapshots.find((snapshot) => !isKeptBackup(snapshot)))?.lineage ?? "";
   return snapshots.filter(({ lineage = "" }) => lineage === own);
 }

@@ -51,11 +51,11 @@ export function prune(run: Run, keys: readonly string[]): Step | undefined {
     const left = log.snapshots.filter(({ id }) => !ids.includes(id));
     const isForgetting =
       results.has(`prune expired ${key}`) || run.present?.name === `prune expired ${key}`;
-    // An operation that has begun since may be reading one of them.
+    // An operation that has begun since may be reading one of these backups.
     if (!isForgetting && (operationOf(view, key) ?? run.operation).id !== run.operation.id)
       return changeOnce(run, `pruned ${key}`, () => ({}));
     return (
-      // They would take the places of good ones.
+      // Incomplete backups would take the places of good ones.
       forget("incomplete", log.incomplete) ??
       (keep.length === 0
         ? undefined
@@ -69,12 +69,13 @@ export function prune(run: Run, keys: readonly string[]): Step | undefined {
 }
 
 export function pruningProblem({ results }: Run): string | undefined {
-  return [...results].find(([name, { error }]) => name.startsWith("prune ") && error)?.[1].error
-    ?.message;
+  for (const [name, { error }] of results)
+    if (name.startsWith("prune ") && error !== undefined) return error.message;
+  return undefined;
 }
 
 /**
- * Those of the expired backups that may go. The moment of each last verified backup of the group stays,
+ * The expired backups that may be removed. The moment of each last verified backup of the group stays,
  * and so does the newest moment that a recovery could use.
  */
 function removable(run: Run, key: string, expired: readonly string[]): readonly string[] {
@@ -92,7 +93,9 @@ function removable(run: Run, key: string, expired: readonly string[]): readonly 
     ...[...verified, ...possiblyVerified(run, key)].map(({ atMs }) => atMs),
   ]);
   const kept = new Set(
-    snapshots.filter((one) => moments.has(one.atMs) || isKeptBackup(one)).map(({ id }) => id),
+    snapshots
+      .filter((snapshot) => moments.has(snapshot.atMs) || isKeptBackup(snapshot))
+      .map(({ id }) => id),
   );
   return expired.filter((id) => !kept.has(id));
 }

@@ -54,7 +54,9 @@ function prepare(run: Run): Step {
 /** A whole second at which none of the volumes has a backup. */
 export function newMomentMs({ atMs, operation, view }: Run): number {
   const taken = new Set(
-    operation.volumes.flatMap((key) => backupLogOf(view, key).snapshots.map((one) => one.atMs)),
+    operation.volumes.flatMap((key) =>
+      backupLogOf(view, key).snapshots.map((snapshot) => snapshot.atMs),
+    ),
   );
   let momentMs = atMs - (atMs % SECOND_MS);
   while (taken.has(momentMs)) momentMs += SECOND_MS;
@@ -92,7 +94,7 @@ function upload(run: Run, key: string, atMs: number): Step | undefined {
   return rejectIncomplete(run, key, name);
 }
 
-/** @param name that of the upload's step */
+/** @param name the name of the upload's step */
 export function rejectIncomplete(run: Run, key: string, name: string): Step | undefined {
   const { results, view } = run;
   const { uploaded } = results.get(name) ?? {};
@@ -108,7 +110,7 @@ function contentOf(
   key: string,
 ): Pick<Upload, "lineage" | "source"> {
   if (key === CLUSTER_BACKUP) return { source: { content: "state" }, lineage: "" };
-  const part = operation.parts?.find((one) => one.key === key);
+  const part = operation.parts?.find((part) => part.key === key);
   if (part !== undefined) {
     const { lineage, name } = copyOfPart(view, part);
     return { source: { content: "files", name }, lineage };

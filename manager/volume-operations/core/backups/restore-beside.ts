@@ -23,7 +23,14 @@ import { listedSnapshots, listRepository } from "../backup-log/listing.js";
 import { chooseBackups } from "../backup-log/moments.js";
 import { firstKey, type Intent } from "../nodes/choose-node.js";
 import { writingMembers } from "../nodes/distributed-access.js";
-import { attempt, change, perform, type Run, type Situation, type Step } from "../step.js";
+import {
+  attempt,
+  change,
+  perform,
+  type Run,
+  type Step,
+  type VolumePlanningInput,
+} from "../step.js";
 import { untilRoomForCopies } from "../steps/room.js";
 import { chooseSpan } from "./archive-spans.js";
 import { newMomentMs } from "./back-up.js";
@@ -105,21 +112,21 @@ export function planArchiveVerification(run: Run): Step {
  * The first part of a restore from the restored copy. Its dump becomes a backup that no other
  * displaces and no later restore chooses, and the operation goes on as a restore of that backup.
  */
-export function planDumpOfCopy(now: Situation, operation: VolumeOperation): Step {
+export function planDumpOfCopy(input: VolumePlanningInput, operation: VolumeOperation): Step {
   const key = firstKey(operation);
-  const { id: taskId, nodeId } = requireCopy(now.view, key);
+  const { id: taskId, nodeId } = requireCopy(input.view, key);
   assert(nodeId !== undefined, "a running task has a node");
   const { momentMs: atMs, ...rest } = operation;
   if (atMs === undefined)
     return change({
-      operation: { ...operation, momentMs: newMomentMs({ ...now, operation, nodeId }) },
+      operation: { ...operation, momentMs: newMomentMs({ ...input, operation, nodeId }) },
     });
   const lineage = `${KEPT_LINEAGE}${operation.id}-copy`;
   const source = { content: "dump", taskId } as const;
   const upload = { key, source, atMs, lineage, isByOperator: false };
-  const step = perform(now, "dump of the copy", { kind: "upload", nodeId, upload });
+  const step = perform(input, "dump of the copy", { kind: "upload", nodeId, upload });
   if (step !== undefined) return step;
-  const { id = "", incomplete } = now.results.get("dump of the copy")?.uploaded ?? {};
+  const { id = "", incomplete } = input.results.get("dump of the copy")?.uploaded ?? {};
   return incomplete === undefined
     ? change({ operation: { ...rest, snapshotId: id } })
     : fail(incomplete);

@@ -43,10 +43,10 @@ function conclude(run: Run, backups: readonly Backup[]): Step {
         { key, snapshot },
         failedChecks.has(key) ? "failed" : "passed",
       );
-      const all = listedSnapshots(
-        run,
-        "list",
-      )(key).map((one) => (one.id === marked.id ? marked : one));
+      const snapshotsOf = listedSnapshots(run, "list");
+      const all = snapshotsOf(key).map((snapshot) =>
+        snapshot.id === marked.id ? marked : snapshot,
+      );
       return [key, withSnapshots(afterVerdict(view, run.operation, key, marked), all)];
     }),
   }));
@@ -60,7 +60,7 @@ function conclude(run: Run, backups: readonly Backup[]): Step {
       "check",
     );
   return end(run, "completed", (key) => {
-    const { snapshot } = backups.find((one) => one.key === key) ?? {};
+    const { snapshot } = backups.find((backup) => backup.key === key) ?? {};
     if (snapshot === undefined)
       return "its group was verified without it, because it has no backup of that time";
     if (key === CLUSTER_BACKUP) return `${describeSnapshot(snapshot)} opens`;

@@ -13,7 +13,7 @@ import {
   policyOf,
 } from "../../../volumes/core/lookup/read-volumes.js";
 import { untilConnected } from "../copies.js";
-import { firstKey, resticObstacle } from "../nodes/choose-node.js";
+import { firstKey, resticRefusal } from "../nodes/choose-node.js";
 import {
   type Access,
   checkTasksUseShare,
@@ -22,9 +22,9 @@ import {
   eligibleNodes,
   writingMembers,
 } from "../nodes/distributed-access.js";
-import { change, type Run, type Situation, type Step } from "../step.js";
+import { change, type Run, type Step, type VolumePlanningInput } from "../step.js";
 
-/** Each can take as long as a whole dump, and the cause may be the same everywhere. */
+/** Each attempt can take as long as a whole dump, and the cause may be the same everywhere. */
 const FAILURES_MAX = 3;
 /** Enough for a failover, or for members that have just started. */
 const ACCESS_LIMIT_MS = 2 * MINUTE_MS;
@@ -40,15 +40,15 @@ export function stepName({ operation }: Run, name: string): string {
 
 /** @throws FailedPreconditionError */
 export function planAttempt(
-  now: Situation,
+  input: VolumePlanningInput,
   operation: VolumeOperation,
   plan: (attempt: Attempt) => Step,
 ): Step {
   const { access, nodeId } = operation;
-  const data = findDistributed(now.view, firstKey(operation)) ?? fail("its policy was removed");
-  if (data.kind === "shared") checkTasksUseShare(now.view, data.source);
-  if (access === undefined || nodeId === undefined) return chooseAccess(now, operation, data);
-  return plan({ ...now, operation, nodeId, data });
+  const data = findDistributed(input.view, firstKey(operation)) ?? fail("its policy was removed");
+  if (data.kind === "shared") checkTasksUseShare(input.view, data.source);
+  if (access === undefined || nodeId === undefined) return chooseAccess(input, operation, data);
+  return plan({ ...input, operation, nodeId, data });
 }
 
 /** Plans steps that change no data, so that another task or node can repeat them. */
@@ -59,7 +59,8 @@ export function orElsewhere(attempt: Attempt, plan: () => Step | undefined): Ste
   } catch (error) {
     if (!(error instanceof FailedPreconditionError)) throw error;
     // The members have the same data, and mostly the same disks.
-    if ([...results.values()].some((one) => one.error?.cause instanceof NoRoomError)) throw error;
+    if ([...results.values()].some((result) => result.error?.cause instanceof NoRoomError))
+      throw error;
     const { access, momentMs: _moment, nodeId: _node, ...rest } = operation;
     const node = view.node(nodeId);
     const place = `node ${node ? nodeHostname(node) : nodeId}`;
@@ -69,8 +70,12 @@ export function orElsewhere(attempt: Attempt, plan: () => Step | undefined): Ste
   }
 }
 
-function chooseAccess(now: Situation, operation: VolumeOperation, data: DistributedData): Step {
-  const { view } = now;
+function chooseAccess(
+  input: VolumePlanningInput,
+  operation: VolumeOperation,
+  data: DistributedData,
+): Step {
+  const { view } = input;
   const { failures = [] } = operation.access ?? {};
   const hasDump = policyOf(view, data.volume.key)?.policy.dump !== undefined;
   const members = operation.operation === "backup" ? dumpingMembers : writingMembers;
@@ -79,22 +84,24 @@ function chooseAccess(now: Situation, operation: VolumeOperation, data: Distribu
     : eligibleNodes(view, data).map((node) => ({ node }));
   const next = all.find(
     ({ node, task }) =>
-      !resticObstacle(node) && failures.every(({ id }) => id !== (task ?? node).id),
+      !resticRefusal(node) && failures.every(({ id }) => id !== (task ?? node).id),
   );
   if (next !== undefined && failures.length < FAILURES_MAX) {
     const access = { failures, ...(next.task && { taskId: next.task.id }) };
     return change({ operation: { ...operation, access, nodeId: next.node.id } });
   }
   const causes = failures.map(({ message }) => message);
-  if (all.length > 0)
-    fail([...causes, ...all.flatMap(({ node }) => resticObstacle(node) ?? [])].join("; "));
+  const refusals = all
+    .map(({ node }) => resticRefusal(node))
+    .filter((reason) => reason !== undefined);
+  if (all.length > 0) fail([...causes, ...refusals].join("; "));
   const lack = hasDump
     ? describeNoMember(view, data)
     : `no ready node satisfies the constraints of service ${serviceName(data.service.frame)}`;
   const mayCome =
     !hasDump || view.tasksOfService(data.service.id).some(({ desired }) => shouldRun(desired));
   return (
-    waitUpTo(now, "access", mayCome ? ACCESS_LIMIT_MS : 0, `waiting: ${lack}`) ??
+    waitUpTo(input, "access", mayCome ? ACCESS_LIMIT_MS : 0, `waiting: ${lack}`) ??
     fail([...causes, lack].join("; "))
   );
 }

@@ -10,7 +10,7 @@ import { claimPruning, prune, pruningProblem } from "../backup-log/retention.js"
 import { newMomentMs, rejectIncomplete } from "../backups/back-up.js";
 import { change, changeOnce, perform, type Step } from "../step.js";
 import { type Attempt, orElsewhere, stepName } from "./attempt.js";
-import { awaitsHolders, contentDoubt, lastBackup, presentContent } from "./content.js";
+import { awaitsHolders, lastBackup, presentContent, uncertainContentReason } from "./content.js";
 
 const REPORT_LIMIT_MS = 2 * MINUTE_MS;
 
@@ -42,7 +42,8 @@ export function store(
   const { isByOperator = false, momentMs: atMs } = operation;
   if (atMs === undefined)
     return change({ operation: { ...operation, momentMs: newMomentMs(attempt) } });
-  const [{ key }, name] = [data.volume, stepName(attempt, "upload")];
+  const { key } = data.volume;
+  const name = stepName(attempt, "upload");
   const upload = { ...options, key, atMs, isByOperator, source: liveSource(attempt) };
   const step =
     perform(attempt, name, { kind: "upload", nodeId, upload }) ??
@@ -62,7 +63,7 @@ export function liveSource({ data, operation, view }: Attempt): LiveData {
   return { content: "files", name: data.source, share };
 }
 
-/** Only a user's backup accepts content that is in doubt. It begins a lineage, so the earlier backups stay. */
+/** Only a user's backup accepts content that may have started empty. It begins a lineage, so the earlier backups stay. */
 function acceptContent(attempt: Attempt): Step | undefined {
   const { data, operation, results, view } = attempt;
   const name = stepName(attempt, "accept");
@@ -75,8 +76,8 @@ function acceptContent(attempt: Attempt): Step | undefined {
     listing ??
     untilHoldersKnown(attempt) ??
     changeOnce(attempt, name, () => {
-      const doubt = contentDoubt(view, data);
-      if (doubt !== undefined && operation.by !== "user") fail(doubt);
+      const reason = uncertainContentReason(view, data);
+      if (reason !== undefined && operation.by !== "user") fail(reason);
       const { isUnfinished, ...content } = presentContent(view, data, operation.id);
       const lineage = isUnfinished === true ? operation.id : content.lineage;
       return { volumes: [{ ...data.volume, content: { ...content, lineage } }] };

@@ -9,17 +9,17 @@ import type { StoreView } from "../../../store/core/view.js";
 import {
   type DistributedData,
   findDistributed,
-  namesakesOf,
+  sameNameVolumes,
 } from "../../../volumes/core/lookup/read-volumes.js";
 import { mountedName, sourcesOf } from "../../../volumes/core/model/mounts.js";
 import { eligibleNodes, readyMembers } from "../nodes/distributed-access.js";
-import { change, type Situation, type Step } from "../step.js";
+import { change, type Step, type VolumePlanningInput } from "../step.js";
 
-/** One that survives is enough, and a share can have thousands of nodes. */
+/** A holder is a copy or a node that is known to have the data. One surviving holder is enough, and a share can have thousands. */
 const HOLDERS_MAX = 32;
 
 /** A member that is ready beside a holder has the data too, so hosts can be replaced one by one. */
-export function planHolders({ view }: Situation, key: string): Step | undefined {
+export function planHolders({ view }: VolumePlanningInput, key: string): Step | undefined {
   const data = findDistributed(view, key);
   const content = data?.volume.content;
   if (data === undefined || content === undefined) return undefined;
@@ -68,8 +68,8 @@ export function presentContent(
     : { lineage, holders: presentHolders(view, data) };
 }
 
-/** Why a user must choose between the present content and the backups; undefined if there is no doubt. */
-export function contentDoubt(view: StoreView, data: DistributedData): string | undefined {
+/** Why a user must choose between the present content and the backups; undefined if the content continues them. */
+export function uncertainContentReason(view: StoreView, data: DistributedData): string | undefined {
   const { content, key } = data.volume;
   const choice = `restore it with \`skep backup restore ${key}\`, or accept its content with \`skep backup run ${key}\``;
   if (content?.isUnfinished === true) return `its last restore is unfinished: ${choice}`;
@@ -78,18 +78,18 @@ export function contentDoubt(view: StoreView, data: DistributedData): string | u
   return `it may have started empty since its last backup: ${choice}`;
 }
 
-/** Whether `contentDoubt` cannot tell yet: a member can be ready before its node has reported its volume. */
+/** Whether `uncertainContentReason` cannot tell yet: a member can be ready before its node has reported its volume. */
 export function awaitsHolders(view: StoreView, data: DistributedData): boolean {
   if (!lastBackup(data) || data.volume.content?.holders.length === 0) return false;
   return presentHolders(view, data).length === 0;
 }
 
 export function lastBackup({ volume }: DistributedData): Snapshot | undefined {
-  return volume.backups.snapshots.find((one) => !isKeptBackup(one));
+  return volume.backups.snapshots.find((snapshot) => !isKeptBackup(snapshot));
 }
 
 function isContinued(view: StoreView, data: DistributedData): boolean {
-  return presentHolders(view, data).some((one) => data.volume.content?.holders.includes(one));
+  return presentHolders(view, data).some((holder) => data.volume.content?.holders.includes(holder));
 }
 
 function presentHolders(view: StoreView, data: DistributedData): string[] {
@@ -100,12 +100,15 @@ function presentHolders(view: StoreView, data: DistributedData): string[] {
       .sort()
       .slice(0, HOLDERS_MAX);
   const isLocal = sourcesOf(view, service).includes(source);
-  return readyMembers(view, data)
-    .flatMap(({ node, task: { slot } }) => {
-      if (!isLocal) return node.id;
-      const name = mountedName(source, { service, slot }, node) ?? "";
-      const { copy } = namesakesOf(view, name).byNode.get(node.id) ?? {};
-      return copy ? copy.lineage || copy.id : [];
-    })
-    .slice(0, HOLDERS_MAX);
+  const holders: string[] = [];
+  for (const { node, task } of readyMembers(view, data)) {
+    if (!isLocal) {
+      holders.push(node.id);
+      continue;
+    }
+    const name = mountedName(source, { service, slot: task.slot }, node) ?? "";
+    const { copy } = sameNameVolumes(view, name).byNode.get(node.id) ?? {};
+    if (copy !== undefined) holders.push(copy.lineage || copy.id);
+  }
+  return holders.slice(0, HOLDERS_MAX);
 }

@@ -23,7 +23,7 @@ import {
 import { mountOf } from "../../../volumes/core/model/distributed.js";
 import { spanAt } from "../backups/archive-spans.js";
 import { leavesDataAlone } from "../nodes/choose-node.js";
-import { contentDoubt } from "./content.js";
+import { uncertainContentReason } from "./content.js";
 
 type Request = Pick<
   VolumeOperation,
@@ -60,7 +60,10 @@ export function checkDistributed(view: StoreView, key: string, request: Request)
   // The restore would create a local volume, which hides the share on its node.
   const user = view
     .services()
-    .find((one) => !isBackupHelper(one.frame) && isSharedMount(mountOf(view, one, key) ?? {}));
+    .find(
+      (service) =>
+        !isBackupHelper(service.frame) && isSharedMount(mountOf(view, service, key) ?? {}),
+    );
   if (user !== undefined)
     fail(
       `service ${serviceName(user.frame)} mounts ${key} from shared storage: give the volume a backup policy first`,
@@ -105,7 +108,7 @@ export function distributedWarnings(
 ): string[] {
   const { key } = data.volume;
   if (request.operation === "backup")
-    return contentDoubt(view, data) === undefined
+    return uncertainContentReason(view, data) === undefined
       ? []
       : [
           `${key} may be empty or partly restored, and this becomes its newest backup; the earlier ones stay`,
@@ -132,7 +135,9 @@ export function keptBackup(
   id = content?.keptId,
   snapshots: readonly Snapshot[] = backups.snapshots,
 ): Snapshot {
-  const [kept, other] = snapshots.filter((one) => isKeptBackup(one) && one.id.startsWith(id ?? ""));
+  const [kept, other] = snapshots.filter(
+    (snapshot) => isKeptBackup(snapshot) && snapshot.id.startsWith(id ?? ""),
+  );
   const list = `\`skep backup ls ${key}\``;
   if (kept === undefined)
     fail(`${key} has no kept backup${id === undefined ? "" : ` ${id}`}: see ${list}`);

@@ -1,6 +1,6 @@
 /**
  * A restore or a revert of replicated or shared data. No copy can take its place, so it is overwritten where
- * it is, after a backup of the present content. That this has begun is stored first.
+ * it is, after a backup of the present content. The operation stores that it has begun to overwrite before it does.
  */
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
@@ -27,7 +27,7 @@ import { liveSource, store, storedId } from "./back-up.js";
 import { presentContent } from "./content.js";
 import { keptBackup } from "./request.js";
 
-/** Beyond the grace period of any service. */
+/** This is longer than the grace period of any service. */
 const STOP_LIMIT_MS = 15 * MINUTE_MS;
 const START_LIMIT_MS = 10 * MINUTE_MS;
 
@@ -159,7 +159,7 @@ function write(attempt: Attempt, overwrite: Overwrite): Step {
       )
     );
   const { isUnfinished: _, ...content } = presentContent(view, data, operation.id);
-  const warnings = backupWarnings([{ key, snapshot }]).map((one) => `; warning: ${one}`);
+  const warnings = backupWarnings([{ key, snapshot }]).map((warning) => `; warning: ${warning}`);
   const done = `${describeSnapshot(snapshot)} is restored${warnings.join("")}`;
   return change({
     operation: { ...released(operation), overwrite: { ...overwrite, done } },
@@ -172,7 +172,7 @@ function write(attempt: Attempt, overwrite: Overwrite): Step {
   });
 }
 
-/** The content is not in doubt, so its scheduled backups go on. */
+/** The content is as it was, so its scheduled backups go on. */
 function endUnchanged(attempt: Attempt, problem: string): Step {
   const { formerContent, overwrite: _overwrite, ...operation } = attempt.operation;
   const { content: _content, ...volume } = attempt.data.volume;

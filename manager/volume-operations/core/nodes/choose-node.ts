@@ -1,4 +1,5 @@
 /** Chooses the node of an operation, and checks that it can take the volumes. */
+import { preferring } from "../../../../shared/core/choose.js";
 import { BACKUPS_FORMAT, CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import {
@@ -26,12 +27,12 @@ import {
 import { usersOf } from "../../../volumes/core/lookup/volume-users.js";
 import { isNumbered, parseSlot, taskMounts } from "../../../volumes/core/model/mounts.js";
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
-import { homeOf, reports, requireHome, tasksOfUser, volumeOf } from "../copies.js";
+import { homeOf, reportsCopy, requireHome, tasksOfUser, volumeOf } from "../copies.js";
 import { eligibleNodes } from "./distributed-access.js";
-import { constraintObstacle, imageObstacle, isBoundFor, roomObstacle } from "./service-fit.js";
+import { constraintRefusal, imageRefusal, isBoundFor, roomRefusal } from "./service-fit.js";
 
 /** How many nodes a refusal describes. */
-const OBSTACLES_MAX = 3;
+const REASONS_SHOWN = 3;
 
 /** An operation, or the request for one. */
 export type Intent = Pick<
@@ -59,7 +60,10 @@ export function firstKey({ named, volumes }: Pick<Intent, "named" | "volumes">):
   return (named ?? volumes)[0] ?? "";
 }
 
-/** @param excluded nodes that are not chosen for new copies @throws FailedPreconditionError */
+/**
+ * @param excluded nodes that are not chosen for new copies
+ * @throws FailedPreconditionError
+ */
 export function chooseNode(
   view: StoreView,
   intent: Intent,
@@ -69,44 +73,51 @@ export function chooseNode(
   const key = firstKey(intent);
   if (key === CLUSTER_BACKUP) {
     // Setting up hands the repository's password to the node, so managers come first.
-    const nodes = ranked(
-      view.nodes(),
-      (node) => (node.manager ? 0 : 2) + Number(node.status.state !== "ready"),
-    );
-    return firstFit(nodes, resticObstacle, "no node can run restic");
+    const nodes = view.nodes().toSorted(preferring(isManager, isReady));
+    return firstFit(nodes, resticRefusal, "no node can run restic");
   }
   const data = findDistributed(view, key);
   if (data !== undefined && intent.nodeId === undefined)
     return firstFit(
       eligibleNodes(view, data).filter(isOpen),
-      orderObstacle,
+      orderRefusal,
       `no node can run a copy of ${key}`,
     );
   if (intent.operation === "backup") {
     const home = requireHome(view, volumeOf(view, key));
-    const stops = intent.volumes.some((one) => stopLimitOf(view, one) !== undefined);
-    refuse(stops ? orderObstacle(home) : resticObstacle(home));
+    const stops = intent.volumes.some((key) => stopLimitOf(view, key) !== undefined);
+    refuse(stops ? orderRefusal(home) : resticRefusal(home));
     return home.id;
   }
   if (intent.nodeId === undefined)
     return chooseTarget(view, intent, candidates(view, intent).filter(isOpen));
-  refuse(targetObstacle(view, intent, view.node(intent.nodeId) ?? fail("the node was removed")));
+  refuse(targetRefusal(view, intent, view.node(intent.nodeId) ?? fail("the node was removed")));
   return intent.nodeId;
 }
 
-/** A node that has the volumes, else for a restore one of their stack, else the one with the fewest tasks. @throws FailedPreconditionError */
+/**
+ * Prefers a node that has the volumes. A restore then prefers a node with other volumes of their stack. Otherwise the
+ * node with the fewest tasks is chosen.
+ * @throws FailedPreconditionError
+ */
 export function chooseTarget(view: StoreView, intent: Intent, nodes: readonly Node[]): NodeId {
-  const homes = intent.volumes.map((key) => homeOf(view, volumeOf(view, key))?.id);
+  const homeIds = intent.volumes.map((key) => homeOf(view, volumeOf(view, key))?.id);
   const ofStack = intent.operation === "restore" ? nodesOfStack(view, intent.volumes) : undefined;
-  const rankOf = (node: Node): number => {
-    if (homes.includes(node.id)) return -2;
-    const isWorking = node.status.state === "ready" && !hasNetworkFault(node);
-    if (!isWorking) return Number.MAX_SAFE_INTEGER;
-    return ofStack?.has(node.id) ? -1 : view.tasksOfNode(node.id).length;
-  };
+  const isHome = (node: Node): boolean => homeIds.includes(node.id);
+  const working = nodes.filter((node) => !isHome(node) && isWorking(node));
+  const byLoad = working
+    .filter((node) => !ofStack?.has(node.id))
+    .map((node) => ({ node, tasks: view.tasksOfNode(node.id).length }))
+    .sort((a, b) => a.tasks - b.tasks);
+  const ordered = [
+    ...nodes.filter(isHome),
+    ...working.filter((node) => ofStack?.has(node.id)),
+    ...byLoad.map(({ node }) => node),
+    ...nodes.filter((node) => !isHome(node) && !isWorking(node)),
+  ];
   return firstFit(
-    ranked(nodes, rankOf),
-    (node) => targetObstacle(view, intent, node),
+    ordered,
+    (node) => targetRefusal(view, intent, node),
     `no node can take the volume ${firstKey(intent)} and its services`,
   );
 }
@@ -118,20 +129,20 @@ export function stopLimitOf(view: StoreView, key: string): number | undefined {
 }
 
 /** Why the node cannot carry out orders, as a sentence. */
-export function orderObstacle(node: Node): string | undefined {
+export function orderRefusal(node: Node): string | undefined {
   const isOld = node.description?.VolumeDetails === undefined;
   return (
-    resticObstacle(node) ??
+    resticRefusal(node) ??
     (isOld ? `node ${nodeHostname(node)} needs a newer release of Skep` : undefined)
   );
 }
 
-/** @throws FailedPreconditionError if there is an obstacle */
-export function refuse(obstacle: string | undefined): void {
-  if (obstacle !== undefined) fail(obstacle);
+/** @throws FailedPreconditionError with the reason, if there is one */
+export function refuse(reason: string | undefined): void {
+  if (reason !== undefined) fail(reason);
 }
 
-export function resticObstacle(node: Node): string | undefined {
+export function resticRefusal(node: Node): string | undefined {
   const name = `node ${nodeHostname(node)}`;
   if (isDown(node)) return `${name} is down`;
   if (readableFormat(node) < BACKUPS_FORMAT) return `${name} needs a newer release of Skep`;
@@ -151,7 +162,7 @@ function candidates(view: StoreView, intent: Intent): readonly Node[] {
     .filter(
       (node) =>
         !isDown(node) &&
-        (nodeHostname(node) === hostname || slots.some((one) => parseSlot(one).slot === node.id)),
+        (nodeHostname(node) === hostname || slots.some((slot) => parseSlot(slot).slot === node.id)),
     );
   const owner = hostname === undefined ? "a node that is lost" : `node ${hostname}`;
   return own.length > 0
@@ -161,30 +172,30 @@ function candidates(view: StoreView, intent: Intent): readonly Node[] {
       );
 }
 
-function targetObstacle(view: StoreView, intent: Intent, node: Node): string | undefined {
+function targetRefusal(view: StoreView, intent: Intent, node: Node): string | undefined {
   const volumes = intent.volumes.map((key) => volumeOf(view, key));
   const isHome = volumes.every((volume) => homeOf(view, volume)?.id === node.id);
   if (isHome && intent.operation === "move") return undefined;
-  const obstacle = orderObstacle(node);
-  if (isHome || obstacle !== undefined) return obstacle;
+  const reason = orderRefusal(node);
+  if (isHome || reason !== undefined) return reason;
   // A user must always be able to choose a copy. It can be moved afterwards.
-  if (intent.operation === "revert") return nameObstacle(view, volumes, node);
-  const excluded = constraintObstacle(view, volumes, node);
+  if (intent.operation === "revert") return nameRefusal(view, volumes, node);
+  const excluded = constraintRefusal(view, volumes, node);
   if (excluded !== undefined || leavesDataAlone(intent)) return excluded;
   // After a disaster, a user may restore the volumes before the images.
   const needsImages = intent.operation === "move" || intent.by === "recovery";
   return (
-    nameObstacle(view, volumes, node) ??
-    roomObstacle(view, volumes, node) ??
-    (needsImages ? imageObstacle(view, volumes) : undefined)
+    nameRefusal(view, volumes, node) ??
+    roomRefusal(view, volumes, node) ??
+    (needsImages ? imageRefusal(view, volumes) : undefined)
   );
 }
 
 /** A copy of the same volume makes way, but that of another slot cannot. */
-function nameObstacle(view: StoreView, volumes: readonly Volume[], node: Node): string | undefined {
+function nameRefusal(view: StoreView, volumes: readonly Volume[], node: Node): string | undefined {
   const taken = volumes.find((volume) => {
     const { copies, key, name } = volume;
-    const isOwn = copies.some(({ id }) => reports(node, { id, name }));
+    const isOwn = copies.some(({ id }) => reportsCopy(node, { id, name }));
     if (Object.hasOwn(node.description?.Volumes ?? {}, name)) return !isOwn;
     return (
       isBeingCreated(view, volume, node) ||
@@ -207,33 +218,43 @@ function isBeingCreated(view: StoreView, volume: Volume, node: Node): boolean {
     .some((task) => taskMounts(view, task, volume.name));
 }
 
-function ranked(nodes: readonly Node[], rankOf: (node: Node) => number): readonly Node[] {
-  return nodes
-    .map((node) => ({ node, rank: rankOf(node) }))
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ node }) => node);
+function isManager(node: Node): boolean {
+  return node.manager !== undefined;
+}
+
+function isReady(node: Node): boolean {
+  return node.status.state === "ready";
+}
+
+function isWorking(node: Node): boolean {
+  return isReady(node) && !hasNetworkFault(node);
 }
 
 function firstFit(
   nodes: readonly Node[],
-  obstacleOf: (node: Node) => string | undefined,
-  refusal: string,
+  refusalOf: (node: Node) => string | undefined,
+  summary: string,
 ): NodeId {
-  const obstacles = new Set<string>();
+  const reasons = new Set<string>();
   for (const node of nodes) {
-    const obstacle = obstacleOf(node);
-    if (obstacle === undefined) return node.id;
-    obstacles.add(obstacle);
+    const reason = refusalOf(node);
+    if (reason === undefined) return node.id;
+    reasons.add(reason);
   }
   return fail(
-    `${refusal}: ${[...obstacles].slice(0, OBSTACLES_MAX).join("; ") || "there is no other node"}`,
+    `${summary}: ${[...reasons].slice(0, REASONS_SHOWN).join("; ") || "there is no other node"}`,
   );
 }
 
-/** The nodes that have the other single volumes of the group's stack, or are getting them from a restore. */
-export function nodesOfStack(view: StoreView, keys: readonly string[]): ReadonlySet<NodeId> {
+/**
+ * The nodes that have the other single volumes of the group's stack, or are getting them from a restore. A stack
+ * depends on each of these hosts, so a restored volume joins the others, as a new one does.
+ */
+function nodesOfStack(view: StoreView, keys: readonly string[]): ReadonlySet<NodeId> {
   const group = keys.map((key) => volumeOf(view, key));
-  const stacks = new Set(group.flatMap((volume) => stackOf(view, volume) ?? []));
+  const stacks = new Set(
+    group.map((volume) => stackOf(view, volume)).filter((stack) => stack !== undefined),
+  );
   if (stacks.size === 0) return new Set();
   const images = new Set(group.flatMap((volume) => imagesOf(view, volume)));
   const nodes = new Set<NodeId>();
@@ -244,7 +265,8 @@ export function nodesOfStack(view: StoreView, keys: readonly string[]): Readonly
     if (nodeId === undefined) continue;
     // Services of one image with a volume each may be the members of a replicated database.
     const isMember = imagesOf(view, other).some((image) => images.has(image));
-    (isMember ? ofMembers : nodes).add(nodeId);
+    if (isMember) ofMembers.add(nodeId);
+    else nodes.add(nodeId);
   }
   return new Set([...nodes].filter((nodeId) => !ofMembers.has(nodeId)));
 }

@@ -1,4 +1,5 @@
 /** The tasks and the nodes through which an operation reaches replicated or shared data. */
+import { preferring } from "../../../../shared/core/choose.js";
 import { isAvailable } from "../../../../shared/model/availability.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import type { DiskPlace } from "../../../../shared/model/disk-room.js";
@@ -35,15 +36,17 @@ export interface Access {
 export function readyMembers(view: StoreView, data: DistributedData): readonly Required<Access>[] {
   const { service, source } = data;
   const primary = primaryOf(view, service.id);
-  const rank = (task: Task): number => (task.id === primary?.id ? -1 : task.createdAtMs);
-  return view
+  const primaryFirst = preferring((task: Task) => task.id === primary?.id);
+  const tasks = view
     .tasksOfService(service.id)
     .filter(({ revision }) => mountOf(view, service, source, revision))
-    .sort((a, b) => rank(a) - rank(b) || a.slot - b.slot || (a.id < b.id ? -1 : 1))
-    .flatMap((task) => {
-      const node = task.nodeId && view.node(task.nodeId);
-      return node && isAvailable(task, node) ? { node, task } : [];
-    });
+    .sort((a, b) => primaryFirst(a, b) || a.createdAtMs - b.createdAtMs || bySlot(a, b));
+  const members: Required<Access>[] = [];
+  for (const task of tasks) {
+    const node = task.nodeId && view.node(task.nodeId);
+    if (node !== undefined && isAvailable(task, node)) members.push({ node, task });
+  }
+  return members;
 }
 
 /**
@@ -61,23 +64,31 @@ export function dumpingMembers(
     const { probes = [] } = readinessCheck(template) ?? {};
     return task.status.role?.claim === "standby" && probes.some(({ kind }) => kind !== "tcp");
   });
-  return standby === undefined ? members : [standby, ...members.filter((one) => one !== standby)];
+  return standby === undefined
+    ? members
+    : [standby, ...members.filter((member) => member !== standby)];
 }
 
 /** The volumes of the members whose nodes are up, also of those that are not ready. A share has none. */
 export function memberVolumes(view: StoreView, data: DistributedData): readonly DiskPlace[] {
   const { kind, service, source } = data;
   if (kind === "shared") return [];
-  return view
+  const tasks = view
     .tasksOfService(service.id)
     .filter((task) => holdsResources(task) && mountOf(view, service, source, task.revision))
-    .sort((a, b) => a.slot - b.slot || (a.id < b.id ? -1 : 1))
-    .flatMap(({ nodeId, slot }) => {
-      const node = nodeId && view.node(nodeId);
-      if (node === undefined || isDown(node)) return [];
-      const volume = mountedName(source, { service, slot }, node);
-      return volume === undefined ? [] : { nodeId: node.id, volume };
-    });
+    .sort(bySlot);
+  const places: DiskPlace[] = [];
+  for (const { nodeId, slot } of tasks) {
+    const node = nodeId && view.node(nodeId);
+    if (node === undefined || isDown(node)) continue;
+    const volume = mountedName(source, { service, slot }, node);
+    if (volume !== undefined) places.push({ nodeId: node.id, volume });
+  }
+  return places;
+}
+
+function bySlot(a: Task, b: Task): number {
+  return a.slot - b.slot || (a.id < b.id ? -1 : 1);
 }
 
 /** The primary, or all ready members of a service that has no check for that role. */
@@ -98,13 +109,15 @@ export function eligibleNodes(view: StoreView, data: DistributedData): readonly 
     view.revision(id, revision)?.template.Placement?.Constraints ?? [],
   );
   const used = new Set(readyMembers(view, data).map(({ node }) => node.id));
-  const rank = (node: Node): number =>
-    used.has(node.id) ? -1 : Number(nodeAvailability(node) !== "active");
+  const byPreference = preferring<Node>(
+    (node) => used.has(node.id),
+    (node) => used.has(node.id) || nodeAvailability(node) === "active",
+  );
   return view
     .nodes()
     .filter((node) => node.status.state === "ready" && !isUnconfirmed(node))
     .filter((node) => matchesNode(constraints, node))
-    .sort((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1));
+    .sort((a, b) => byPreference(a, b) || (a.id < b.id ? -1 : 1));
 }
 
 /**

@@ -16,7 +16,7 @@ import type { Task } from "../../../../shared/model/task.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { holdersOf } from "../../../images/core/image-use.js";
-import { demandOf } from "../../../orchestration/scheduler/core/demand.js";
+import { type Demand, demandOf } from "../../../orchestration/scheduler/core/demand.js";
 import type { FilterFailure } from "../../../orchestration/scheduler/core/filter-failure.js";
 import { filterFailures } from "../../../orchestration/scheduler/core/filters.js";
 import { NodeLoad } from "../../../orchestration/scheduler/core/node-load.js";
@@ -26,7 +26,7 @@ import { usersOf } from "../../../volumes/core/lookup/volume-users.js";
 import type { VolumeUser } from "../../../volumes/core/model/mounts.js";
 import { slotsOf, tasksOfUser, volumeOf } from "../copies.js";
 
-export function constraintObstacle(
+export function constraintRefusal(
   view: StoreView,
   volumes: readonly Volume[],
   node: Node,
@@ -41,7 +41,7 @@ export function constraintObstacle(
 }
 
 /** The slots that other operations are bringing to the node count as if they were there. */
-export function roomObstacle(
+export function roomRefusal(
   view: StoreView,
   volumes: readonly Volume[],
   node: Node,
@@ -49,40 +49,49 @@ export function roomObstacle(
   const encrypted = view.networks().filter(isEncrypted);
   // The operation waits for a node that has yet to connect to a new leader.
   const load = new NodeLoad({ ...node, status: { ...node.status, state: "ready" } }, 0);
-  const add = (id: ServiceId, number: number, task?: Task): FilterFailure | undefined => {
+  const demandOfRevision = (id: ServiceId, number: number): Demand | undefined => {
     const revision = view.revision(id, number);
-    if (revision === undefined) return undefined;
-    const demand = demandOf(revision, encrypted);
-    const [failure] = task ? [] : filterFailures(load, demand, id);
+    return revision && demandOf(revision, encrypted);
+  };
+  const addExisting = ({ generics, revision, serviceId }: Task): void => {
+    const demand = demandOfRevision(serviceId, revision);
+    if (demand === undefined) return;
+    load.reserve(demand, generics);
+    load.countTask(serviceId, 1);
+  };
+  const addIfItFits = ({ id, revision }: Service): FilterFailure | undefined => {
+    const demand = demandOfRevision(id, revision);
+    if (demand === undefined) return undefined;
+    const [failure] = filterFailures(load, demand, id);
     if (failure !== undefined) return failure;
-    load.reserve(demand, task ? task.generics : load.chooseGenerics(demand.generics));
+    load.reserve(demand, load.chooseGenerics(demand.generics));
     load.countTask(id, 1);
     return undefined;
   };
   const isThere = (task: Task): boolean => task.nodeId === node.id && holdsResources(task);
-  const arriving = (some: readonly Volume[]): VolumeUser[] =>
-    slotsOf(view, some).filter((user) => !tasksOfUser(view, user).some(isThere));
+  const slotsToCome = (group: readonly Volume[]): VolumeUser[] =>
+    slotsOf(view, group).filter((user) => !tasksOfUser(view, user).some(isThere));
   for (const task of view.tasksOfNode(node.id).filter(isThere))
-    if (!isBackupHelper(view.service(task.serviceId)?.frame))
-      add(task.serviceId, task.revision, task);
+    if (!isBackupHelper(view.service(task.serviceId)?.frame)) addExisting(task);
   const others = allOperations(view)
-    .flatMap((operation) => (isBoundFor(operation, node) ? operation.volumes : []))
+    .filter((operation) => isBoundFor(operation, node))
+    .flatMap((operation) => operation.volumes)
     .filter((key) => volumes.every((own) => own.key !== key));
-  for (const { service } of arriving(others.map((key) => volumeOf(view, key))))
-    add(service.id, service.revision);
-  for (const { service, slot } of arriving(volumes)) {
+  for (const { service } of slotsToCome(others.map((key) => volumeOf(view, key))))
+    addIfItFits(service);
+  for (const { service, slot } of slotsToCome(volumes)) {
     const name = `service ${serviceName(service.frame)}`;
     const own = typeof slot === "number" || slot === node.id ? undefined : view.node(slot);
     if (own && !isDown(own) && nodeAvailability(own) !== "drain" && isAllowed(view, service, own))
       return `${name} is global, and its task on ${nodeHostname(own)} needs the volume`;
-    const failure = add(service.id, service.revision);
+    const failure = addIfItFits(service);
     if (failure) return `${name} cannot run on node ${nodeHostname(node)}, which ${failure.reason}`;
   }
   return undefined;
 }
 
-/** Only of the cluster's own images is it known whether a node can get them. */
-export function imageObstacle(view: StoreView, volumes: readonly Volume[]): string | undefined {
+/** Skep knows whether a node can get an image only if it is one of the cluster's own. */
+export function imageRefusal(view: StoreView, volumes: readonly Volume[]): string | undefined {
   const user = slotsOf(view, volumes).find(({ service }) => {
     const { ContainerSpec } = view.revision(service.id, service.revision)?.template ?? {};
     const digest = parseStoreReference(ContainerSpec?.Image ?? "")?.digest;

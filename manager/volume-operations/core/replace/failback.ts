@@ -14,14 +14,14 @@ import { blockingOperationOf } from "../../../volumes/core/lookup/read-volumes.j
 import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
 import { slotName } from "../../../volumes/core/model/mounts.js";
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
-import { liveNodeOf, reports, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
-import { roomObstacle } from "../nodes/service-fit.js";
+import { liveNodeOf, reportsCopy, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
+import { roomRefusal } from "../nodes/service-fit.js";
 import { newOperation } from "../request.js";
-import { change, type Situation, type Step } from "../step.js";
+import { change, type Step, type VolumePlanningInput } from "../step.js";
 
 /** Without a health check, a program that crashes on its data also runs for a moment. */
 const STARTED_AFTER_MS = 10 * SECOND_MS;
-/** This can last for days, so it does not follow each change of a task. */
+/** The wait for the former host can last for days, so it does not follow each change of a task. */
 const LATER: Step = { kind: "wait", name: "failback", wakeInMs: 2 * SECOND_MS };
 
 /** A slot that was failing before the loss says nothing about a recovery. */
@@ -38,8 +38,8 @@ export function withUnstarted(volume: Volume, unstarted: string[]): Volume {
   return { ...volume, copies };
 }
 
-export function planFailback(now: Situation, key: string): Step | undefined {
-  const { view } = now;
+export function planFailback(input: VolumePlanningInput, key: string): Step | undefined {
+  const { view } = input;
   const volume = volumeOf(view, key);
   const copy = currentCopy(volume);
   // A restored state does not know what has run since.
@@ -64,38 +64,42 @@ export function planFailback(now: Situation, key: string): Step | undefined {
     const ids = slots.flatMap(({ tasks }) => tasks.filter(isRunning)).map(({ id }) => id);
     const left = waiting.map(({ name }) => name);
     const volumes = isWritten
-      ? groupOf(view, key).map((one) => withUnstarted(one, []))
+      ? groupOf(view, key).map((volume) => withUnstarted(volume, []))
       : [withUnstarted(volume, left)];
-    return waitUpTo(now, `running ${ids.join()}`, STARTED_AFTER_MS) ?? change({ volumes });
+    return waitUpTo(input, `running ${ids.join()}`, STARTED_AFTER_MS) ?? change({ volumes });
   }
   const recovery = volume.backups.history.find(({ id }) => id === copy.origin.operationId);
   const hasFailed = recovery?.result === "failed" || waiting.some(({ tasks }) => isFailing(tasks));
-  return (hasFailed ? beginRevert(now, volume, copy) : undefined) ?? LATER;
+  return (hasFailed ? beginRevert(input, volume, copy) : undefined) ?? LATER;
 }
 
 /** A move that has failed keeps its originals. A recovery prefers them to backups that are older. */
-export function returnToOriginals(now: Situation, volume: Volume): Step | undefined {
+export function returnToOriginals(input: VolumePlanningInput, volume: Volume): Step | undefined {
   const copy = currentCopy(volume);
-  const isUnchanged = (one: Volume): boolean => {
-    const { doubt, origin } = currentCopy(one) ?? {};
-    const last = one.backups.history.find(({ operation }) =>
+  const isUnchanged = (member: Volume): boolean => {
+    const { doubt, origin } = currentCopy(member) ?? {};
+    const last = member.backups.history.find(({ operation }) =>
       ["move", "restore", "revert"].includes(operation),
     );
     return (
       doubt === undefined &&
       last?.operation === "move" &&
       last.id === origin?.operationId &&
-      (one.backups.lastGoodMs ?? 0) < origin.atMs
+      (member.backups.lastGoodMs ?? 0) < origin.atMs
     );
   };
-  return copy && groupOf(now.view, volume.key).every(isUnchanged)
-    ? beginRevert(now, volume, copy)
+  return copy && groupOf(input.view, volume.key).every(isUnchanged)
+    ? beginRevert(input, volume, copy)
     : undefined;
 }
 
 /** Undefined unless the former host is back with all copies, and can run the services. */
-function beginRevert(now: Situation, volume: Volume, current: VolumeCopy): Step | undefined {
-  const { view } = now;
+function beginRevert(
+  input: VolumePlanningInput,
+  volume: Volume,
+  current: VolumeCopy,
+): Step | undefined {
+  const { view } = input;
   const former = volume.copies.find(({ replacedAtMs = 0 }) => replacedAtMs >= current.origin.atMs);
   const node = liveNodeOf(view, former);
   if (former === undefined || node?.status.state !== "ready") return undefined;
@@ -103,9 +107,10 @@ function beginRevert(now: Situation, volume: Volume, current: VolumeCopy): Step 
   const isBack = ({ copies, key }: Volume): boolean =>
     !blockingOperationOf(view, key) &&
     copies.some(
-      (copy) => copy.replacedAtMs === former.replacedAtMs && !copy.renameTo && reports(node, copy),
+      (copy) =>
+        copy.replacedAtMs === former.replacedAtMs && !copy.renameTo && reportsCopy(node, copy),
     );
-  if (!group.every(isBack) || roomObstacle(view, group, node) !== undefined) return undefined;
+  if (!group.every(isBack) || roomRefusal(view, group, node) !== undefined) return undefined;
   const request = {
     volumes: group.map(({ key }) => key),
     named: [volume.key],
@@ -113,8 +118,8 @@ function beginRevert(now: Situation, volume: Volume, current: VolumeCopy): Step 
     nodeId: node.id,
   };
   return change({
-    volumes: group.map((one) => withUnstarted(one, [])),
-    operation: newOperation(now, { ...request, operation: "revert", by: "recovery" }),
+    volumes: group.map((volume) => withUnstarted(volume, [])),
+    operation: newOperation(input, { ...request, operation: "revert", by: "recovery" }),
   });
 }
 

@@ -16,13 +16,13 @@ import {
   copyOfPart,
   findCopy,
   liveNodeOf,
-  reports,
+  reportsCopy,
   slotsOf,
   tasksOfUser,
   untilConnected,
   volumeOf,
 } from "../copies.js";
-import { attempt, ordering, type Run, type Step } from "../step.js";
+import { attempt, orderEffect, type Run, type Step } from "../step.js";
 import { dropCopy } from "../steps/clean-up.js";
 import { describeUnrenamed } from "../steps/parts.js";
 import { lostWarnings } from "../steps/sources.js";
@@ -31,6 +31,11 @@ import { holdIdOf } from "../steps/stop.js";
 const RENAME_LIMIT_MS = 2 * MINUTE_MS;
 const START_LIMIT_MS = 10 * MINUTE_MS;
 const STARTING = "starting the services";
+
+/** The message must have room for the name of the former content. */
+const ERROR_LENGTH_MAX = 400;
+/** The worst state of any slot counts. A slot without tasks matters only if no other has started. */
+const WORST_FIRST = ["failed", "blocked", "starting", "running", "idle"] as const;
 
 export function planHandover(
   run: Run,
@@ -42,10 +47,8 @@ export function planHandover(
   if (step !== undefined) return step;
   const [lost] = lostWarnings(view, operation, parts);
   if (lost !== undefined) return end(run, "completed", describeUnfinished(run, lost));
-  const slots = slotsOf(
-    view,
-    parts.map(({ key }) => volumeOf(view, key)),
-  );
+  const volumes = parts.map(({ key }) => volumeOf(view, key));
+  const slots = slotsOf(view, volumes);
   const state = startState(view, slots, { nodeId, sequence });
   if (state.kind === "failed") fail(state.text);
   if (state.kind === "starting")
@@ -86,7 +89,7 @@ function discardOriginals(run: Run, message: string): Step {
     const copy = { id: original.id, name: original.name };
     if (hasSucceeded(run, name)) {
       const reported =
-        node && reports(node, copy) ? waitUpTo(run, "removal", MINUTE_MS) : undefined;
+        node && reportsCopy(node, copy) ? waitUpTo(run, "removal", MINUTE_MS) : undefined;
       return reported ?? dropCopy(volumeOf(view, key), original);
     }
     problems.push(results.get(name)?.error?.message ?? `node ${original.hostname} is down`);
@@ -95,33 +98,24 @@ function discardOriginals(run: Run, message: string): Step {
       attempt(
         run,
         name,
-        ordering(node.id, { kind: "discard", copy, holdId }),
+        orderEffect(node.id, { kind: "discard", copy, holdId }),
         "removing the original",
       )
     );
   });
+  if (step !== undefined) return step;
   const [problem] = problems;
-  return (
-    step ??
-    end(
-      run,
-      "completed",
-      problem === undefined ? message : describeUnfinished(run, `the original is kept: ${problem}`),
-    )
-  );
+  if (problem === undefined) return end(run, "completed", message);
+  return end(run, "completed", describeUnfinished(run, `the original is kept: ${problem}`));
 }
 
-/** The message must have room for the name of the former content. */
-const ERROR_LENGTH_MAX = 400;
-/** A slot without tasks matters only if no other has started. */
-const WORST_FIRST = ["failed", "blocked", "starting", "running", "idle"] as const;
-
-export type StartState =
+/** Whether slots have started on the copies that the operation has made current. */
+type StartState =
   | { readonly kind: "running" }
   /** `blocked`: it waits for another volume, or for the user. `idle`: it has no task that should run. */
   | { readonly kind: "starting" | "blocked" | "idle" | "failed"; readonly text: string };
 
-export const UNUSED: StartState = { kind: "idle", text: "no service has started on it" };
+const UNUSED: StartState = { kind: "idle", text: "no service has started on it" };
 
 /** The tasks on this node with a later version use the new copies. */
 interface Replaced {
@@ -129,13 +123,10 @@ interface Replaced {
   readonly sequence: number;
 }
 
-export function startState(
-  view: StoreView,
-  slots: readonly VolumeUser[],
-  replaced: Replaced,
-): StartState {
+function startState(view: StoreView, slots: readonly VolumeUser[], replaced: Replaced): StartState {
   const states = slots.map((user) => stateOfSlot(view, user, replaced));
-  return WORST_FIRST.flatMap((kind) => states.filter((one) => one.kind === kind))[0] ?? UNUSED;
+  const [worst] = states.sort((a, b) => WORST_FIRST.indexOf(a.kind) - WORST_FIRST.indexOf(b.kind));
+  return worst ?? UNUSED;
 }
 
 function stateOfSlot(

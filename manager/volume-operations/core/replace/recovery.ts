@@ -25,19 +25,19 @@ import {
   repositoryFacts,
 } from "../../../volumes/core/lookup/read-volumes.js";
 import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
-import { currentCopy } from "../../../volumes/core/model/volume-state.js";
+import { currentCopy, isSpare } from "../../../volumes/core/model/volume-state.js";
 import { awaitsListing } from "../backup-log/listing.js";
 import { type Backup, usableBackups } from "../backup-log/moments.js";
 import { hasOptions, homeOf, slotsOf, tasksOfUser } from "../copies.js";
 import { chooseTarget, firstKey, type Intent, refuse } from "../nodes/choose-node.js";
 import { newOperation } from "../request.js";
-import { change, type Situation, type Step } from "../step.js";
+import { change, type Step, type VolumePlanningInput } from "../step.js";
 import { describeOptions } from "../steps/sources.js";
 import { returnToOriginals } from "./failback.js";
 
-/** Between recoveries that fail, beyond the policy's own time. */
+/** After a failed recovery, the next one waits this much longer than the policy says. */
 const RECOVERY_PAUSE_MS = MINUTE_MS;
-/** An obstacle can go with any task, and the search for a node is too costly to follow each. */
+/** The end of any task can make room, but the search for a node is too costly to repeat after each. */
 const RECHECK_MS = 5 * SECOND_MS;
 
 export type Recovery =
@@ -54,8 +54,8 @@ export type Recovery =
 export function recoveryOf(view: StoreView, key: string): Recovery {
   const group = findVolume(view, key) ? groupOf(view, key) : [newVolume(view, key)];
   try {
-    refuse(recoveryObstacle(view, group));
-    const backups = usableBackups(group, (one) => backupLogOf(view, one).snapshots);
+    refuse(recoveryRefusal(view, group));
+    const backups = usableBackups(group, (member) => backupLogOf(view, member).snapshots);
     const homes = group.map((volume) => homeOf(view, volume)?.id);
     const others = view.nodes().filter(({ id }) => !homes.includes(id));
     const nodeId = chooseTarget(view, intentOf(group), others);
@@ -68,8 +68,8 @@ export function recoveryOf(view: StoreView, key: string): Recovery {
 }
 
 /** The time counts from when this leader first saw the loss, and not during maintenance. */
-export function planRecovery(now: Situation, key: string): Step | undefined {
-  const { atMs, view } = now;
+export function planRecovery(input: VolumePlanningInput, key: string): Step | undefined {
+  const { atMs, view } = input;
   const volume = findVolume(view, key);
   if (!volume || delayOf(view, [volume]) === Infinity || homeOf(view, volume)) return undefined;
   if (maintenanceOf(view, volume) || operationOf(view, key)?.operation === "restore")
@@ -81,16 +81,16 @@ export function planRecovery(now: Situation, key: string): Step | undefined {
     last?.by === "recovery" &&
     last.result === "failed" &&
     atMs - last.endedAtMs < afterMs + RECOVERY_PAUSE_MS;
-  const early = waitUpTo(now, "lost", afterMs + (hasFailed ? RECOVERY_PAUSE_MS : 0));
+  const early = waitUpTo(input, "lost", afterMs + (hasFailed ? RECOVERY_PAUSE_MS : 0));
   if (early !== undefined && afterMs < Infinity) return early;
   const isReady =
     !awaitsListing(view) &&
-    group.every((one) => !homeOf(view, one) && !blockingOperationOf(view, one.key));
+    group.every((volume) => !homeOf(view, volume) && !blockingOperationOf(view, volume.key));
   const recovery = isReady ? recoveryOf(view, key) : undefined;
   if (recovery?.kind !== "recovers") return { kind: "wait", name: "lost", wakeInMs: RECHECK_MS };
   return (
-    returnToOriginals(now, volume) ??
-    change({ operation: newOperation(now, { ...intentOf(group), nodeId: recovery.nodeId }) })
+    returnToOriginals(input, volume) ??
+    change({ operation: newOperation(input, { ...intentOf(group), nodeId: recovery.nodeId }) })
   );
 }
 
@@ -101,7 +101,7 @@ export function checkStillLost(view: StoreView, operation: VolumeOperation): voi
     fail("the volume's node has returned in time, and its content stays");
   if (group.map(({ key }) => key).join() !== operation.volumes.join())
     fail("its services use other volumes now");
-  refuse(recoveryObstacle(view, group));
+  refuse(recoveryRefusal(view, group));
 }
 
 function intentOf(group: readonly Volume[]): Intent {
@@ -114,23 +114,17 @@ function delayOf(view: StoreView, group: readonly Volume[]): number {
   );
 }
 
-function recoveryObstacle(view: StoreView, group: readonly Volume[]): string | undefined {
+function recoveryRefusal(view: StoreView, group: readonly Volume[]): string | undefined {
   for (const volume of group) {
-    const { copies, key, name } = volume;
+    const { copies, key } = volume;
     if (delayOf(view, [volume]) === Infinity) return `volume ${key} has no recover_after`;
     if (hasOptions(view, volume)) return describeOptions(key);
     if (currentCopy(volume)?.doubt === "missing")
       return `volume ${key} may have moved to another host since the restored state was saved`;
-    // It has never been replaced, so it may be newer than any backup.
-    const rival = copies.find(
-      (copy) =>
-        copy.role === "kept" &&
-        copy.name === name &&
-        !copy.renameTo &&
-        copy.replacedAtMs === undefined,
-    );
-    if (rival && (!currentCopy(volume) || rival.hostname === currentCopy(volume)?.hostname))
-      return `node ${rival.hostname} has a copy of ${key} that may be current: choose it with ${revertCommand(view, volume, rival)}`;
+    // A spare has never been replaced, so it may be newer than any backup.
+    const spare = copies.find((copy) => isSpare(volume, copy));
+    if (spare && (!currentCopy(volume) || spare.hostname === currentCopy(volume)?.hostname))
+      return `node ${spare.hostname} has a copy of ${key} that may be current: choose it with ${revertCommand(view, volume, spare)}`;
     const maintenance = maintenanceOf(view, volume);
     if (maintenance !== undefined) return maintenance;
   }

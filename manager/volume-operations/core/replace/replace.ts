@@ -33,6 +33,7 @@ import { checkStillLost } from "./recovery.js";
 
 /** Tasks start again after this time if the managers are lost. Their grace periods and the copy add to it. */
 const STOP_LIMIT_MS = 15 * MINUTE_MS;
+/** The significant digits of the size that a move reports. */
 const SIZE_DIGITS = 4;
 
 export function planReplacement(run: Run): Step {
@@ -87,12 +88,11 @@ function checkTarget({ nodeId, operation, view }: Run): void {
 }
 
 /** The last pass reads both copies, which takes at most about twice as long as the first. */
-function stopLimitMs({ operation: { parts = [], startedAtMs }, ...run }: Run): number {
-  const { view } = run;
-  const gracesNs = slotsOf(
-    view,
-    parts.map(({ key }) => volumeOf(view, key)),
-  ).map(
+function stopLimitMs(run: Run): number {
+  const { operation, view } = run;
+  const { parts = [], startedAtMs } = operation;
+  const volumes = parts.map(({ key }) => volumeOf(view, key));
+  const gracesNs = slotsOf(view, volumes).map(
     ({ service }) =>
       view.revision(service.id, service.revision)?.template.ContainerSpec?.StopGracePeriod ?? 0,
   );
@@ -123,7 +123,7 @@ function commit(run: Run): Step {
   const replacedAtMs = Math.max(atMs, ...before.map((copy) => (copy.replacedAtMs ?? 0) + 1));
   return change({
     volumes: parts.map(({ copyId, key }) => {
-      const volume = withCurrent(volumeOf(view, key), copyId, replacedAtMs);
+      const volume = withReplacement(volumeOf(view, key), copyId, replacedAtMs);
       return isRecovery(operation) ? withUnstarted(volume, workingSlots(view, volume)) : volume;
     }),
     operation: {
@@ -136,7 +136,8 @@ function commit(run: Run): Step {
   });
 }
 
-function withCurrent(volume: Volume, copyId: string, replacedAtMs: number): Volume {
+/** Makes the copy current, and orders the renames that give it the volume's name. */
+function withReplacement(volume: Volume, copyId: string, replacedAtMs: number): Volume {
   const copies = volume.copies
     .filter(({ doubt }) => doubt !== "missing")
     .map((copy): VolumeCopy => {
@@ -147,10 +148,10 @@ function withCurrent(volume: Volume, copyId: string, replacedAtMs: number): Volu
         unstarted: _slots,
         ...plain
       } = copy;
-      const named = (name: string): VolumeCopy =>
-        copy.name === name ? plain : { ...plain, renameTo: name };
       const aside = keptName(volume.name, copy.id);
-      if (copy.id === copyId) return { ...named(volume.name), role: "current" };
+      const needsName = copy.name !== volume.name;
+      if (copy.id === copyId)
+        return { ...plain, ...(needsName && { renameTo: volume.name }), role: "current" };
       if (copy.role === "current") return { ...plain, role: "kept", replacedAtMs, renameTo: aside };
       return copy.name === volume.name ? { ...copy, renameTo: aside } : copy;
     });
@@ -173,5 +174,5 @@ function describeParts(run: Run): string {
   });
   if (operation.by === "recovery" && operation.operation === "revert")
     done.push("a service could not run on the replaced content, which is kept");
-  return [...done, ...backupWarnings(backups).map((one) => `warning: ${one}`)].join("; ");
+  return [...done, ...backupWarnings(backups).map((warning) => `warning: ${warning}`)].join("; ");
 }

@@ -22,9 +22,9 @@ import { firstVerificationMs, hashPolicies } from "../backup-log/first-verificat
 import { awaitsListing, inPresentEpoch } from "../backup-log/listing.js";
 import { newestBackup } from "../backup-log/log-limits.js";
 import { slotsOf, volumeOf } from "../copies.js";
-import { resticObstacle, stopLimitOf } from "../nodes/choose-node.js";
+import { resticRefusal, stopLimitOf } from "../nodes/choose-node.js";
 import { membersOf, newOperation } from "../request.js";
-import { change, type Situation, type Step } from "../step.js";
+import { change, type Step, type VolumePlanningInput } from "../step.js";
 
 /** A scheduled backup that has failed is tried again after these times. */
 const RETRIES_MS = [FIRST_RETRY_MS, 30 * MINUTE_MS];
@@ -70,7 +70,9 @@ const dueTimes = new PairCache<BackupLog, Cron, number>();
 export function isOverdue(log: BackupLog, { schedule }: BackupPolicy, atMs: number): boolean {
   const { history, lastGoodMs = 0, plan } = log;
   if (plan === undefined || schedule === undefined) return false;
-  const last = history.find((one) => one.operation === "backup" && one.result === "completed");
+  const last = history.find(
+    (entry) => entry.operation === "backup" && entry.result === "completed",
+  );
   const usualMs = last === undefined ? 0 : last.endedAtMs - last.startedAtMs;
   const dueMs = dueTimes.get(log, schedule, () =>
     dueAfter(schedule, Math.max(lastGoodMs, plan.sinceMs)),
@@ -89,15 +91,15 @@ export function policyInEffect(view: StoreView, key: string): OwnedPolicy | unde
   return isGivenUp ? undefined : policyOf(view, key);
 }
 
-export function planSchedule(now: Situation, key: string): Step | undefined {
-  const { atMs, view } = now;
+export function planSchedule(input: VolumePlanningInput, key: string): Step | undefined {
+  const { atMs, view } = input;
   const { plan: former, ...rest } = backupLogOf(view, key);
   const { policy } = policyInEffect(view, key) ?? {};
   if (policy === undefined) return former && change({ logs: [[key, rest]] });
   const log = { ...rest, plan: planOf(former, policy, atMs) };
   if (canonicalText(log.plan) !== canonicalText(former)) return change({ logs: [[key, log]] });
   if (repositoryFacts(view).settings === undefined || operationOf(view, key)) return undefined;
-  const listing = key === CLUSTER_BACKUP ? beginListing(now) : undefined;
+  const listing = key === CLUSTER_BACKUP ? beginListing(input) : undefined;
   if (listing !== undefined || awaitsListing(view)) return listing;
   const backupMs = nextBackupMs(log, policy) ?? Infinity;
   const verifyMs = nextVerificationMs(log, policy);
@@ -105,28 +107,28 @@ export function planSchedule(now: Situation, key: string): Step | undefined {
   const wakeInMs = Math.min(backupMs, verifyMs, firstMs) - atMs;
   if (wakeInMs > 0) return { kind: "wait", name: "due", wakeInMs };
   if (Math.min(backupMs, verifyMs) > atMs) {
-    const operation = automaticVerification(now, key);
-    return operation.volumes.some((one) => operationOf(view, one))
+    const operation = automaticVerification(input, key);
+    return operation.volumes.some((member) => operationOf(view, member))
       ? WAIT_FOR_GROUP
       : change({ operation });
   }
-  // The one that has waited longer goes first, or backups without a pause would leave no turn.
-  return beginDue(now, key, verifyMs < backupMs ? "verify" : "backup");
+  // The kind that has waited longer goes first, or backups without a pause would leave verifications no turn.
+  return beginDue(input, key, verifyMs < backupMs ? "verify" : "backup");
 }
 
 /** Lets a due verification begin in the transaction that ends its backup, so that the backup's client can follow it. */
-export function withVerification(now: Situation, step: Step): Step {
-  const { atMs, view } = now;
+export function withVerification(input: VolumePlanningInput, step: Step): Step {
+  const { atMs, view } = input;
   if (step.kind !== "change" || step.ended?.operation !== "backup") return step;
   const { ended, logs = [] } = step;
   const due = ended.volumes.find((key) => firstVerificationMs(view, key) === 0);
   if (due === undefined || logs.length === 0) return step;
-  const operation = automaticVerification(now, due);
+  const operation = automaticVerification(input, due);
   if (operation.volumes.some((key) => (operationOf(view, key) ?? ended).id !== ended.id))
     return step;
   const linked = logs.map(([key, log]) => {
-    const history = log.history.map((one) =>
-      one.id === ended.id ? { ...one, verificationId: operation.id } : one,
+    const history = log.history.map((entry) =>
+      entry.id === ended.id ? { ...entry, verificationId: operation.id } : entry,
     );
     // It also counts for a schedule that has waited for the first backup.
     const { plan } = log;
@@ -138,13 +140,13 @@ export function withVerification(now: Situation, step: Step): Step {
   return { ...step, logs: linked, operation };
 }
 
-/** It names its backup, because the newest moment of the whole group may be older than the policy. */
-function automaticVerification(now: Situation, key: string): VolumeOperation {
-  const { view } = now;
+/** The verification names its backup, because the newest moment of the whole group may be older than the policy. */
+function automaticVerification(input: VolumePlanningInput, key: string): VolumeOperation {
+  const { view } = input;
   const volumes = membersOf(view, { operation: "verify", volumes: [key] });
   const { id: snapshotId = "" } = newestBackup(backupLogOf(view, key).snapshots) ?? {};
   return {
-    ...newOperation(now, {
+    ...newOperation(input, {
       operation: "verify",
       by: "schedule",
       named: [key],
@@ -157,29 +159,33 @@ function automaticVerification(now: Situation, key: string): VolumeOperation {
 }
 
 /** The operation also counts for the other volumes of the group that are due. */
-function beginDue(now: Situation, key: string, operation: "backup" | "verify"): Step {
-  const { atMs, view } = now;
+function beginDue(input: VolumePlanningInput, key: string, operation: "backup" | "verify"): Step {
+  const { atMs, view } = input;
   const members = membersOf(view, { operation, volumes: [key] });
   const named = [
     key,
-    ...members.filter((one) => one !== key && operation === "backup" && isBackupDue(now, one)),
+    ...members.filter(
+      (member) => member !== key && operation === "backup" && isBackupDue(input, member),
+    ),
   ];
   const volumes = operation === "backup" ? withoutFurtherStops(view, members, named) : members;
-  if (volumes.some((one) => operationOf(view, one))) return WAIT_FOR_GROUP;
+  if (volumes.some((member) => operationOf(view, member))) return WAIT_FOR_GROUP;
   const after = operation === "backup" ? "backupAfterMs" : "verifyAfterMs";
-  const logs = volumes.flatMap((one) => {
-    const log = backupLogOf(view, one);
-    const cron = policyOf(view, one)?.policy[operation === "backup" ? "schedule" : "verify"];
-    if (log.plan === undefined || dueAfter(cron, log.plan[after]) > atMs) return [];
-    return [[one, { ...log, plan: { ...log.plan, [after]: atMs } }] as const];
-  });
+  const logs: [key: string, log: BackupLog][] = [];
+  for (const member of volumes) {
+    const log = backupLogOf(view, member);
+    const policy = policyOf(view, member)?.policy;
+    const cron = operation === "backup" ? policy?.schedule : policy?.verify;
+    if (log.plan !== undefined && dueAfter(cron, log.plan[after]) <= atMs)
+      logs.push([member, { ...log, plan: { ...log.plan, [after]: atMs } }]);
+  }
   return change({
     logs,
-    operation: newOperation(now, { operation, by: "schedule", named, volumes }),
+    operation: newOperation(input, { operation, by: "schedule", named, volumes }),
   });
 }
 
-function isBackupDue({ atMs, view }: Situation, key: string): boolean {
+function isBackupDue({ atMs, view }: VolumePlanningInput, key: string): boolean {
   const { policy } = policyOf(view, key) ?? {};
   return ((policy && nextBackupMs(backupLogOf(view, key), policy)) ?? Infinity) <= atMs;
 }
@@ -197,8 +203,8 @@ function withoutFurtherStops(
 }
 
 /** A restored state lacks the backups that were taken after it. */
-function beginListing(now: Situation): Step | undefined {
-  const { atMs, view } = now;
+function beginListing(input: VolumePlanningInput): Step | undefined {
+  const { atMs, view } = input;
   const repository = repositoryFacts(view);
   const [last, ...earlier] = repository.backups.history.filter(
     ({ operation }) => operation === "list" || operation === "set-up",
@@ -208,13 +214,13 @@ function beginListing(now: Situation): Step | undefined {
     last?.by === "schedule" &&
     last.result === "failed" &&
     atMs >= last.endedAtMs + backOffMs(LISTING_RETRY, failures);
-  if (!(isRetry || awaitsListing(view)) || view.nodes().every(resticObstacle)) return undefined;
-  const operation = newOperation(now, {
+  if (!(isRetry || awaitsListing(view)) || view.nodes().every(resticRefusal)) return undefined;
+  const operation = newOperation(input, {
     operation: "list",
     by: "schedule",
     volumes: [CLUSTER_BACKUP],
   });
-  return change({ repository: inPresentEpoch(now), operation });
+  return change({ repository: inPresentEpoch(input), operation });
 }
 
 function dueAfter(cron: Cron | undefined, afterMs: number): number {

@@ -18,14 +18,14 @@ import { openSpan } from "../backups/archive-spans.js";
 import { planIdentity } from "../distributed/content.js";
 import { writingMembers } from "../nodes/distributed-access.js";
 import { newOperation } from "../request.js";
-import { change, type Situation, type Step } from "../step.js";
+import { change, type Step, type VolumePlanningInput } from "../step.js";
 
 const POLL_MS = MINUTE_MS;
 /** A user waits for the first span, or for the end of a problem. */
 const UNSETTLED_POLL_MS = 5 * SECOND_MS;
 
-export function planArchive(now: Situation, key: string): Step | undefined {
-  const { view } = now;
+export function planArchive(input: VolumePlanningInput, key: string): Step | undefined {
+  const { view } = input;
   const data = findDistributed(view, key);
   const { policy } = policyOf(view, key) ?? {};
   if (data === undefined || policy?.archive === undefined) {
@@ -42,20 +42,20 @@ export function planArchive(now: Situation, key: string): Step | undefined {
     name,
     effect: { kind: "read-archive", nodeId: node.id, member: { key, taskId: task.id } },
   };
-  const result = now.results.get(name);
+  const result = input.results.get(name);
   if (result === undefined) return read;
-  const isOutdated = [...now.results.values()].some(({ endedMs }) => endedMs > result.endedMs);
+  const isOutdated = [...input.results.values()].some(({ endedMs }) => endedMs > result.endedMs);
   if (isOutdated) return read;
   const { archive: stored } = data.volume.backups;
   const reported = result.error ? withProblem(stored, result.error.message) : result.archive;
   if (canonicalText(reported) !== canonicalText(stored)) return storeReport(data, reported);
 
   const isSettled = stored === undefined || (openSpan(stored) && stored.problem === undefined);
-  const wakeInMs = result.endedMs + (isSettled ? POLL_MS : UNSETTLED_POLL_MS) - now.nowMs;
+  const wakeInMs = result.endedMs + (isSettled ? POLL_MS : UNSETTLED_POLL_MS) - input.nowMs;
   if (wakeInMs <= 0) return read;
   return (
     (result.archive && planIdentity(view, data, result.archive.database)) ??
-    beginVerification(now, data, policy) ?? { kind: "wait", name: "poll", wakeInMs }
+    beginVerification(input, data, policy) ?? { kind: "wait", name: "poll", wakeInMs }
   );
 }
 
@@ -69,14 +69,14 @@ function storeReport(data: DistributedData, archive: Archive | undefined): Step 
 }
 
 function beginVerification(
-  now: Situation,
+  input: VolumePlanningInput,
   { volume: { backups, key } }: DistributedData,
   policy: BackupPolicy,
 ): Step | undefined {
-  const { atMs, view } = now;
+  const { atMs, view } = input;
   if (repositoryFacts(view).settings === undefined || operationOf(view, key)) return undefined;
   if (nextVerificationMs(backups, policy) > atMs) return undefined;
-  const operation = newOperation(now, {
+  const operation = newOperation(input, {
     operation: "verify-archive",
     by: "schedule",
     volumes: [key],

@@ -2,6 +2,7 @@
  * Brings the nodes in line with the records: it renames copies, and removes the scratch copies
  * that no operation names. It needs no operation, so it also reaches a node that returns much later.
  */
+import { preferring } from "../../../../shared/core/choose.js";
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { holdsResources } from "../../../../shared/model/resources.js";
@@ -17,22 +18,31 @@ import type { StoreView } from "../../../store/core/view.js";
 import { findVolume, nodeOfCopy, operationOf } from "../../../volumes/core/lookup/read-volumes.js";
 import { usersOf } from "../../../volumes/core/lookup/volume-users.js";
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
-import { reports, tasksOfUser } from "../copies.js";
-import { orderObstacle } from "../nodes/choose-node.js";
-import { change, insist, ordering, type Situation, type Step } from "../step.js";
+import { reportsCopy, tasksOfUser } from "../copies.js";
+import { orderRefusal } from "../nodes/choose-node.js";
+import {
+  change,
+  orderEffect,
+  retryUntilDone,
+  type Step,
+  type VolumePlanningInput,
+} from "../step.js";
 
 const WAIT: Step = { kind: "wait", name: "others" };
 
-export function planCopies(now: Situation, key: string): Step | undefined {
-  const { view } = now;
+export function planCopies(input: VolumePlanningInput, key: string): Step | undefined {
+  const { view } = input;
   const volume = findVolume(view, key);
   // The disks may be ahead of a restored state.
   if (volume?.epoch !== epochOf(view)) return undefined;
   const steps = volume.copies
     // The services wait for the current copy.
-    .toSorted((a, b) => Number(b.role === "current") - Number(a.role === "current"))
-    .flatMap((copy) => (copy.role === "scratch" ? discard : rename)(now, volume, copy) ?? []);
-  return mostUrgent(now, steps);
+    .toSorted(preferring(({ role }) => role === "current"))
+    .map((copy) =>
+      copy.role === "scratch" ? discard(input, volume, copy) : rename(input, volume, copy),
+    )
+    .filter((step) => step !== undefined);
+  return mostUrgent(input, steps);
 }
 
 export function dropCopy(volume: Volume, { id }: VolumeCopy): Step {
@@ -41,27 +51,28 @@ export function dropCopy(volume: Volume, { id }: VolumeCopy): Step {
   });
 }
 
-function discard(now: Situation, volume: Volume, copy: VolumeCopy): Step | undefined {
-  const { view } = now;
-  const {
-    id,
-    name,
-    origin: { operationId = "" },
-  } = copy;
+function discard(input: VolumePlanningInput, volume: Volume, copy: VolumeCopy): Step | undefined {
+  const { view } = input;
+  const { id, name } = copy;
+  const { operationId = "" } = copy.origin;
   const operation = operationOf(view, volume.key);
   if (operation?.parts?.some(({ copyId }) => copyId === id)) return undefined;
   const node = nodeOfCopy(view, copy);
-  if (node === undefined || (hasSucceeded(now, `discard ${id}`) && !reports(node, copy)))
+  if (node === undefined || (hasSucceeded(input, `discard ${id}`) && !reportsCopy(node, copy)))
     return dropCopy(volume, copy);
   if (!takesOrders(node)) return undefined;
   // A helper service may still mount it.
-  if (operation?.id !== operationId && now.unclosed().includes(operationId))
+  if (operation?.id !== operationId && input.unclosed().includes(operationId))
     return { kind: "wait", name: "helpers", wakeInMs: SECOND_MS };
-  return insist(now, `discard ${id}`, ordering(node.id, { kind: "discard", copy: { id, name } }));
+  return retryUntilDone(
+    input,
+    `discard ${id}`,
+    orderEffect(node.id, { kind: "discard", copy: { id, name } }),
+  );
 }
 
-function rename(now: Situation, volume: Volume, copy: VolumeCopy): Step | undefined {
-  const { view } = now;
+function rename(input: VolumePlanningInput, volume: Volume, copy: VolumeCopy): Step | undefined {
+  const { view } = input;
   const { id, name, renameTo: to, role } = copy;
   const node = to === undefined ? undefined : nodeOfCopy(view, copy);
   if (to === undefined || node === undefined || !takesOrders(node)) return undefined;
@@ -70,18 +81,23 @@ function rename(now: Situation, volume: Volume, copy: VolumeCopy): Step | undefi
   if (committed && operation === "move" && parts.some(({ formerId }) => formerId === id))
     return undefined;
   const isTaken = volume.copies.some(
-    (one) =>
-      one.renameTo && reports(node, { id: one.id, name: to }) && !hasSucceeded(now, renaming(one)),
+    (copy) =>
+      copy.renameTo &&
+      reportsCopy(node, { id: copy.id, name: to }) &&
+      !hasSucceeded(input, renaming(copy)),
   );
-  if (isTaken || hasStrayTasks(view, volume, node)) return WAIT;
+  if (isTaken || hasTasksLeftBehind(view, volume, node)) return WAIT;
   const labels =
     role === "current"
-      ? { [VOLUME_RESTORED_LABEL]: newestStamp(now, volume), [VOLUME_LINEAGE_LABEL]: copy.lineage }
+      ? {
+          [VOLUME_RESTORED_LABEL]: restoredLabel(input, volume),
+          [VOLUME_LINEAGE_LABEL]: copy.lineage,
+        }
       : {};
-  return insist(
-    now,
+  return retryUntilDone(
+    input,
     renaming(copy),
-    ordering(node.id, { kind: "rename", copy: { id, name }, to, labels }),
+    orderEffect(node.id, { kind: "rename", copy: { id, name }, to, labels }),
   );
 }
 
@@ -90,8 +106,8 @@ function renaming({ id, name, replacedAtMs = 0 }: VolumeCopy): string {
   return `rename ${id} ${name} ${replacedAtMs}`;
 }
 
-/** The copy with the latest time counts, also if an earlier leader's clock was ahead. */
-function newestStamp({ atMs, view }: Situation, { copies }: Volume): string {
+/** The label `skep.restored` of the new current copy. It must be the latest, also if an earlier leader's clock was ahead. */
+function restoredLabel({ atMs, view }: VolumePlanningInput, { copies }: Volume): string {
   const earlierMs = copies.flatMap((copy) => [
     copy.replacedAtMs ?? 0,
     Date.parse(nodeOfCopy(view, copy)?.description?.RestoredVolumes?.[copy.name] ?? "") || 0,
@@ -99,8 +115,8 @@ function newestStamp({ atMs, view }: Situation, { copies }: Volume): string {
   return new Date(Math.max(atMs, ...earlierMs.map((ms) => ms + 1))).toISOString();
 }
 
-/** Whether the node still has tasks of slots whose volume is elsewhere now. One that waits has no container. */
-function hasStrayTasks(view: StoreView, volume: Volume, node: Node): boolean {
+/** Whether the node still has tasks of slots whose volume is elsewhere now. A waiting task has no container. */
+function hasTasksLeftBehind(view: StoreView, volume: Volume, node: Node): boolean {
   const current = currentCopy(volume);
   if (current === undefined || nodeOfCopy(view, current)?.id === node.id) return false;
   return usersOf(view, volume)
@@ -112,14 +128,17 @@ function hasStrayTasks(view: StoreView, volume: Volume, node: Node): boolean {
 }
 
 function takesOrders(node: Node): boolean {
-  return node.status.state === "ready" && orderObstacle(node) === undefined;
+  return node.status.state === "ready" && orderRefusal(node) === undefined;
 }
 
 /** One step that waits must not hold up the others, and an order that is under way is finished first. */
-function mostUrgent({ present }: Situation, steps: readonly Step[]): Step | undefined {
-  const delayMs = (step: Step): number => {
-    if (step.kind === "wait") return step.wakeInMs ?? Number.MAX_SAFE_INTEGER;
-    return step.kind === "effect" && step.name === present?.name ? -1 : 0;
-  };
-  return steps.toSorted((a, b) => delayMs(a) - delayMs(b))[0];
+function mostUrgent({ present }: VolumePlanningInput, steps: readonly Step[]): Step | undefined {
+  const active = steps.filter((step) => step.kind !== "wait");
+  const underWay = active.find((step) => step.kind === "effect" && step.name === present?.name);
+  const [soonestWait] = steps
+    .filter((step) => step.kind === "wait")
+    .sort(
+      (a, b) => (a.wakeInMs ?? Number.MAX_SAFE_INTEGER) - (b.wakeInMs ?? Number.MAX_SAFE_INTEGER),
+    );
+  return underWay ?? active[0] ?? soonestWait;
 }

@@ -17,15 +17,15 @@ import { copyOfPart, liveNodeOf, requireHome, untilConnected, volumeOf } from ".
 import {
   attempt,
   change,
-  ordering,
+  orderEffect,
   perform,
   type Run,
-  type Situation,
   type Step,
+  type VolumePlanningInput,
 } from "../step.js";
 import { untilRoomForCopies } from "./room.js";
 
-/** For the scratch copies of an earlier operation to go, whose room this one may need. */
+/** An operation waits this long for the removal of earlier scratch copies, whose room it may need. */
 const LEFTOVERS_MS = 20 * SECOND_MS;
 
 /** What a volume gets: a backup, one of its kept copies, or with neither, its present content. */
@@ -78,7 +78,7 @@ export function copyParts(run: Run, holdId?: string): Step | undefined {
       id: part.formerId ?? "",
     };
     const to = { name: copyOfPart(view, part).name, id: part.copyId };
-    const effect = ordering(nodeId, { kind: "copy", from, to, ...(holdId && { holdId }) });
+    const effect = orderEffect(nodeId, { kind: "copy", from, to, ...(holdId && { holdId }) });
     return (
       untilConnected(run, from.nodeId) ??
       (holdId === undefined
@@ -91,10 +91,12 @@ export function copyParts(run: Run, holdId?: string): Step | undefined {
 /** A last pass that has failed may have filled the disk on which the tasks are about to start. */
 export function makeRoom(run: Run): Step | undefined {
   const { nodeId, operation, results, view } = run;
-  return firstStep(operation.operation === "backup" ? (operation.parts ?? []) : [], (part) => {
-    if (results.get(`last pass ${part.key}`)?.error?.isUnavailable !== false) return undefined;
+  if (operation.operation !== "backup") return undefined;
+  return firstStep(operation.parts ?? [], (part) => {
+    const error = results.get(`last pass ${part.key}`)?.error;
+    if (error === undefined || error.isUnavailable) return undefined;
     const copy = { name: copyOfPart(view, part).name, id: part.copyId };
-    return attempt(run, "make room", ordering(nodeId, { kind: "discard", copy }));
+    return attempt(run, "make room", orderEffect(nodeId, { kind: "discard", copy }));
   });
 }
 
@@ -112,7 +114,11 @@ export function downloadParts(run: Run, kind: "download" | "verify"): Step | und
     const slot = creatorOf(run, volume);
     const labels = { ...volume.options.labels, ...(slot && { [VOLUME_SLOT_LABEL]: slot }) };
     const copy = { name: copyOfPart(view, part).name, id: part.copyId };
-    return perform(run, `create ${part.key}`, ordering(nodeId, { kind: "create", copy, labels }));
+    return perform(
+      run,
+      `create ${part.key}`,
+      orderEffect(nodeId, { kind: "create", copy, labels }),
+    );
   });
   return creation ?? perform(run, kind, { kind, nodeId, downloads });
 }
@@ -125,11 +131,12 @@ function creatorOf({ view }: Run, volume: Volume): string | undefined {
 }
 
 export function downloadsOf(run: Run): readonly Download[] {
-  return (run.operation.parts ?? []).flatMap((part) => {
-    const { key, snapshotId, source } = part;
-    if (source !== "backup") return [];
+  const fromBackups = (run.operation.parts ?? []).filter(({ source }) => source === "backup");
+  const snapshotsOf = listedSnapshots(run, "list");
+  return fromBackups.map((part) => {
+    const { key, snapshotId } = part;
     const snapshot =
-      listedSnapshots(run, "list")(key).find(({ id }) => id === snapshotId) ??
+      snapshotsOf(key).find(({ id }) => id === snapshotId) ??
       fail(`the backup of ${key} was removed`);
     return { key, snapshot, into: copyOfPart(run.view, part).name };
   });
@@ -154,7 +161,7 @@ function untilSettled(run: Run): Step | undefined {
   return hasLeftovers ? waitUpTo(run, "leftovers", LEFTOVERS_MS) : undefined;
 }
 
-export function describeUnrenamed({ problemOf }: Situation, key: string): string {
+export function describeUnrenamed({ problemOf }: VolumePlanningInput, key: string): string {
   return `a copy of ${key} is yet to be renamed: ${problemOf(key) ?? "its node has not reported it"}`;
 }
 

@@ -88,11 +88,11 @@ function placeCopies(run: Run, contents: readonly Content[]): Step | undefined {
 function checkMembers(run: Run, content: Backup, members: readonly DiskPlace[]): Step | undefined {
   const measuring = firstStep(members, (member) => measureRoom(run, member));
   if (measuring !== undefined) return measuring;
+  const disks = members
+    .map(({ nodeId }) => ({ nodeId, room: roomOf(run, nodeId) }))
+    .filter((disk): disk is MeasuredDisk => disk.room !== undefined);
   const shortOf = (bytes: number): MeasuredDisk[] =>
-    members.flatMap(({ nodeId }) => {
-      const room = roomOf(run, nodeId);
-      return room !== undefined && spareBytes(room) < bytes ? { nodeId, room } : [];
-    });
+    disks.filter(({ room }) => spareBytes(room) < bytes);
   if (shortOf(fullBytes(run, [content])).length === 0) return undefined;
   const estimating = measureBackups(run, [content]);
   if (estimating !== undefined) return estimating;
@@ -106,7 +106,9 @@ function* candidates({ nodeId, operation, view }: Run): Iterable<NodeId> {
   yield nodeId;
   const { by, mayChangeNode, operation: kind, volumes } = operation;
   if (kind === "backup" || kind === "revert" || (by === "user" && mayChangeNode !== true)) return;
-  const homes = volumes.flatMap((key) => homeOf(view, volumeOf(view, key))?.id ?? []);
+  const homes = volumes
+    .map((key) => homeOf(view, volumeOf(view, key))?.id)
+    .filter((id) => id !== undefined);
   // A restore does not take services away from their node.
   if (kind === "restore" && homes.length > 0) return;
   const { nodeId: _node, ...unplaced } = operation;
@@ -114,13 +116,15 @@ function* candidates({ nodeId, operation, view }: Run): Iterable<NodeId> {
   const leaving = runningOperations(view, "drain").flatMap(({ drain }) => drain?.Nodes ?? []);
   const excluded = [nodeId, ...(kind === "move" ? homes : []), ...(leaving as NodeId[])];
   for (let count = 1; count < CANDIDATES_MAX; count++) {
+    let next: NodeId;
     try {
-      excluded.unshift(chooseNode(view, unplaced, excluded));
+      next = chooseNode(view, unplaced, excluded);
     } catch (error) {
       if (error instanceof FailedPreconditionError) return;
       throw error;
     }
-    yield* excluded.slice(0, 1);
+    excluded.push(next);
+    yield next;
   }
 }
 

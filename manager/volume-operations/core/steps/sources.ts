@@ -1,4 +1,5 @@
 /** Decides what each volume of a group gets in a restore, a move or a revert. */
+import { onlyOne } from "../../../../shared/core/choose.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isDown, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
 import { isHeldBack } from "../../../../shared/model/task.js";
@@ -12,7 +13,7 @@ import { tasksOfVolume } from "../../../volumes/core/lookup/volume-users.js";
 import { scratchName } from "../../../volumes/core/model/copy-names.js";
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
 import { canRestore, hasOptions, homeOf, liveNodeOf, requireHome, volumeOf } from "../copies.js";
-import { firstKey, type Intent, orderObstacle, refuse } from "../nodes/choose-node.js";
+import { firstKey, type Intent, orderRefusal, refuse } from "../nodes/choose-node.js";
 import type { Source } from "./parts.js";
 
 /**
@@ -25,19 +26,21 @@ export function withRestOfGroup(
   intent: Intent,
   chosen: readonly Source[],
 ): readonly Source[] {
-  return intent.volumes.flatMap((key) => {
+  const sources: Source[] = [];
+  for (const key of intent.volumes) {
     const volume = volumeOf(view, key);
-    const own = chosen.find((one) => one.key === key);
+    const own = chosen.find((source) => source.key === key);
     const isNeeded =
       intent.operation === "move" && (volume.copies.length > 0 || key === firstKey(intent));
     const home = isNeeded ? requireHome(view, volume) : homeOf(view, volume);
-    if (own === undefined && (home === undefined || home.id === intent.nodeId)) return [];
+    if (own === undefined && (home === undefined || home.id === intent.nodeId)) continue;
     // A copy that has the volume's name already is chosen as it is.
     if (own?.kept?.name !== volume.name && hasOptions(view, volume))
       fail(describeOptions(key, own));
-    refuse(home && orderObstacle(home));
-    return own ?? { key };
-  });
+    refuse(home && orderRefusal(home));
+    sources.push(own ?? { key });
+  }
+  return sources;
 }
 
 export function describeOptions(key: string, source?: Source): string {
@@ -54,8 +57,8 @@ export function keptSources(
 ): { readonly nodeId: NodeId; readonly sources: readonly Source[] } {
   const { copy: wanted, nodeId } = intent;
   const key = firstKey(intent);
-  const keptOn = (one: string, id: NodeId | undefined): VolumeCopy[] =>
-    volumeOf(view, one).copies.filter(
+  const keptOn = (volumeKey: string, id: NodeId | undefined): VolumeCopy[] =>
+    volumeOf(view, volumeKey).copies.filter(
       (copy) => copy.role === "kept" && (id === undefined || nodeOfCopy(view, copy)?.id === id),
     );
   const [kept, next] = keptOn(key, nodeId)
@@ -74,27 +77,30 @@ export function keptSources(
   const node =
     liveNodeOf(view, kept) ??
     fail(`the copy ${kept.name} is on node ${kept.hostname}, which is down or no longer has it`);
-  const others = intent.volumes.flatMap((other) => {
+  const sources: Source[] = [{ key, kept }];
+  for (const otherKey of intent.volumes.filter((candidate) => candidate !== key)) {
     // Copies that were never current belong together only where they fill a gap.
-    if (other === key || (kept.replacedAtMs === undefined && homeOf(view, volumeOf(view, other))))
-      return [];
-    const [twin, further] = keptOn(other, node.id).filter(
+    if (kept.replacedAtMs === undefined && homeOf(view, volumeOf(view, otherKey))) continue;
+    const replacedTogether = keptOn(otherKey, node.id).filter(
       (copy) => copy.replacedAtMs === kept.replacedAtMs && liveNodeOf(view, copy),
     );
-    return twin && !further ? { key: other, kept: twin } : [];
-  });
-  return { nodeId: node.id, sources: [{ key, kept }, ...others] };
+    const copy = onlyOne(replacedTogether);
+    if (copy !== undefined) sources.push({ key: otherKey, kept: copy });
+  }
+  return { nodeId: node.id, sources };
 }
 
 /** A restored state keeps scratch copies, and does not know how far they had come. */
 export function unfinishedWarnings(view: StoreView, sources: readonly Source[]): string[] {
-  return sources.flatMap(({ kept, key }) =>
-    kept &&
-    kept.replacedAtMs === undefined &&
-    kept.name === scratchName(volumeOf(view, key).name, kept.id)
-      ? `the copy ${kept.name} is left from an interrupted operation, and may be incomplete`
-      : [],
-  );
+  const warnings: string[] = [];
+  for (const { kept, key } of sources) {
+    if (kept === undefined || kept.replacedAtMs !== undefined) continue;
+    if (kept.name === scratchName(volumeOf(view, key).name, kept.id))
+      warnings.push(
+        `the copy ${kept.name} is left from an interrupted operation, and may be incomplete`,
+      );
+  }
+  return warnings;
 }
 
 /** Names the volumes of the group that get nothing, and that the services will wait for. */
@@ -103,11 +109,12 @@ export function lostWarnings(
   intent: Intent,
   provided: readonly Pick<Source, "key">[],
 ): string[] {
-  return intent.volumes.flatMap((key) => {
+  const warnings: string[] = [];
+  for (const key of intent.volumes) {
     const volume = volumeOf(view, key);
     const copy = currentCopy(volume);
-    if (!copy || !isDown(nodeOfCopy(view, copy)) || provided.some((one) => one.key === key))
-      return [];
+    if (!copy || !isDown(nodeOfCopy(view, copy)) || provided.some((source) => source.key === key))
+      continue;
     const { hostname } = copy;
     const demotion = view.node(copy.nodeId)?.manager
       ? `, after \`skep node demote ${hostname}\``
@@ -115,8 +122,11 @@ export function lostWarnings(
     const way = canRestore(volume)
       ? `restore it with \`skep backup restore ${key}\``
       : `it has no backup, and \`skep node rm --force ${hostname}\` lets it start empty${demotion}`;
-    return `the services also need the volume ${key} of node ${hostname}, which is down: ${way}`;
-  });
+    warnings.push(
+      `the services also need the volume ${key} of node ${hostname}, which is down: ${way}`,
+    );
+  }
+  return warnings;
 }
 
 /** @throws FailedPreconditionError a move would stop tasks, and may not */

@@ -13,7 +13,7 @@ import {
   tasksOn,
 } from "../../../volumes/core/placement/volume-stops.js";
 import { homeOf, requireHome, untilConnected, volumeOf } from "../copies.js";
-import { change, ordering, perform, type Run, type Step } from "../step.js";
+import { change, orderEffect, perform, type Run, type Step } from "../step.js";
 import { copyParts, makeRoom } from "./parts.js";
 
 /** Only a few backups run at once, so one that waits delays those of other services. */
@@ -53,12 +53,12 @@ function untilAdmitted(run: Run, volumes: string[]): Step | undefined {
   const tasks = tasksOn(view, volumes);
   if (tasks.every(({ serviceId }) => minAvailable(view.service(serviceId)?.frame ?? {}) === 0))
     return undefined;
-  const [obstacle] = minimumViolations(view, tasks);
-  if (obstacle === undefined) return change({ operation: { ...operation, claimed: volumes } });
+  const [reason] = minimumViolations(view, tasks);
+  if (reason === undefined) return change({ operation: { ...operation, claimed: volumes } });
   const limitMs = operation.operation === "backup" ? BACKUP_WAIT_MS : Infinity;
   return (
-    waitUpTo(run, "spare task", limitMs, `waiting: ${obstacle}`) ??
-    fail(`its tasks cannot be stopped: ${obstacle}`)
+    waitUpTo(run, "spare task", limitMs, `waiting: ${reason}`) ??
+    fail(`its tasks cannot be stopped: ${reason}`)
   );
 }
 
@@ -69,12 +69,12 @@ export function hold(run: Run, limitMs: HoldOrder["limitMs"]): Step | undefined 
     const name = `${limitMs === "sealed" ? "seal" : "hold"} ${nodeId}`;
     return (
       untilConnected(run, nodeId) ??
-      perform(run, name, ordering(nodeId, { kind: "hold", holdId, names, limitMs }))
+      perform(run, name, orderEffect(nodeId, { kind: "hold", holdId, names, limitMs }))
     );
   });
 }
 
-/** The nodes then lose their holds, and the tasks start. */
+/** The operation without its stop. Once that is stored, the nodes lose their holds and the tasks start. */
 export function released({
   claimed: _claimed,
   stop: _stop,

@@ -16,9 +16,9 @@ import { unreportedCopy } from "./volume-checks.js";
 export interface CopyChoice {
   /** The name or key of a volume, or the name of a copy that was set aside. */
   readonly volume: string;
-  /** It may have been removed from the cluster. */
+  /** The node may have been removed from the cluster. */
   readonly node?: string | undefined;
-  /** The beginning of its id. */
+  /** The beginning of the copy's id. */
   readonly copy?: string | undefined;
 }
 
@@ -71,7 +71,7 @@ export function onlyCopy(
       `${hosts.length} nodes have a volume ${volume}: ${hosts.join(", ")}. Name one of them (--node)`,
     );
   const described = copies.map(
-    (one) => `${shortCopyId(one)} (${one.Role ?? "new"}, on ${one.Hostname})`,
+    (copy) => `${shortCopyId(copy)} (${copy.Role ?? "new"}, on ${copy.Hostname})`,
   );
   throw new FailedPreconditionError(
     `volume ${volume} has ${copies.length} copies: ${described.join(", ")}. Name one of them (--copy)`,
@@ -105,7 +105,7 @@ function preferNamed(
   copies: readonly ClusterVolume[],
   { copy, volume }: CopyChoice,
 ): readonly ClusterVolume[] {
-  const present = copies.filter((one) => !isOnNoNode(one));
+  const present = copies.filter((copy) => !isOnNoNode(copy));
   const named = present.find(({ Name, Role }) => Name === volume && Role !== "kept");
   const isClear = copy === undefined && present.every(({ NodeID }) => NodeID === named?.NodeID);
   return named && isClear ? [named] : copies;

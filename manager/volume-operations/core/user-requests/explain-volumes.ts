@@ -20,26 +20,32 @@ export function explainVolumes(view: StoreView, service: Service, atMs: number):
   const volumes = new Set(
     [...slots].flatMap((slot) => volumesOfSlot(view, service, slot, service.revision)),
   );
-  const distributed = [...declaredSources(service).keys()].flatMap(
-    (key) => findDistributed(view, key)?.volume ?? [],
+  const distributed = [...declaredSources(service).keys()]
+    .map((key) => findDistributed(view, key)?.volume)
+    .filter((volume) => volume !== undefined);
+  return [...volumes, ...distributed].flatMap((volume) => explainVolume(view, volume, atMs));
+}
+
+function explainVolume(view: StoreView, volume: Volume, atMs: number): string[] {
+  const { backups, copies, key } = volume;
+  const running = operationOf(view, key);
+  if (running !== undefined)
+    return [`a ${operationNoun(running.operation)} of volume "${key}" is running: ${running.step}`];
+  const lines: string[] = [];
+  const [last] = backups.history;
+  if (last?.result === "failed")
+    lines.push(
+      `the last ${operationNoun(last.operation)} of volume "${key}" failed: ${last.message}`,
+    );
+  const hosts = new Set(
+    copies.filter(({ role }) => role === "kept").map(({ hostname }) => hostname),
   );
-  return [...volumes, ...distributed].flatMap((volume) => {
-    const { backups, copies, key } = volume;
-    const running = operationOf(view, key);
-    if (running)
-      return `a ${operationNoun(running.operation)} of volume "${key}" is running: ${running.step}`;
-    const [last] = backups.history;
-    const kept = new Set(copies.flatMap(({ hostname, role }) => (role === "kept" ? hostname : [])));
-    return [
-      ...(last?.result === "failed"
-        ? [`the last ${operationNoun(last.operation)} of volume "${key}" failed: ${last.message}`]
-        : []),
-      ...(kept.size > 0
-        ? [`volume "${key}" has kept copies on ${[...kept].join(", ")}: see \`skep volume ls\``]
-        : []),
-      ...(homeOf(view, volume) ? [] : describeLastBackup(view, volume, atMs)),
-    ];
-  });
+  if (hosts.size > 0)
+    lines.push(
+      `volume "${key}" has kept copies on ${[...hosts].join(", ")}: see \`skep volume ls\``,
+    );
+  if (homeOf(view, volume) === undefined) lines.push(...describeLastBackup(view, volume, atMs));
+  return lines;
 }
 
 function describeLastBackup(view: StoreView, volume: Volume, atMs: number): string[] {

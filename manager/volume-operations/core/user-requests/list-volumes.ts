@@ -28,7 +28,9 @@ export function listVolumes(view: StoreView): ClusterVolume[] {
 
 /** As `listVolumes`, with anonymous volumes and the copies that only their records still name. */
 export function listCopies(view: StoreView): ClusterVolume[] {
-  const reported = new Map(reportedCopies(view).map((one) => [`${one.NodeID}/${one.Name}`, one]));
+  const reported = new Map(
+    reportedCopies(view).map((copy) => [`${copy.NodeID}/${copy.Name}`, copy]),
+  );
   const copies: ClusterVolume[] = [];
   for (const volume of allVolumes(view)) {
     const common = showCommon(view, volume);

@@ -2,6 +2,7 @@
  * What a restored volume stands for. It replaces all other copies, unless a task that runs is using
  * one: then it is only a second copy.
  */
+import { onlyOne } from "../../../../shared/core/choose.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { isGlobal, type Service, serviceName } from "../../../../shared/model/service.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
@@ -11,7 +12,7 @@ import { reportOf } from "../../../volumes/core/model/reports.js";
 import { volumeNamesOn } from "../../../volumes/core/placement/slot-volumes.js";
 import { listVolumes } from "./list-volumes.js";
 
-/** More than have volumes in practice; each name with placeholders is computed. */
+/** The name of each slot's volume is computed, so their number has a limit. No service has that many volumes in practice. */
 const SLOTS_MAX = 1_000;
 
 export interface RestorePlan {
@@ -22,22 +23,26 @@ export interface RestorePlan {
 }
 
 export function planRestore(view: StoreView, target: Node, name: string): RestorePlan {
-  const others = listVolumes(view).filter((one) => one.Name === name && one.NodeID !== target.id);
+  const others = listVolumes(view).filter(
+    (copy) => copy.Name === name && copy.NodeID !== target.id,
+  );
   const isUp = ({ NodeID }: { NodeID: string }): boolean =>
     view.nodes().some(({ id, status }) => id === NodeID && status.state !== "down");
   const slots = view.services().flatMap((service) => slotsWith(view, service, target, name));
-  const lacking = slots.filter((one) => !others.some((copy) => copy.Slot === one && isUp(copy)));
-  const [slot = ""] = [slots, lacking].find(({ length }) => length === 1) ?? [];
+  const lacking = slots.filter((slot) => !others.some((copy) => copy.Slot === slot && isUp(copy)));
+  const slot = onlyOne(slots) ?? onlyOne(lacking) ?? "";
   // In a service with several slots, the copies of the other slots are not its own.
-  const rivals = slots.length === 0 ? others : others.filter(({ Slot }) => Slot === slot);
-  const used = rivals.find((copy) => isUp(copy) && copy.Tasks.length > 0 && copy.Stopping !== true);
+  const replaced = slots.length === 0 ? others : others.filter(({ Slot }) => Slot === slot);
+  const used = replaced.find(
+    (copy) => isUp(copy) && copy.Tasks.length > 0 && copy.Stopping !== true,
+  );
   if (used !== undefined) {
     const warning = `${used.Tasks.join(", ")} goes on using the copy on ${used.Hostname}. To use the new one: \`skep volume revert --node ${nodeHostname(target)} ${name}\`.`;
     return { slot, replacesCopies: false, warnings: [warning] };
   }
-  const hosts = rivals.map(({ Hostname }) => Hostname).join(", ");
+  const hosts = replaced.map(({ Hostname }) => Hostname).join(", ");
   const warning = `It replaces the copy on ${hosts}, which is kept: tasks start on ${nodeHostname(target)} from now on.`;
-  return { slot, replacesCopies: true, warnings: rivals.length === 0 ? [] : [warning] };
+  return { slot, replacesCopies: true, warnings: replaced.length === 0 ? [] : [warning] };
 }
 
 /** The copy with the latest time becomes current, and another manager's clock may have been ahead. */
@@ -54,9 +59,10 @@ export function restoreTimeMs(view: StoreView, name: string, atMs: number): numb
 function slotsWith(view: StoreView, service: Service, node: Node, name: string): string[] {
   const template = view.revision(service.id, service.revision)?.template ?? {};
   if (isGlobal(service) || localVolumes(template).length === 0) return [];
-  const counts = [service, service.previous].map((one) => one?.frame.Mode?.Replicated?.Replicas);
+  const counts = [service, service.previous].map((spec) => spec?.frame.Mode?.Replicated?.Replicas);
   const count = Math.min(SLOTS_MAX, counts.find((replicas = 0) => replicas > 0) ?? 0);
-  return Array.from({ length: count > 1 ? count : 0 }, (_, index) => index + 1)
+  if (count <= 1) return [];
+  return Array.from({ length: count }, (_, index) => index + 1)
     .filter((slot) => volumeNamesOn(node, { service, slot, template }).includes(name))
     .map((slot) => `${serviceName(service.frame)}.${slot}`);
 }

@@ -133,12 +133,12 @@ function regainedMounts(view: StoreView, { frame, template }: EarlierSpec): Moun
 
 function hasKeptPath(mount: Mount, earlier: readonly Mount[], present: readonly Mount[]): boolean {
   const path = pathOf(mount);
-  const added = present.map(pathOf).filter((one) => !earlier.map(pathOf).includes(one));
-  if (added.some((one) => one.startsWith(path))) return false;
-  return present.some((one) => pathOf(one) === path && locationOf(one) === locationOf(mount));
+  const added = present.map(pathOf).filter((other) => !earlier.map(pathOf).includes(other));
+  if (added.some((other) => other.startsWith(path))) return false;
+  return present.some((other) => pathOf(other) === path && locationOf(other) === locationOf(mount));
 }
 
-/** It ends with a slash. */
+/** The mount's target, with a slash at its end. */
 function pathOf({ Target = "" }: Mount): string {
   return Target.endsWith("/") ? Target : `${Target}/`;
 }

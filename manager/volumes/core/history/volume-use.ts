@@ -20,7 +20,7 @@ import { currentNode, isReplica } from "../model/volume-state.js";
 /** A task that fails sooner after it became ready has not served. It is the default monitor period of updates. */
 export const SERVING_AFTER_MS = 5 * SECOND_MS;
 
-/** Services with ever new names must not fill a record. */
+/** Services that get a new name with each deployment must not fill a record. */
 const FORMER_WRITERS_MAX = 16;
 
 export interface RecordedUse {

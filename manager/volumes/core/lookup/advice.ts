@@ -12,7 +12,7 @@ import { tasksOfVolume } from "./volume-users.js";
 /** A service can have hundreds of replicas. */
 const KEYS_SHOWN = 10;
 
-/** @param copy a kept one */
+/** @param copy a kept copy of the volume */
 export function revertCommand(view: StoreView, volume: Volume, copy: VolumeCopy): string {
   const isReplacedLast = volume.copies.every(
     (other) =>
@@ -20,7 +20,7 @@ export function revertCommand(view: StoreView, volume: Volume, copy: VolumeCopy)
       other.role !== "kept" ||
       (other.replacedAtMs ?? 0) < (copy.replacedAtMs ?? 0),
   );
-  const isClear = isReplacedLast && volume.memberOf === undefined && !hasNamesakes(view, volume);
+  const isClear = isReplacedLast && volume.memberOf === undefined && !sharesName(view, volume);
   const choice = isClear ? "" : `--copy ${shortCopyId({ CopyID: copy.id })} `;
   return `\`skep volume revert ${choice}${volume.key}\``;
 }
@@ -28,12 +28,12 @@ export function revertCommand(view: StoreView, volume: Volume, copy: VolumeCopy)
 /** @param target a host name, or a placeholder */
 export function moveCommand(view: StoreView, volume: Volume, target: string): string {
   const home = currentCopy(volume)?.hostname;
-  const from = home !== undefined && hasNamesakes(view, volume) ? `--node ${home} ` : "";
+  const from = home !== undefined && sharesName(view, volume) ? `--node ${home} ` : "";
   const stop = tasksOfVolume(view, volume).length > 0 ? "--stop " : "";
   return `\`skep volume move ${stop}${from}--to ${target} ${volume.key}\``;
 }
 
-/** The kept copy that was replaced last. Those on nodes that are ready come first. */
+/** The kept copy that was replaced last. Copies on nodes that are ready come first. */
 export function lastKeptCopy(view: StoreView, { copies }: Volume): VolumeCopy | undefined {
   const kept = copies
     .filter(({ nodeId, role }) => role === "kept" && view.node(nodeId) !== undefined)
@@ -41,7 +41,7 @@ export function lastKeptCopy(view: StoreView, { copies }: Volume): VolumeCopy | 
   return kept.find(({ nodeId }) => view.node(nodeId)?.status.state === "ready") ?? kept[0];
 }
 
-function hasNamesakes(view: StoreView, { name }: Volume): boolean {
+function sharesName(view: StoreView, { name }: Volume): boolean {
   return volumesNamed(view, name).length > 1;
 }
 

@@ -14,11 +14,11 @@ import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { emptyVolume, nameOfKey, NO_BACKUPS } from "../model/volume-state.js";
 import { takeOverRepository } from "../reconcile/take-over.js";
-import type { Namesakes } from "./named-volumes.js";
+import type { SameNameVolumes } from "./same-name-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
 
 export function findVolume(view: StoreView, key: string): Volume | undefined {
-  return namesakesOf(view, nameOfKey(key)).byKey.get(key);
+  return sameNameVolumes(view, nameOfKey(key)).byKey.get(key);
 }
 
 /** Ordered by name and key. */
@@ -29,12 +29,12 @@ export function allVolumes(view: StoreView): readonly Volume[] {
     .flatMap((name) => volumesNamed(view, name));
 }
 
-/** Ordered by key. There are several where replicas have their own. */
+/** The volumes of this name, ordered by key. There are several where replicas have their own. */
 export function volumesNamed(view: StoreView, name: string): readonly Volume[] {
-  return namesakesOf(view, name).all;
+  return sameNameVolumes(view, name).all;
 }
 
-export function namesakesOf(view: StoreView, name: string): Namesakes {
+export function sameNameVolumes(view: StoreView, name: string): SameNameVolumes {
   return view.index(VolumeIndex).named(name);
 }
 

@@ -14,7 +14,7 @@ export function groupOf(view: StoreView, key: string): readonly Volume[] {
   if (volume === undefined) return [];
   if (volume.policy?.distributed) return [volume];
   const linked = view.index(LinkedVolumes).of(linksOf(view, volume));
-  return linked.some((one) => one.key === key) ? linked : [...linked, volume].sort(byKey);
+  return linked.some((volume) => volume.key === key) ? linked : [...linked, volume].sort(byKey);
 }
 
 /** A slot, which connects its volumes. */
@@ -72,7 +72,8 @@ function leftBy(view: StoreView, slot: string, nodeId: string | undefined): read
   return view
     .index(VolumeIndex)
     .keysOfSlot(slot)
-    .flatMap((key) => findVolume(view, key) ?? [])
+    .map((key) => findVolume(view, key))
+    .filter((other) => other !== undefined)
     .filter((other) => currentCopy(other)?.nodeId === nodeId && usersOf(view, other).length === 0);
 }
 

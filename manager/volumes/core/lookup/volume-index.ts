@@ -28,7 +28,7 @@ import { hasBackups, nameOfKey } from "../model/volume-state.js";
 import type { VolumeInput } from "../reconcile/draft.js";
 import { reconcileVolumes } from "../reconcile/reconcile-volumes.js";
 import { leftoversOf, takeOverEarlierRelease } from "../reconcile/take-over.js";
-import { Namesakes } from "./named-volumes.js";
+import { SameNameVolumes } from "./same-name-volumes.js";
 
 type Edit = "add" | "delete";
 
@@ -54,7 +54,7 @@ export class VolumeIndex implements StateIndex {
   readonly #operations = new Map<string, VolumeOperation>();
   /** Thousands of backups can wait for their turn, and each reads this after every commit. */
   #sortedOperations: readonly VolumeOperation[] | undefined;
-  readonly #cache = new Map<string, Namesakes>();
+  readonly #cache = new Map<string, SameNameVolumes>();
 
   constructor(view: StoreView) {
     this.#view = view;
@@ -77,18 +77,19 @@ export class VolumeIndex implements StateIndex {
         ?.replaceLog(event.after.key, event.after.facts.backups);
       return;
     }
-    if (event.type === "record") edit(event, (how, one) => this.#editRecord(how, one));
-    else if (event.type === "backup") edit(event, (how, one) => this.#editBackup(how, one));
-    else if (event.type === "revision") edit(event, (how, one) => this.#editRevision(how, one));
+    if (event.type === "record") edit(event, (how, record) => this.#editRecord(how, record));
+    else if (event.type === "backup") edit(event, (how, row) => this.#editBackup(how, row));
+    else if (event.type === "revision")
+      edit(event, (how, revision) => this.#editRevision(how, revision));
     else if (event.type === "service" && event.before?.frame !== event.after?.frame)
-      edit(event, (how, one) => this.#editService(how, one));
+      edit(event, (how, service) => this.#editService(how, service));
     else if (event.type === "node" && event.before?.description !== event.after?.description)
-      edit(event, (how, one) => this.#editNode(how, one));
+      edit(event, (how, node) => this.#editNode(how, node));
     if (this.#cache.size > 0)
       for (const name of this.namesAffectedBy(event)) this.#cache.delete(name);
   }
 
-  /** Sorted. */
+  /** All names that a node, a record or a service has, sorted. */
   names(): readonly string[] {
     const earlier = this.#view.backups().map(({ id }) => id);
     const names = new Set([
@@ -101,12 +102,12 @@ export class VolumeIndex implements StateIndex {
     return [...names].filter((name) => name !== "" && name !== CLUSTER_BACKUP).sort();
   }
 
-  named(name: string): Namesakes {
+  named(name: string): SameNameVolumes {
     const known = this.#cache.get(name);
     if (known !== undefined) return known;
     const view = this.#view;
     const input = this.#inputOf(name);
-    const volumes = new Namesakes(view, reconcileVolumes(view, input));
+    const volumes = new SameNameVolumes(view, reconcileVolumes(view, input));
     // Clients can ask for any name, and those names must not fill the cache.
     if (volumes.all.length > 0 || input.services.length > 0) this.#cache.set(name, volumes);
     return volumes;
@@ -117,13 +118,12 @@ export class VolumeIndex implements StateIndex {
     return this.#keysOfName
       .get(name)
       .sort()
-      .flatMap((key) => {
-        const record = findRecord(this.#view, "volume", key);
-        return record === undefined ? [] : [{ key, ...record.facts }];
-      });
+      .map((key) => findRecord(this.#view, "volume", key))
+      .filter((record) => record !== undefined)
+      .map(({ facts, key }) => ({ key, ...facts }));
   }
 
-  /** Ordered by id. */
+  /** The running operations, ordered by id. */
   operations(): readonly VolumeOperation[] {
     this.#sortedOperations ??= [...this.#operations.values()].sort((a, b) =>
       a.id < b.id ? -1 : 1,
@@ -134,16 +134,18 @@ export class VolumeIndex implements StateIndex {
   /** The services that mount the name now, without placeholders. */
   servicesOf(name: string): readonly Service[] {
     return this.#serviceIds([name])
-      .flatMap((id) => this.#view.service(id) ?? [])
+      .map((id) => this.#view.service(id))
+      .filter((service) => service !== undefined)
       .filter((service) => sourcesOfName(this.#view, name, service).includes(name));
   }
 
-  /** Ordered by id. */
+  /** The services that declare a backup policy for the name, ordered by id. */
   declarersOf(name: string): readonly Service[] {
     return this.#declarersOfName
       .get(name)
       .sort()
-      .flatMap((id) => this.#view.service(id) ?? []);
+      .map((id) => this.#view.service(id))
+      .filter((service) => service !== undefined);
   }
 
   /** The services of which any revision may mount one of the names. */
@@ -171,23 +173,23 @@ export class VolumeIndex implements StateIndex {
         !this.#revisionsOfName.isEmpty && useOf(event.before) !== useOf(event.after);
       return isRelevant && task !== undefined ? namesOfTask(this.#view, task) : [];
     }
-    if (event.type === "node") return both(event).flatMap((node) => this.namesOn(node));
+    if (event.type === "node") return beforeAndAfter(event).flatMap((node) => this.namesOn(node));
     if (event.type === "cluster")
       return event.before?.epoch === event.after?.epoch ? [] : this.names();
     if (event.type === "backup")
-      return both(event).flatMap((record) => [record.id, ...leftoversOf(record)]);
+      return beforeAndAfter(event).flatMap((record) => [record.id, ...leftoversOf(record)]);
     if (event.type === "record")
       return listingOf(event.before) === listingOf(event.after)
-        ? both(event).flatMap(namesInRecord)
+        ? beforeAndAfter(event).flatMap(namesInRecord)
         : this.names();
-    if (event.type === "revision") return this.#namesOfRevisions(both(event));
+    if (event.type === "revision") return this.#namesOfRevisions(beforeAndAfter(event));
     if (
       event.type !== "service" ||
       (event.before?.frame === event.after?.frame &&
         event.before?.revision === event.after?.revision)
     )
       return [];
-    return both(event).flatMap((service) => [
+    return beforeAndAfter(event).flatMap((service) => [
       ...declaredSources(service).keys(),
       ...this.#namesOfRevisions(this.#view.revisions(service.id)),
       ...this.#keysOfOwner.get(service.frame.Name ?? "").map(nameOfKey),
@@ -209,7 +211,9 @@ export class VolumeIndex implements StateIndex {
   #serviceIds(names: readonly string[]): readonly ServiceId[] {
     const revisions = names.flatMap((name) => this.#revisionsOfName.get(name));
     return [
-      ...new Set(revisions.map((one) => one.slice(0, one.lastIndexOf("/")) as ServiceId)),
+      ...new Set(
+        revisions.map((revision) => revision.slice(0, revision.lastIndexOf("/")) as ServiceId),
+      ),
     ].sort();
   }
 
@@ -296,8 +300,8 @@ function onlyLogDiffers(before: StoredRecord | undefined, after: StoredRecord<"v
   return before?.kind === "volume" && summary(before) === summary(after);
 }
 
-function both<T>({ after, before }: Changed<T>): T[] {
-  return [before, after].filter((one) => one !== undefined);
+function beforeAndAfter<T>({ after, before }: Changed<T>): T[] {
+  return [before, after].filter((object) => object !== undefined);
 }
 
 function edit<T>({ after, before }: Changed<T>, apply: (how: Edit, object: T) => void): void {

@@ -18,10 +18,10 @@ import {
   type VolumeUser,
 } from "../model/mounts.js";
 import { currentCopy, currentNode } from "../model/volume-state.js";
-import { namesakesOf } from "./read-volumes.js";
+import { sameNameVolumes } from "./read-volumes.js";
 import { VolumeIndex } from "./volume-index.js";
 
-/** The names that the slot mounts. One that depends on the node is left out until the slot has such a volume. */
+/** The names that the slot mounts. A name that depends on the node is left out until the slot has such a volume. */
 export function namesOfSlot(
   view: StoreView,
   user: VolumeUser,
@@ -29,32 +29,36 @@ export function namesOfSlot(
   sources = sourcesOf(view, user.service, revision),
 ): readonly string[] {
   const node = typeof user.slot === "number" ? undefined : view.node(user.slot);
-  const names = sources.flatMap(
-    (source) => mountedName(source, user, node) ?? nameOnOwnNode(view, user, source) ?? [],
-  );
+  const names = sources
+    .map((source) => mountedName(source, user, node) ?? nameOnOwnNode(view, user, source))
+    .filter((name) => name !== undefined);
   return [...new Set(names)];
 }
 
+/** Resolves a name that depends on the node, by the node on which the slot has its volume. */
 function nameOnOwnNode(view: StoreView, user: VolumeUser, source: string): string | undefined {
   const { service, slot } = user;
   if (typeof slot !== "number") return undefined;
-  const nameOn = (nodes: readonly Node[]): string | undefined =>
-    nodes.flatMap((node) => {
+  const firstNameOn = (nodes: readonly (Node | undefined)[]): string | undefined => {
+    for (const node of nodes) {
+      if (node === undefined) continue;
       const name = mountedName(source, user, node);
-      return name !== undefined && namesakesOf(view, name).byNode.has(node.id) ? [name] : [];
-    })[0];
-  const tasks = view.tasksOfSlot(service.id, slot).toSorted((a, b) => b.version - a.version);
-  const ids = [
-    ...tasks.flatMap(({ nodeId }) => nodeId ?? []),
-    ...view.index(VolumeIndex).nodesOfLabel(slotName(user)),
-  ];
-  return (
-    nameOn(ids.flatMap((id) => view.node(id) ?? [])) ??
-    nameOn(hasOneCopy(service) ? view.nodes() : [])
-  );
+      if (name !== undefined && sameNameVolumes(view, name).byNode.has(node.id)) return name;
+    }
+    return undefined;
+  };
+  const newestFirst = view.tasksOfSlot(service.id, slot).toSorted((a, b) => b.version - a.version);
+  const ofTasks = newestFirst.map(({ nodeId }) => nodeId && view.node(nodeId));
+  const withLabel = view
+    .index(VolumeIndex)
+    .nodesOfLabel(slotName(user))
+    .map((id) => view.node(id));
+  const name = firstNameOn([...ofTasks, ...withLabel]);
+  // A single replica also takes a volume that was made by hand.
+  return name === undefined && hasOneCopy(service) ? firstNameOn(view.nodes()) : name;
 }
 
-/** The volumes that the slot's tasks of this revision mount. One that is yet to be created is left out. */
+/** The volumes that the slot's tasks of this revision mount. A volume that is yet to be created is left out. */
 export function volumesOfSlot(
   view: StoreView,
   service: Service,
@@ -63,22 +67,32 @@ export function volumesOfSlot(
   sources = sourcesOf(view, service, revision),
 ): readonly Volume[] {
   const user = { service, slot };
-  return namesOfSlot(view, user, revision, sources).flatMap((name) => {
-    const namesakes = namesakesOf(view, name);
-    const own = namesakes.bySlot.get(slotName(user));
-    if (typeof slot !== "number") {
-      const present = namesakes.byNode.get(slot);
-      return (present?.copy.role === "current" ? present.volume : own) ?? [];
-    }
-    if (own !== undefined || slot !== 1 || namesakes.all.length > 1) return own ?? [];
-    // A service that has not run yet will use the only volume of that name.
-    const constraints = parseConstraints(
-      view.revision(service.id, revision)?.template.Placement?.Constraints ?? [],
-    );
-    return namesakes.foreignTo(service).filter((volume) => {
-      const node = currentNode(view, volume);
-      return node === undefined || matchesNode(constraints, node);
-    });
+  return namesOfSlot(view, user, revision, sources)
+    .map((name) => volumeOfSlot(view, user, revision, name))
+    .filter((volume) => volume !== undefined);
+}
+
+function volumeOfSlot(
+  view: StoreView,
+  user: VolumeUser,
+  revision: number,
+  name: string,
+): Volume | undefined {
+  const { service, slot } = user;
+  const sameName = sameNameVolumes(view, name);
+  const own = sameName.bySlot.get(slotName(user));
+  if (typeof slot !== "number") {
+    const present = sameName.byNode.get(slot);
+    return present?.copy.role === "current" ? present.volume : own;
+  }
+  if (own !== undefined || slot !== 1 || sameName.all.length > 1) return own;
+  // A service that has not run yet will use the only volume of that name.
+  const constraints = parseConstraints(
+    view.revision(service.id, revision)?.template.Placement?.Constraints ?? [],
+  );
+  return sameName.foreignTo(service).find((volume) => {
+    const node = currentNode(view, volume);
+    return node === undefined || matchesNode(constraints, node);
   });
 }
 
@@ -92,7 +106,9 @@ function uses(view: StoreView, user: VolumeUser, { key, name }: Volume): boolean
   const { service, slot } = user;
   return revisionsOf(view, user).some((revision) => {
     const sources = sourcesOfName(view, name, service, revision);
-    return volumesOfSlot(view, service, slot, revision, sources).some((one) => one.key === key);
+    return volumesOfSlot(view, service, slot, revision, sources).some(
+      (volume) => volume.key === key,
+    );
   });
 }
 
@@ -113,8 +129,11 @@ export function usersOf(view: StoreView, volume: Volume): readonly VolumeUser[] 
     ...services.map((service) => slotName({ service, slot: 1 })),
   ]);
   return [...slots]
-    .flatMap((slot) => userOfSlot(view, slot) ?? [])
-    .filter(({ service, slot }) => isGlobal(service) !== (typeof slot === "number"))
+    .map((slot) => userOfSlot(view, slot))
+    .filter((user) => user !== undefined)
+    .filter(({ service, slot }) =>
+      isGlobal(service) ? typeof slot !== "number" : typeof slot === "number",
+    )
     .filter((user) => uses(view, user, volume));
 }
 

@@ -18,11 +18,11 @@ import type { StoreView } from "../../../store/core/view.js";
 
 export interface VolumeUser {
   readonly service: Service;
-  /** In a global service it is a node. */
+  /** The slot of a global service is a node. */
   readonly slot: number | NodeId;
 }
 
-/** `db.1`, or `agent.NODE_ID`. It outlasts the service. */
+/** `db.1`, or `agent.NODE_ID`. The name stays the same if the service is removed and created again. */
 export function slotName({ service, slot }: VolumeUser): string {
   return `${serviceName(service.frame)}.${slot}`;
 }
@@ -63,7 +63,7 @@ export function borrowsVolumes({ frame }: Service): boolean {
   return isBackupHelper(frame) || isOneOff(frame);
 }
 
-/** The names as the service declares them. One that only borrows its volumes has none. */
+/** The sources of the service's mounts, which may have placeholders. A service that only borrows its volumes has none. */
 export function sourcesOf(
   view: StoreView,
   service: Service,
@@ -74,7 +74,7 @@ export function sourcesOf(
     : localVolumes(view.revision(service.id, revision)?.template ?? {});
 }
 
-/** Those of `sourcesOf` that can result in the name. */
+/** The sources of the service that can result in the name, once their placeholders are filled. */
 export function sourcesOfName(
   view: StoreView,
   name: string,
@@ -86,7 +86,7 @@ export function sourcesOfName(
     : findSources(name, view.revision(service.id, revision)?.template);
 }
 
-/** A service can mount hundreds of volumes, each of which looks for itself there. */
+/** A service can mount hundreds of volumes, so its sources are indexed by name. Those with placeholders have the empty name. */
 const sourcesOfTemplate = new WeakMap<TaskSpec, Multimap<string>>();
 
 function findSources(name: string, template: TaskSpec = {}): readonly string[] {
@@ -152,5 +152,7 @@ function namesInTask(view: StoreView, task: Task, sources: readonly string[]): r
   if (user === undefined) return sources;
   if (isBackupHelper(user.service.frame)) return [];
   const node = task.nodeId && view.node(task.nodeId);
-  return sources.flatMap((source) => mountedName(source, user, node) ?? []);
+  return sources
+    .map((source) => mountedName(source, user, node))
+    .filter((name) => name !== undefined);
 }

@@ -15,9 +15,9 @@ export interface Report {
   /** The copy's name in the engine. */
   readonly name: string;
   readonly id: string;
-  /** The slot that it was created for, or empty. */
+  /** The slot that the copy was created for, or empty. */
   readonly slot: string;
-  /** When it was made to replace all earlier copies, or 0. */
+  /** When the copy was made to replace all earlier copies, or 0. */
   readonly restoredMs: number;
 }
 
@@ -76,7 +76,7 @@ function lineageOf({ id, name, node }: Report): string {
   return isProvisional(id) ? formatHash(stableHash([id, node.updatedAtMs])) : id;
 }
 
-/** Undefined if the node does not report them. */
+/** The options and labels that the copy was created with. Undefined if the node does not report them. */
 export function optionsOf({ name, node }: Report): Volume["options"] | undefined {
   const detail = node.description?.VolumeDetails?.[name];
   const marks: readonly string[] = AGENT_MARKS.volume;

@@ -22,45 +22,71 @@ export function declaredPolicy(service: Service, source: string): Policy | undef
   return validity.get(settings) === true ? { settings, serviceId: id } : undefined;
 }
 
-/** @param services those that mount a volume of this name, without placeholders */
+/** A mount of the volume, with the name as the service declares it. */
+interface VolumeMount {
+  readonly service: Service;
+  readonly source: string;
+}
+
+/**
+ * Gives the record its policy, or marks it as a member of replicated data, which has the policy instead.
+ * @param services the services that mount a volume of this name, without placeholders
+ */
 export function withPolicy(
   view: StoreView,
   { memberOf: _, policy: former, ...volume }: Volume,
   services: readonly Service[],
 ): Volume {
-  const node = currentNode(view, volume);
-  const uses = volume.slots
-    .flatMap((slot) => userOfSlot(view, slot) ?? [])
-    .flatMap((user) =>
-      sourcesOfName(view, volume.name, user.service)
-        .filter(
-          (source) =>
-            (mountedName(source, user, node) ?? (node ? "" : volume.name)) === volume.name,
-        )
-        .map((source) => ({ service: user.service, source })),
-    );
-  const [memberOf] = (
-    uses.length > 0 ? uses : services.map((service) => ({ service, source: volume.name }))
-  ).flatMap(({ service, source }) => replicatedKey(service, source) ?? []);
+  const mounts = mountsOfSlots(view, volume);
+  const possibleMounts =
+    mounts.length > 0 ? mounts : services.map((service) => ({ service, source: volume.name }));
+  const memberOf = possibleMounts
+    .map(({ service, source }) => replicatedKey(service, source))
+    .find((key) => key !== undefined);
   if (memberOf !== undefined) return { ...volume, memberOf };
-  const mounts = uses.map(({ service, source }) => declaredPolicy(service, source));
-  const isMain = volume.key === volume.name || hasBackups(volume);
-  // A dump runs in a task of the service that declares it, so it cannot cover the copies of other services.
+
+  const declared = declaredPolicies(volume, mounts, services);
+  const chosen = declared.find(({ serviceId }) => serviceId === former?.serviceId) ?? declared[0];
+  if (chosen !== undefined) return { ...volume, policy: chosen };
+
+  // The policy of a removed service stays while another service uses the volume.
+  if (former === undefined || former.distributed !== undefined) return volume;
+  const isOfRemovedService = view.service(former.serviceId) === undefined;
+  return isOfRemovedService && possibleMounts.length > 0 ? { ...volume, policy: former } : volume;
+}
+
+function mountsOfSlots(view: StoreView, volume: Volume): VolumeMount[] {
+  const node = currentNode(view, volume);
+  const users = volume.slots
+    .map((slot) => userOfSlot(view, slot))
+    .filter((user) => user !== undefined);
+  const mounts: VolumeMount[] = [];
+  for (const user of users) {
+    for (const source of sourcesOfName(view, volume.name, user.service)) {
+      const name = mountedName(source, user, node);
+      // Without a node, a name that depends on the node may still be this one.
+      const isMounted = name === undefined ? node === undefined : name === volume.name;
+      if (isMounted) mounts.push({ service: user.service, source });
+    }
+  }
+  return mounts;
+}
+
+/** The policies of the volume's own slots, or else those that other services declare for its name. */
+function declaredPolicies(
+  volume: Volume,
+  mounts: readonly VolumeMount[],
+  services: readonly Service[],
+): Policy[] {
+  const own = mounts
+    .map(({ service, source }) => declaredPolicy(service, source))
+    .filter((policy) => policy !== undefined);
+  if (own.length > 0) return own;
   const ofName = services
-    .flatMap((service) => declaredPolicy(service, volume.name) ?? [])
-    .filter(({ settings }) =>
-      mounts.length === 0 ? isMain : hasBackups(volume) || (settings["dump"] ?? "") === "",
-    );
-  const own = mounts.filter((one) => one !== undefined);
-  const declared = own.length > 0 ? own : ofName;
-  const survives =
-    former !== undefined &&
-    former.distributed === undefined &&
-    view.service(former.serviceId) === undefined &&
-    mounts.length + services.length > 0;
-  const policy =
-    declared.find(({ serviceId }) => serviceId === former?.serviceId) ??
-    declared[0] ??
-    (survives ? former : undefined);
-  return { ...volume, ...(policy && { policy }) };
+    .map((service) => declaredPolicy(service, volume.name))
+    .filter((policy) => policy !== undefined);
+  if (hasBackups(volume)) return ofName;
+  if (mounts.length === 0) return volume.key === volume.name ? ofName : [];
+  // A dump runs in a task of the service that declares it, so it cannot cover the copies of other services.
+  return ofName.filter(({ settings }) => (settings["dump"] ?? "") === "");
 }

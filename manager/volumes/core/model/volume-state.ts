@@ -11,7 +11,7 @@ import { userOfSlot } from "./mounts.js";
 
 export const NO_BACKUPS: BackupLog = { snapshots: [], incomplete: [], history: [] };
 
-/** The record of replicated data is no namesake of its members' volumes, and no task can mount its name. */
+/** The record of replicated data does not share the name of its members' volumes, and no task can mount it. */
 export function nameOfKey(key: string): string {
   if (key.endsWith(REPLICATED_SUFFIX)) return key;
   return key.split("@", 1)[0] ?? key;
@@ -22,7 +22,7 @@ export function emptyVolume(view: StoreView, key: string): Volume {
   return { key, name: nameOfKey(key), epoch: epochOf(view), ...facts };
 }
 
-/** Those from before a volume became a member do not count, because the other members refill it. */
+/** Backups from before a volume became a member do not count, because the other members refill it. */
 export function hasBackups({ backups, memberOf }: Pick<Volume, "backups" | "memberOf">): boolean {
   if (memberOf !== undefined) return false;
   return backups.lastGoodMs !== undefined || backups.snapshots.length > 0;

@@ -10,7 +10,7 @@ import {
 } from "../../../../shared/model/volumes/local-volumes.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { findVolume, namesakesOf } from "../lookup/read-volumes.js";
+import { findVolume, sameNameVolumes } from "../lookup/read-volumes.js";
 import { replicatedKey } from "../model/distributed.js";
 import {
   borrowsVolumes,
@@ -67,7 +67,7 @@ function copiesOfReadyMembers(view: StoreView, volume: Volume, user: VolumeUser)
     const member = userOfTask(view, task);
     if (node === undefined || member === undefined || !isAvailable(task, node)) continue;
     const name = mountedName(source, member, node) ?? "";
-    const { copy } = namesakesOf(view, name).byNode.get(node.id) ?? {};
+    const { copy } = sameNameVolumes(view, name).byNode.get(node.id) ?? {};
     if (copy?.role === "current" && taskMounts(view, task, name)) copies.push(copy);
   }
   return copies;

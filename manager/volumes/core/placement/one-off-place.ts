@@ -27,17 +27,19 @@ export function oneOffPlace(view: StoreView, service: Service): VolumePlace {
   const placement = new SlotPlacement(view, user, revision);
   const places = choices.map((volumes) => volumes.map((volume) => placement.placeOf(volume)));
   const nodes = (places[0] ?? [])
-    .flatMap(({ nodeId }) => (nodeId && view.node(nodeId)) ?? [])
+    .map(({ nodeId }) => nodeId && view.node(nodeId))
+    .filter((node) => node !== undefined)
     .filter((node) => places.every((ofName) => ofName.some(({ nodeId }) => nodeId === node.id)));
   const constraints = parseConstraints(template.Placement?.Constraints ?? []);
   // If no node fits, the scheduler says why.
-  const node = nodes.find((one) => isAvailable(one) && matchesNode(constraints, one)) ?? nodes[0];
+  const node =
+    nodes.find((node) => isAvailable(node) && matchesNode(constraints, node)) ?? nodes[0];
   if (node !== undefined) return { nodeId: node.id };
   const waiting = places.flat().find(({ wait }) => wait !== undefined);
   return waiting ?? { wait: { for: "user", reason: describeApart(view, choices.flat()) } };
 }
 
-/** Where replicas have their own volumes: that of the slot, or else those that a service uses. */
+/** Where replicas have their own volumes, the task prefers the volume of its slot, and then any that a service uses. */
 function candidates(view: StoreView, name: string, slot: string): readonly Volume[] {
   const all = volumesNamed(view, name).filter((volume) => hasContent(view, volume));
   const own = all.filter(({ slots }) => slots.includes(slot));

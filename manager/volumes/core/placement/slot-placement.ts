@@ -1,4 +1,5 @@
 /** Where the records of its volumes let a slot start. */
+import { onlyOne } from "../../../../shared/core/choose.js";
 import {
   type Constraint,
   matchesNode,
@@ -16,8 +17,8 @@ import { shouldRun } from "../../../../shared/model/task-state.js";
 import { hasOneCopy, volumesStay } from "../../../../shared/model/volumes/local-volumes.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import type { Namesakes } from "../lookup/named-volumes.js";
-import { blockingOperationOf, namesakesOf } from "../lookup/read-volumes.js";
+import { blockingOperationOf, sameNameVolumes } from "../lookup/read-volumes.js";
+import type { SameNameVolumes } from "../lookup/same-name-volumes.js";
 import { namesOfSlot } from "../lookup/volume-users.js";
 import { isNumbered, slotName, userOfSlot, type VolumeUser } from "../model/mounts.js";
 import { reportOf } from "../model/reports.js";
@@ -69,21 +70,25 @@ export class SlotPlacement {
     const view = this.#view;
     const { slot } = this.#user;
     const all = namesOfSlot(view, this.#user, this.#revision).map((name) =>
-      namesakesOf(view, name),
+      sameNameVolumes(view, name),
     );
     if (typeof slot !== "number") return this.#checked({ nodeId: slot }, all);
-    const own = all.flatMap((namesakes) => this.#ownOf(namesakes) ?? []);
-    const free = all.filter((namesakes) => this.#ownOf(namesakes) === undefined);
+    const own = all
+      .map((sameName) => this.#ownOf(sameName))
+      .filter((volume) => volume !== undefined);
+    const free = all.filter((sameName) => this.#ownOf(sameName) === undefined);
     const places =
-      own.length > 0 ? own.map((one) => this.placeOf(one)) : free.map((one) => this.#choose(one));
+      own.length > 0
+        ? own.map((volume) => this.placeOf(volume))
+        : free.map((sameName) => this.#choose(sameName));
     const waiting = places.find(({ wait }) => wait !== undefined);
     if (waiting !== undefined) return waiting;
     if (own.length > 1 && new Set(places.map(({ nodeId }) => nodeId)).size > 1)
       return waitFor("user", describeApart(view, own));
-    return this.#checked(places.find((one) => one !== ANYWHERE) ?? ANYWHERE, free);
+    return this.#checked(places.find((place) => place !== ANYWHERE) ?? ANYWHERE, free);
   }
 
-  #ownOf({ bySlot }: Namesakes): Volume | undefined {
+  #ownOf({ bySlot }: SameNameVolumes): Volume | undefined {
     const volume = bySlot.get(slotName(this.#user));
     if (volume === undefined || !this.#binds(volume)) return undefined;
     const isBusy = blockingOperationOf(this.#view, volume.key) !== undefined;
@@ -99,16 +104,19 @@ export class SlotPlacement {
     return stays && hasContent(this.#view, volume);
   }
 
+  /** The node with the volume's current copy, or why a task cannot start on that copy. */
   placeOf(volume: Volume): VolumePlace {
     const view = this.#view;
     const { name } = volume;
-    const [copy, node] = [currentCopy(volume), currentNode(view, volume)];
+    const copy = currentCopy(volume);
+    const node = currentNode(view, volume);
     if (copy !== undefined && node !== undefined) {
-      const rival = volume.copies.find(
-        (one) =>
-          one.nodeId !== node.id && one.name === name && isUnconfirmed(view.node(one.nodeId)),
+      const unconfirmed = volume.copies.find(
+        (copy) =>
+          copy.nodeId !== node.id && copy.name === name && isUnconfirmed(view.node(copy.nodeId)),
       );
-      if (rival !== undefined) return waitFor("backup", describeUnconfirmed(name, rival.hostname));
+      if (unconfirmed !== undefined)
+        return waitFor("backup", describeUnconfirmed(name, unconfirmed.hostname));
       const isThere =
         copy.name === name &&
         (node.description?.Volumes === undefined || reportOf(node, name) !== undefined);
@@ -117,18 +125,19 @@ export class SlotPlacement {
         : waitFor("backup", `volume "${name}" is being put in place on ${copy.hostname}`);
     }
     const named = volume.copies.filter(
-      (one) => one.name === name && view.node(one.nodeId) !== undefined,
+      (copy) => copy.name === name && view.node(copy.nodeId) !== undefined,
     );
     if (copy !== undefined || named.length < 2)
       return waitFor("user", describeAbsent(view, volume));
-    const [only, ...others] = named.filter(({ nodeId }) => this.#accepts(view.node(nodeId)));
-    return only !== undefined && others.length === 0 && isSpare(volume, only)
+    // A user can choose among spares with a constraint.
+    const only = onlyOne(named.filter(({ nodeId }) => this.#accepts(view.node(nodeId))));
+    return only !== undefined && isSpare(volume, only)
       ? { nodeId: only.nodeId }
       : waitFor("user", describeCopies(view, name, named));
   }
 
   /** A slot without a volume of this name takes one that exists, unless another slot of its service has it. */
-  #choose(namesakes: Namesakes): VolumePlace {
+  #choose(sameName: SameNameVolumes): VolumePlace {
     const view = this.#view;
     const { service } = this.#user;
     const fits = (volume: Volume): boolean => {
@@ -137,32 +146,36 @@ export class SlotPlacement {
     };
     const isReady = (volume: Volume): boolean =>
       isAvailable(currentNode(view, volume)) && fits(volume);
-    let volumes = namesakes.foreignTo(service);
+    let volumes = sameName.foreignTo(service);
     if (hasOneCopy(service)) {
       const fitting = volumes.filter(fits);
-      const preferred = [
-        fitting.filter((one) => this.#hasSingleUser(one)),
-        fitting.filter(hasBackups),
-      ];
-      volumes = preferred.find(({ length }) => length > 0) ?? fitting;
-      const copies = volumes.flatMap((one) => currentCopy(one) ?? []);
+      volumes = this.#likeliest(fitting);
+      const copies = volumes.map(currentCopy).filter((copy) => copy !== undefined);
       if (
         copies.length > 1 &&
-        volumes.every((one) => this.#usersOf(one).every((user) => hasOneCopy(user.service)))
+        volumes.every((volume) => this.#usersOf(volume).every((user) => hasOneCopy(user.service)))
       )
         return waitFor("user", describeCopies(view, volumes[0]?.name ?? "", copies));
     }
     const chosen = volumes.find(isReady) ?? volumes.find(fits);
     if (chosen !== undefined) return this.placeOf(chosen);
-    const spare = namesakes.spares.find(({ copy }) => {
+    const spare = sameName.spares.find(({ copy }) => {
       const node = view.node(copy.nodeId);
       return this.#stays && reportOf(node, copy.name)?.slot === "" && this.#accepts(node);
     });
     return spare === undefined ? ANYWHERE : { nodeId: spare.copy.nodeId };
   }
 
+  /** A single replica most likely means a volume that another single replica uses, or else one with backups. */
+  #likeliest(volumes: readonly Volume[]): readonly Volume[] {
+    const ofSingleReplicas = volumes.filter((volume) => this.#hasSingleUser(volume));
+    if (ofSingleReplicas.length > 0) return ofSingleReplicas;
+    const withBackups = volumes.filter(hasBackups);
+    return withBackups.length > 0 ? withBackups : volumes;
+  }
+
   /** The place, unless a task there would find one of these volumes outdated, or empty although it has content. */
-  #checked(place: VolumePlace, all: readonly Namesakes[]): VolumePlace {
+  #checked(place: VolumePlace, all: readonly SameNameVolumes[]): VolumePlace {
     const node = place.nodeId && this.#view.node(place.nodeId);
     if (
       node !== undefined &&
@@ -171,14 +184,14 @@ export class SlotPlacement {
     )
       return place;
     return (
-      all.map((namesakes) => this.#obstacle(namesakes, node)).find((one) => one !== undefined) ??
+      all.map((sameName) => this.#waitOnNode(sameName, node)).find((wait) => wait !== undefined) ??
       place
     );
   }
 
-  #obstacle(namesakes: Namesakes, node: Node | undefined): VolumePlace | undefined {
+  #waitOnNode(sameName: SameNameVolumes, node: Node | undefined): VolumePlace | undefined {
     const view = this.#view;
-    const present = node && namesakes.byNode.get(node.id);
+    const present = node && sameName.byNode.get(node.id);
     if (
       present !== undefined &&
       (present.copy.role === "current" || isSpare(present.volume, present.copy))
@@ -186,25 +199,25 @@ export class SlotPlacement {
       return undefined;
     // A task that created the volume there would take the name from the copy.
     const [, arriving] =
-      [...namesakes.arriving].find(([id]) =>
+      [...sameName.arriving].find(([id]) =>
         node ? id === node.id : isAvailable(view.node(id)) && this.#matches(view.node(id)),
       ) ?? [];
     if (arriving !== undefined) return this.placeOf(arriving);
     const outdated =
       node === undefined
-        ? namesakes.outdated.find(({ copy }) => this.#matches(view.node(copy.nodeId)))
+        ? sameName.outdated.find(({ copy }) => this.#matches(view.node(copy.nodeId)))
         : present;
-    const wanted = this.#ownOf(namesakes) ?? this.#wanted(namesakes);
+    const wanted = this.#ownOf(sameName) ?? this.#wanted(sameName);
     if (wanted !== undefined) return waitFor("user", describeAbsent(view, wanted, node));
     return outdated && waitFor("user", describeOutdated(outdated.copy));
   }
 
   /** A volume that the slot has never used, but that is probably meant. */
-  #wanted(namesakes: Namesakes): Volume | undefined {
+  #wanted(sameName: SameNameVolumes): Volume | undefined {
     const { service, slot } = this.#user;
-    if (typeof slot !== "number") return this.#lostFor(slot, namesakes);
-    const foreign = namesakes.foreignTo(service);
-    const lost = namesakes.lost.find((one) => foreign.includes(one));
+    if (typeof slot !== "number") return this.#lostFor(slot, sameName);
+    const foreign = sameName.foreignTo(service);
+    const lost = sameName.lost.find((volume) => foreign.includes(volume));
     if (lost !== undefined || (slot !== 1 && !hasOneCopy(service))) return lost;
     return foreign.find((volume) => {
       if (!this.#binds(volume)) return false;
@@ -220,7 +233,7 @@ export class SlotPlacement {
    * In a global service, a lost volume is meant for the node that has its host's name now. Without one it is
    * meant for any node, unless the service has survived the loss.
    */
-  #lostFor(nodeId: NodeId, { all, lost }: Namesakes): Volume | undefined {
+  #lostFor(nodeId: NodeId, { all, lost }: SameNameVolumes): Volume | undefined {
     if (lost.length === 0) return undefined;
     const nodes = this.#view.nodes();
     const replaces = (node: Node | undefined, volume: Volume): boolean => {
@@ -248,7 +261,8 @@ export class SlotPlacement {
 
   /** A restored or a later copy does not count: after a disaster, the choice for one node is none for the others. */
   #isIntactSince(volume: Volume, sinceMs: number): boolean {
-    const [copy, node] = [currentCopy(volume), currentNode(this.#view, volume)];
+    const copy = currentCopy(volume);
+    const node = currentNode(this.#view, volume);
     if (copy === undefined || node === undefined || isDown(node) || isUnconfirmed(node))
       return false;
     return (
@@ -259,7 +273,7 @@ export class SlotPlacement {
   }
 
   #usersOf({ slots }: Volume): readonly VolumeUser[] {
-    return slots.flatMap((slot) => userOfSlot(this.#view, slot) ?? []);
+    return slots.map((slot) => userOfSlot(this.#view, slot)).filter((user) => user !== undefined);
   }
 
   #hasSingleUser(volume: Volume): boolean {

@@ -14,7 +14,9 @@ export interface SlotVolumes {
 
 /** The names of the volumes, which may depend on the node: `data-{{.Node.Hostname}}`. */
 export function volumeNamesOn(node: Node, { service, slot, template }: SlotVolumes): string[] {
-  return localVolumes(template).flatMap((name) => mountedName(name, { service, slot }, node) ?? []);
+  return localVolumes(template)
+    .map((source) => mountedName(source, { service, slot }, node))
+    .filter((name) => name !== undefined);
 }
 
 /** `volume "data" is on node host2`; undefined if the template has no local volumes. */
@@ -24,6 +26,7 @@ export function describeVolumes(node: Node, volumes: SlotVolumes): string | unde
   const present = names.filter((name) => reported === undefined || Object.hasOwn(reported, name));
   const shown = (present.length === 0 ? names : present).map((name) => `"${name}"`);
   if (shown.length === 0) return undefined;
-  const [noun, verb] = shown.length === 1 ? ["volume", "is"] : ["volumes", "are"];
-  return `${noun} ${shown.join(", ")} ${verb} on node ${nodeHostname(node)}`;
+  const list = shown.join(", ");
+  const subject = shown.length === 1 ? `volume ${list} is` : `volumes ${list} are`;
+  return `${subject} on node ${nodeHostname(node)}`;
 }

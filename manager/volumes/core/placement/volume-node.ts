@@ -14,7 +14,7 @@ import {
   volumesStay,
 } from "../../../../shared/model/volumes/local-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { blockingOperationOf, namesakesOf } from "../lookup/read-volumes.js";
+import { blockingOperationOf, sameNameVolumes } from "../lookup/read-volumes.js";
 import { namesOfTask, slotName, sourcesOf, userOfTask, type VolumeUser } from "../model/mounts.js";
 import { currentCopy } from "../model/volume-state.js";
 import { oneOffPlace } from "./one-off-place.js";
@@ -51,8 +51,9 @@ export function volumePlace(
 export function usesWrongCopy(view: StoreView, task: Task): boolean {
   if (!isPlaced(task) || isTerminal(task.status.state)) return false;
   return namesOfTask(view, task).some((name) => {
-    const { byNode, bySlot } = namesakesOf(view, name);
-    const [present, user] = [task.nodeId && byNode.get(task.nodeId), userOfTask(view, task)];
+    const { byNode, bySlot } = sameNameVolumes(view, name);
+    const present = task.nodeId && byNode.get(task.nodeId);
+    const user = userOfTask(view, task);
     if (present === undefined || user === undefined) return false;
     const { key } = bySlot.get(slotName(user)) ?? present.volume;
     const isWrong = present.copy.role === "kept" || key !== present.volume.key;
@@ -90,13 +91,14 @@ function placeWithoutReport(
       (task) => task.ranAtMs !== undefined || (!isPlaced(task) && task.relieves === undefined),
     )
     .sort((a, b) => b.version - a.version || b.createdAtMs - a.createdAtMs)
-    .flatMap(({ nodeId }) => (nodeId && view.node(nodeId)) ?? []);
+    .map(({ nodeId }) => nodeId && view.node(nodeId))
+    .filter((node) => node !== undefined);
   if (last === undefined || last.description?.Volumes !== undefined) return undefined;
   const isKnown = (name: string): boolean => {
-    const { all, bySlot } = namesakesOf(view, name);
+    const { all, bySlot } = sameNameVolumes(view, name);
     return (
       bySlot.has(slotName({ service, slot })) ||
-      all.some((one) => currentCopy(one)?.origin.kind === "archive")
+      all.some((volume) => currentCopy(volume)?.origin.kind === "archive")
     );
   };
   return localVolumes(template).some(isKnown) ? undefined : { nodeId: last.id };

@@ -27,7 +27,9 @@ export function stopReason(
   if (!canBeStopped(template) || isBackupHelper(service.frame)) return undefined;
   return describeStopped(view, () => [
     ...volumesOfSlot(view, service, slot, revision),
-    ...sharedVolumes(template).flatMap((name) => findDistributed(view, name)?.volume ?? []),
+    ...sharedVolumes(template)
+      .map((name) => findDistributed(view, name)?.volume)
+      .filter((volume) => volume !== undefined),
   ]);
 }
 
@@ -62,7 +64,7 @@ export function holdsOfTasks(view: StoreView, serviceId: ServiceId): ReadonlyMap
 }
 
 function canBeStopped(template: TaskSpec): boolean {
-  return localVolumes(template).length + sharedVolumes(template).length > 0;
+  return localVolumes(template).length > 0 || sharedVolumes(template).length > 0;
 }
 
 /** The tasks of the service that operations are about to stop. `forced`: regardless of its minimum. */
@@ -85,7 +87,8 @@ export function keepsMinimum({ ignoresMinimum, operation }: VolumeOperation): bo
 
 export function tasksOn(view: StoreView, keys: readonly string[]): readonly Task[] {
   return keys
-    .flatMap((key) => findVolume(view, key) ?? [])
+    .map((key) => findVolume(view, key))
+    .filter((volume) => volume !== undefined)
     .flatMap((volume) =>
       volume.policy?.distributed ? tasksOnShare(view, volume.name) : tasksOfVolume(view, volume),
     );

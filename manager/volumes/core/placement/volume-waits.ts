@@ -3,7 +3,7 @@ import { isUnconfirmed, type Node, nodeHostname } from "../../../../shared/model
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { lastKeptCopy, moveCommand, revertCommand } from "../lookup/advice.js";
-import { namesakesOf, volumesNamed } from "../lookup/read-volumes.js";
+import { sameNameVolumes, volumesNamed } from "../lookup/read-volumes.js";
 import { isNumbered } from "../model/mounts.js";
 import { reportOf } from "../model/reports.js";
 import {
@@ -14,7 +14,7 @@ import {
   mayHaveBackups,
 } from "../model/volume-state.js";
 
-/** The reason is stored with the task. */
+/** The reason is stored with the task, so its length has a limit. */
 const COPIES_SHOWN = 5;
 
 /** @param target the only node on which the task can start */
@@ -36,20 +36,18 @@ export function describeAbsent(view: StoreView, volume: Volume, target?: Node): 
   if (node !== undefined)
     return `volume "${name}" is on ${nodeHostname(node)}, which is not ready, and has backups: ${restore}, or ${empty}`;
   const kept = lastKeptCopy(view, volume);
-  const choices = [
-    ...(currentCopy(volume)?.doubt === "missing"
-      ? ["wait for the host that it may have moved to"]
-      : []),
-    ...(isLostMember(view, volume) ? ["wait for a ready member that has the data"] : []),
-    ...(hasBackups(volume) ? [restore] : []),
-    ...(kept ? [describeReturn(view, volume, kept)] : []),
-  ];
+  const choices: string[] = [];
+  if (currentCopy(volume)?.doubt === "missing")
+    choices.push("wait for the host that it may have moved to");
+  if (isLostMember(view, volume)) choices.push("wait for a ready member that has the data");
+  if (hasBackups(volume)) choices.push(restore);
+  if (kept !== undefined) choices.push(describeReturn(view, volume, kept));
   return `volume "${name}" is missing${hasBackups(volume) ? ", and has backups" : ""}: ${choices.join(", ")}, or ${empty}`;
 }
 
 /** A node has room for only one volume of a name, and another replica may have started there. */
 function describeReturn(view: StoreView, volume: Volume, kept: VolumeCopy): string {
-  const other = namesakesOf(view, volume.name).byNode.get(kept.nodeId);
+  const other = sameNameVolumes(view, volume.name).byNode.get(kept.nodeId);
   const move =
     other?.copy.role === "current" ? `${moveCommand(view, other.volume, "NODE")} and then ` : "";
   return `return to a kept copy with ${move}${revertCommand(view, volume, kept)}`;
@@ -61,7 +59,7 @@ export function describeUnconfirmed(name: string, hostname: string): string {
 
 export function describeApart(view: StoreView, volumes: readonly Volume[]): string {
   const places = volumes.map(
-    (one) => `volume "${one.name}" is on ${currentCopy(one)?.hostname ?? "another node"}`,
+    (volume) => `volume "${volume.name}" is on ${currentCopy(volume)?.hostname ?? "another node"}`,
   );
   const [target = "NODE"] = volumes.map((volume) => currentCopy(volume)?.hostname);
   const moves = volumes
@@ -85,7 +83,9 @@ export function describeCopies(
   });
   // Copies that no service has used are separate volumes, so none is a kept copy of another.
   const { key } =
-    volumesNamed(view, name).find((one) => copies.every((copy) => one.copies.includes(copy))) ?? {};
+    volumesNamed(view, name).find((volume) =>
+      copies.every((copy) => volume.copies.includes(copy)),
+    ) ?? {};
   const means =
     key === undefined ? "a constraint on its node" : `\`skep volume revert --node NODE ${key}\``;
   const more = places.length > COPIES_SHOWN ? ["others"] : [];

@@ -80,12 +80,14 @@ function startsFirst({ frame }: Service): boolean {
 }
 
 /** Undefined if their tasks run on one node. */
-function whyApart(view: StoreView, one: Service, other: Service): string | undefined {
-  const [nodes, otherNodes] = [possibleNodes(view, one), possibleNodes(view, other)];
+function whyApart(view: StoreView, service: Service, other: Service): string | undefined {
+  const nodes = possibleNodes(view, service);
+  const otherNodes = possibleNodes(view, other);
   if (new Set([...nodes, ...otherNodes]).size <= 1) return undefined;
-  if (!hasOneCopy(one) || !hasOneCopy(other))
+  if (!hasOneCopy(service) || !hasOneCopy(other))
     return "only services with one replica are placed together";
-  const [places, otherPlaces] = [placesOf(view, one, nodes), placesOf(view, other, otherNodes)];
+  const places = placesOf(view, service, nodes);
+  const otherPlaces = placesOf(view, other, otherNodes);
   if (places.some((node) => otherPlaces.includes(node))) return undefined;
   return nodes.some((node) => otherNodes.includes(node))
     ? "give them the same constraints, and keep one copy of the volume"

@@ -8,7 +8,7 @@ import { isHeldBack, type Task } from "../../../../../shared/model/task.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { moveCommand } from "../../../../volumes/core/lookup/advice.js";
-import { namesakesOf } from "../../../../volumes/core/lookup/read-volumes.js";
+import { sameNameVolumes } from "../../../../volumes/core/lookup/read-volumes.js";
 import { volumesOfSlot } from "../../../../volumes/core/lookup/volume-users.js";
 import { slotKey } from "../slot.js";
 import { type Succession, SuccessorRoom } from "./successor-room.js";
@@ -68,7 +68,7 @@ export function describeBlockedSuccessor(
 
 /** A node has room for only one volume of a name. */
 function hasOtherVolumeOfName(view: StoreView, volume: Volume, node: Node): boolean {
-  const present = namesakesOf(view, volume.name).byNode.get(node.id);
+  const present = sameNameVolumes(view, volume.name).byNode.get(node.id);
   return present !== undefined && present.volume.key !== volume.key;
 }
 

@@ -1,4 +1,4 @@
-/** The volumes of one name. A global service has one on each node, so they are indexed. */
+/** The volumes of one name. A global service has such a volume on each node, so they are indexed. */
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isUnconfirmed } from "../../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
@@ -12,7 +12,7 @@ export interface NamedCopy {
   readonly copy: VolumeCopy;
 }
 
-export class Namesakes {
+export class SameNameVolumes {
   /** Ordered by key. */
   all: readonly Volume[];
   readonly byKey = new Map<string, Volume>();
@@ -21,7 +21,7 @@ export class Namesakes {
   readonly byNode = new Map<NodeId, NamedCopy>();
   /** The volume whose current copy is about to get the name on each node. */
   readonly arriving = new Map<NodeId, Volume>();
-  /** Those with backups whose current copy is on no node that is ready. */
+  /** The volumes with backups whose current copy is on no node that is ready. */
   lost: readonly Volume[];
   /** The outdated copies that still have the name, on nodes that are ready. */
   readonly outdated: readonly NamedCopy[];
@@ -33,9 +33,11 @@ export class Namesakes {
     this.all = all;
     this.#view = view;
     for (const volume of all) this.#enter(volume);
-    this.lost = all.filter((one) => {
-      const node = currentNode(view, one);
-      return mayHaveBackups(view, one) && (node?.status.state !== "ready" || isUnconfirmed(node));
+    this.lost = all.filter((volume) => {
+      const node = currentNode(view, volume);
+      return (
+        mayHaveBackups(view, volume) && (node?.status.state !== "ready" || isUnconfirmed(node))
+      );
     });
     const others = [...this.byNode.values()].filter(({ copy }) => copy.role !== "current");
     this.spares = others.filter(({ copy, volume }) => isSpare(volume, copy));
@@ -66,7 +68,7 @@ export class Namesakes {
     if (before === undefined) return;
     const after = { ...before, backups };
     this.all = this.all.with(this.all.indexOf(before), after);
-    this.lost = this.lost.map((one) => (one === before ? after : one));
+    this.lost = this.lost.map((volume) => (volume === before ? after : volume));
     this.#foreign.clear();
     this.#enter(after);
   }
