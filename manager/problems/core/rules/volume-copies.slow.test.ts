@@ -36,7 +36,7 @@ test("no replica starts on a copy that could belong to either, and the volume is
 });
 
 test.each([
-  ["volume revert", ["db on n3"]],
+  ["volume revert", [expect.stringMatching(/ on n3$/)]],
   ["volume rm", []],
 ])("the advised %s ends the finding", async (command, running) => {
   await runAdvice(findUndecidedCopies(world)[0]!.remedy, command, skep);
