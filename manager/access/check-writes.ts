@@ -1,9 +1,9 @@
 /** The checks and the audit entries that every write of a user gets, from a route or from an operation. */
 import type { OperationUser } from "../../shared/docker-api/operation.js";
 import { checkNotReserved, type ReservedPrefix } from "../../shared/model/reserved-secrets.js";
-import type { Transaction } from "../store/store-access.js";
 import { checkDnsSecret } from "../routes/check-dns-challenges.js";
 import { checkRouterObjects } from "../routes/check-routes.js";
+import type { Transaction } from "../store/store-access.js";
 import { checkServiceChanges } from "./check-service-changes.js";
 import { describeChanges } from "./core/describe-changes.js";
 

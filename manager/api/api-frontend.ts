@@ -18,8 +18,8 @@ import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/v
 import { responseOn } from "../../shared/http-proxy.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import { clientOf, setClient, unknownClient } from "./access/api-client.js";
 import { type ApiClient, requireRole } from "../access/core/api-client.js";
+import { clientOf, setClient, unknownClient } from "./access/api-client.js";
 import { forbidScripts, requireSameOrigin } from "./access/browser-requests.js";
 import { isTopWithUnknownOptions } from "./access/core/ps-options.js";
 import { roleOfPath } from "./access/core/route-roles.js";

@@ -5,13 +5,13 @@
 import type { FastifyReply } from "fastify";
 
 import { ClusterError, type ErrorCode, TooLargeError } from "../../shared/errors/cluster-error.js";
-import { ERROR_CODE_HEADER, STATUS_OF } from "../../shared/errors/status-codes.js";
-import type { ErrorReply } from "../../shared/http-proxy.js";
-import type { Logger } from "../../shared/ports/logger.js";
 import {
   MalformedRequestError,
   SwarmNotLockedError,
 } from "../../shared/errors/malformed-request.js";
+import { ERROR_CODE_HEADER, STATUS_OF } from "../../shared/errors/status-codes.js";
+import type { ErrorReply } from "../../shared/http-proxy.js";
+import type { Logger } from "../../shared/ports/logger.js";
 import { RequestTimeoutError } from "./raw-body.js";
 
 const REQUEST_TIMEOUT = 408;

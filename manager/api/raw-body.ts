@@ -7,9 +7,9 @@ import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 
 import { ClusterError, TooLargeError, TryAgainError } from "../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../shared/errors/malformed-request.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { SharedLimit } from "../../shared/shared-limit.js";
-import { MalformedRequestError } from "../../shared/errors/malformed-request.js";
 
 export interface RawBody {
   readonly contentType: string | undefined;

@@ -4,9 +4,9 @@ import type { FastifyRequest } from "fastify";
 
 import { checkShape } from "../../shared/docker-api/validate.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../shared/errors/malformed-request.js";
 import type { RequestOutcome } from "../store/core/request-history.js";
 import type { UpdateOptions } from "../store/store-access.js";
-import { MalformedRequestError } from "../../shared/errors/malformed-request.js";
 import type { RawBody } from "./raw-body.js";
 import type { RequestWithBody, RequestWithId, RouteReply } from "./route-handler.js";
 

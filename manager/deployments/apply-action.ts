@@ -8,27 +8,27 @@ import { type NetworkId, newId, type SecretId, type ServiceId } from "../../shar
 import { withKeptRoutes } from "../../shared/model/route-moves.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
 import type { Random } from "../../shared/ports/random.js";
+import { decodeRegistryAuth } from "../images/registry-auth.js";
 import { SECRET, withCurrentFiles } from "../lookup/core/file-kind.js";
 import { findFile } from "../lookup/core/find-object.js";
 import { ignoredSettings } from "../networks/core/ignored-settings.js";
 import { createNetwork } from "../networks/create-network.js";
-import { decodeRegistryAuth } from "../images/registry-auth.js";
-import { kindOf } from "./rollback/core/restore-changes.js";
-import { restoreChanges } from "./rollback/restore-object.js";
-import { checkFileSpec, planFileUpdate } from "../secrets/core/file-changes.js";
-import { planCleanup, planNewVersion, planServiceRotation } from "../secrets/core/rotation.js";
-import { acceptSpec, createChange, updateChange } from "../services/accept-service.js";
-import { completeWantedSpec } from "./plan/core/wanted-spec.js";
 import { planServiceCredential } from "../orchestration/orchestrator/core/updater/service-credential.js";
 import { readUpload, readWanted, removeUpload } from "../releases/deployment-parts.js";
 import { type Deployer, leaseOf } from "../releases/deployments.js";
 import { stackOf } from "../routes/core/claimed-routes.js";
 import { switchRoutes } from "../routes/route-owners.js";
+import { checkFileSpec, planFileUpdate } from "../secrets/core/file-changes.js";
+import { planCleanup, planNewVersion, planServiceRotation } from "../secrets/core/rotation.js";
+import { acceptSpec, createChange, updateChange } from "../services/accept-service.js";
 import type { Transaction } from "../store/store-access.js";
 import { releaseFile } from "../volume-operations/requests.js";
 import { wantedFile, wantedService } from "./core/derive-stages.js";
 import type { Action, StagedService } from "./core/stage.js";
 import { applyImageCheck } from "./image-check.js";
+import { completeWantedSpec } from "./plan/core/wanted-spec.js";
+import { kindOf } from "./rollback/core/restore-changes.js";
+import { restoreChanges } from "./rollback/restore-object.js";
 
 export interface Actor extends Deployer {
   readonly random: Random;

@@ -1,8 +1,4 @@
 /** Asks the nodes, for a deployment, whether a route answers and what failed tasks printed last. */
-import type { LogReader } from "../node-access/logs/log-reader.js";
-import type { Tunnels } from "../node-access/tunnels/tunnels.js";
-import type { RouterObservations } from "../routes/route-publisher.js";
-import { dryRunInput, type DryRunSource } from "../orchestration/explain/dry-run-input.js";
 import { abortable, childController } from "../../shared/async/signals.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { RouteProbe, RouterStatus } from "../../shared/docker-api/routes.js";
@@ -17,16 +13,20 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { DeploymentFailure } from "../../shared/records/deployment.js";
 import { storedSecretsToMask } from "../../shared/secrets-to-mask.js";
-import { showFailure } from "../services/core/explain/show-explanation.js";
+import type { LogReader } from "../node-access/logs/log-reader.js";
 import { probeRoute } from "../node-access/tunnels/probe-route.js";
 import { callEngine } from "../node-access/tunnels/task-exec.js";
+import type { Tunnels } from "../node-access/tunnels/tunnels.js";
 import {
   explainService,
   type ServiceExplanation,
 } from "../orchestration/explain/core/explain-service.js";
 import { taskName } from "../orchestration/explain/core/task-name.js";
+import { dryRunInput, type DryRunSource } from "../orchestration/explain/dry-run-input.js";
 import type { ExplainedFailure } from "../releases/watch/core/plan-watch.js";
 import { stackOf } from "../routes/core/claimed-routes.js";
+import type { RouterObservations } from "../routes/route-publisher.js";
+import { showFailure } from "../services/core/explain/show-explanation.js";
 import type { RouterProbe } from "./core/deployment-step.js";
 import { describeFailure, type FailedTaskReport } from "./core/describe-failure.js";
 

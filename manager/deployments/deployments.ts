@@ -10,9 +10,6 @@ import type { Random } from "../../shared/ports/random.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
 import { checkWritesOf } from "../access/check-writes.js";
 import { findService } from "../lookup/core/find-object.js";
-import { showRoutes } from "../routes/show-routes.js";
-import { showService } from "../services/core/show/show-service.js";
-import { dryRunnerOn, type RunDryRun } from "./plan/dry-runner.js";
 import { withProgress } from "../operations/core/progress.js";
 import {
   changedOperations,
@@ -24,6 +21,8 @@ import type { OperationKind } from "../operations/operation-kind.js";
 import { updateOperation } from "../operations/operation-records.js";
 import { recordChange } from "../records/core/read-records.js";
 import { putPart, readPart } from "../releases/deployment-parts.js";
+import { showRoutes } from "../routes/show-routes.js";
+import { showService } from "../services/core/show/show-service.js";
 import type { StoreEvent } from "../store/core/change.js";
 import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
@@ -41,6 +40,7 @@ import { planDeploymentStep } from "./core/planner.js";
 import type { StagedPlan } from "./core/stage.js";
 import { deriveStages } from "./dry-run.js";
 import { endDeploymentOperation } from "./end-deployment.js";
+import { dryRunnerOn, type RunDryRun } from "./plan/dry-runner.js";
 
 const KINDS = ["deploy", "rollback"];
 

@@ -8,9 +8,6 @@ import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { movesOfRollback } from "../../shared/model/route-moves.js";
 import { moveWarnings } from "../../shared/plan-text/route-moves.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
-import { planRollback } from "./rollback/rollback-plan.js";
-import { countWanted, planDeployment } from "./plan/deployment-plan.js";
-import type { RunDryRun } from "./plan/dry-runner.js";
 import type { ExplainContext } from "../orchestration/explain/core/explain-service.js";
 import { releasesOf } from "../releases/core/read-releases.js";
 import { readUpload, readWanted } from "../releases/deployment-parts.js";
@@ -20,6 +17,9 @@ import type { StoreView } from "../store/core/view.js";
 import type { Actor } from "./apply-action.js";
 import { stagesOfDeployment, stagesOfRollback, wantedFile } from "./core/derive-stages.js";
 import type { StagedPlan } from "./core/stage.js";
+import { countWanted, planDeployment } from "./plan/deployment-plan.js";
+import type { RunDryRun } from "./plan/dry-runner.js";
+import { planRollback } from "./rollback/rollback-plan.js";
 
 interface DryRunOptions {
   readonly view: StoreView;

@@ -3,10 +3,10 @@ import type { NetworkCreateRequest } from "../../shared/docker-api/network.js";
 import type { NetworkId } from "../../shared/model/ids.js";
 import { isEncrypted } from "../../shared/model/network.js";
 import type { Random } from "../../shared/ports/random.js";
-import { firstKeys } from "./keys/new-keys.js";
 import type { Transaction } from "../store/store-access.js";
 import { planNetwork } from "./core/network-changes.js";
 import { hostRanges } from "./host-ranges.js";
+import { firstKeys } from "./keys/new-keys.js";
 
 export function createNetwork(
   tx: Transaction,

@@ -1,8 +1,8 @@
 /** The warnings of a change that gives routes a certificate without its intermediates. */
 import { routesOf } from "../../shared/model/route.js";
 import type { Service } from "../../shared/model/service.js";
-import { chainWarning } from "./certificates/route-certificates.js";
 import type { StoreView } from "../store/core/view.js";
+import { chainWarning } from "./certificates/route-certificates.js";
 
 export function chainWarningsOfService(view: StoreView, service: Service): string[] {
   return [...new Set(certificateSecrets(service))]

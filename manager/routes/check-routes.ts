@@ -20,7 +20,11 @@ import { isRouter, ROUTER_SERVICE } from "../../shared/model/router.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
 import { ROUTES_MAX } from "../../shared/model/settings/table/route.js";
 import { ROUTE_LIMITS } from "../../shared/model/settings/table/route-limits.js";
+import type { StoreEvent } from "../store/core/change.js";
+import { checkReadableByManagers } from "../store/core/manager-formats.js";
+import type { StoreView } from "../store/core/view.js";
 import { checkOwnCertificate } from "./certificates/route-certificates.js";
+import { checkWildcard } from "./check-dns-challenges.js";
 import {
   chosenOwners,
   type ClaimedRoute,
@@ -36,10 +40,6 @@ import {
   STICKY_FORMAT,
 } from "./core/route-formats.js";
 import { isInvalidPunycode, readRouteFiles } from "./route-files.js";
-import type { StoreEvent } from "../store/core/change.js";
-import { checkReadableByManagers } from "../store/core/manager-formats.js";
-import type { StoreView } from "../store/core/view.js";
-import { checkWildcard } from "./check-dns-challenges.js";
 
 /** The table of routes is one message, which also has a certificate for each name. */
 const FILES_BYTES_MAX = 4 * MIB;

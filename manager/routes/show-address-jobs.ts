@@ -1,16 +1,16 @@
 /** What each address job has applied, and what keeps it from applying the healthy routers. */
 import type { AddressJobStatus } from "../../shared/docker-api/routes.js";
+import { formatTime } from "../../shared/model/format-time.js";
 import { isAddressJob } from "../../shared/model/schedule.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { AddressJobFacts } from "../../shared/records/address-job.js";
 import { addressesOf } from "../orchestration/orchestrator/core/address-environment.js";
+import type { StoreView } from "../store/core/view.js";
 import { addressJobState } from "./address-jobs/core/address-job-state.js";
 import { currentFacts } from "./address-jobs/core/plan-address-job.js";
 import { publicRouter, unknownAddressProblem } from "./address-jobs/core/public-routers.js";
 import { type RouterHealth, routersHealth } from "./core/healthy-routers.js";
 import type { RouterObservations } from "./route-publisher.js";
-import type { StoreView } from "../store/core/view.js";
-import { formatTime } from "../../shared/model/format-time.js";
 
 export function showAddressJobs(
   view: StoreView,

@@ -1,16 +1,8 @@
 /** Shows the state of each route and router, and what is wrong with them. */
-import {
-  failing,
-  type Finding,
-  NO_PROBLEM,
-  pending,
-  type State,
-  warning,
-  worstState,
-} from "./core/route-finding.js";
 import type { RouteList, RouterStatus, RouteStatus } from "../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../shared/model/constraint.js";
+import { formatTime } from "../../shared/model/format-time.js";
 import { isRouteNetwork, type Network, networkName } from "../../shared/model/network.js";
 import {
   type Node,
@@ -30,6 +22,8 @@ import { type Service, serviceName } from "../../shared/model/service.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../shared/model/task-state.js";
 import { isServing } from "../networks/state/core/service-endpoints.js";
+import { taskName } from "../store/core/task-name.js";
+import type { StoreView } from "../store/core/view.js";
 import { addressesOfNode } from "./address-jobs/core/public-routers.js";
 import { type RouteCertificates, routeCertificates } from "./certificates/route-certificates.js";
 import {
@@ -40,16 +34,22 @@ import {
 } from "./core/claimed-routes.js";
 import { routersHealth } from "./core/healthy-routers.js";
 import { type MaintenanceRecord, maintenancesByRoute } from "./core/maintenances.js";
+import {
+  failing,
+  type Finding,
+  NO_PROBLEM,
+  pending,
+  type State,
+  warning,
+  worstState,
+} from "./core/route-finding.js";
 import { LIMITS_AND_MAINTENANCE_FORMAT, STICKY_FORMAT } from "./core/route-formats.js";
 import { defaultRouterImage, routerImageWarnings } from "./core/router-image.js";
 import { showFloating } from "./floating/core/show-floating.js";
 import { readRouteFiles } from "./route-files.js";
 import type { RouterObservations } from "./route-publisher.js";
-import { failingRoutes, type Failure } from "./traffic/core/route-health.js";
-import { taskName } from "../store/core/task-name.js";
-import type { StoreView } from "../store/core/view.js";
-import { formatTime } from "../../shared/model/format-time.js";
 import { showAddressJobs } from "./show-address-jobs.js";
+import { failingRoutes, type Failure } from "./traffic/core/route-health.js";
 
 interface Router {
   readonly node: Node;

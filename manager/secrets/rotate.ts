@@ -2,26 +2,26 @@
  * Executes a rotation: stores the new version, updates the services that use the secret or config,
  * and removes earlier versions that are no longer needed.
  */
+import type { FileRotateResponse } from "../../shared/docker-api/file-rotation.js";
+import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
+import { newId, type SecretId, type ServiceId } from "../../shared/model/ids.js";
+import { VERSION_OF_LABEL } from "../../shared/model/secret.js";
+import { serviceName } from "../../shared/model/service.js";
+import type { Random } from "../../shared/ports/random.js";
+import { checkService } from "../access/check-tasks.js";
+import type { ApiClient } from "../access/core/api-client.js";
+import type { FileKind, StoredFile } from "../lookup/core/file-kind.js";
+import { findFile } from "../lookup/core/find-object.js";
+import { planServiceCredential } from "../orchestration/orchestrator/core/updater/service-credential.js";
+import { chainWarningsOfSecret } from "../routes/chain-warnings.js";
+import { updateInBatches } from "../store/batches.js";
+import type { RequestOutcome } from "../store/core/request-history.js";
 import type {
   StoreReader,
   StoreWriter,
   Transaction,
   UpdateOptions,
 } from "../store/store-access.js";
-import type { Random } from "../../shared/ports/random.js";
-import type { FileRotateResponse } from "../../shared/docker-api/file-rotation.js";
-import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
-import { newId, type SecretId, type ServiceId } from "../../shared/model/ids.js";
-import { VERSION_OF_LABEL } from "../../shared/model/secret.js";
-import { serviceName } from "../../shared/model/service.js";
-import { planServiceCredential } from "../orchestration/orchestrator/core/updater/service-credential.js";
-import { updateInBatches } from "../store/batches.js";
-import type { RequestOutcome } from "../store/core/request-history.js";
-import type { ApiClient } from "../access/core/api-client.js";
-import { checkService } from "../access/check-tasks.js";
-import type { FileKind, StoredFile } from "../lookup/core/file-kind.js";
-import { findFile } from "../lookup/core/find-object.js";
-import { chainWarningsOfSecret } from "../routes/chain-warnings.js";
 import { checkSize, type FileData } from "./core/file-changes.js";
 import { planCleanup, planNewVersion, planServiceRotation, usersOf } from "./core/rotation.js";
 

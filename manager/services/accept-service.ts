@@ -2,17 +2,17 @@
  * Turns the spec that a user sent into a checked change of the store. Routes, deployments and dry runs
  * share these functions, so all of them refuse the same specs with the same errors.
  */
-import type { Random } from "../../shared/ports/random.js";
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { isJob, type Service } from "../../shared/model/service.js";
 import { withStoredLabels } from "../../shared/model/settings/find-setting.js";
+import type { Random } from "../../shared/ports/random.js";
 import { withStoredImage } from "../images/core/image-use.js";
-import type { Change } from "../store/core/change.js";
-import type { StoreView } from "../store/core/view.js";
 import { withCurrentFiles } from "../lookup/core/file-kind.js";
 import { withNetworkIds } from "../networks/core/network-changes.js";
+import type { Change } from "../store/core/change.js";
+import type { StoreView } from "../store/core/view.js";
 import { withCanaries } from "./core/canary-changes.js";
 import { checkEngines } from "./core/checks/check-engines.js";
 import { checkPrimaryAliases } from "./core/checks/check-primary.js";

@@ -9,10 +9,10 @@ import { labelsProblem } from "../../shared/model/settings/check-labels.js";
 import type { Setting } from "../../shared/model/settings/setting.js";
 import { ROUTER, ROUTER_LABELS, routerSettings } from "../../shared/model/settings/table/router.js";
 import { withStoredImage } from "../images/core/image-use.js";
+import { checkDnsSettings } from "../routes/check-dns-challenges.js";
 import { routerService } from "../routes/core/claimed-routes.js";
 import { checkFloatingAddresses } from "../routes/floating/core/check-floating.js";
 import type { StoreView } from "../store/core/view.js";
-import { checkDnsSettings } from "../routes/check-dns-challenges.js";
 
 /**
  * @returns the spec, in which an image of the cluster has its digest: operators can push under its name

@@ -2,7 +2,6 @@
  * Runs the compiled `skepd` as a child process with its own data folder, and provides command lines
  * connected to it. Disposal also removes all containers and processes of its cluster.
  */
-import { closedAddress } from "../setup/closed-address.js";
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -25,6 +24,7 @@ import type { EngineIdentity } from "../../worker/engine/engine.js";
 import { MemoryFiles } from "../../worker/engine/memory-files.js";
 import { type ApiAnswer, type ApiCall, callApi, requestApi } from "../setup/api-client.js";
 import { watchLog } from "../setup/bug-watch.js";
+import { closedAddress } from "../setup/closed-address.js";
 import { type CommandLine, commandLine, type CommandResult } from "../setup/command-line.js";
 import { dockerCommand } from "../setup/docker-command.js";
 import { byTier } from "../setup/tier.js";

@@ -2,11 +2,11 @@
 import { expect, onTestFinished, test } from "vitest";
 
 import { lostAddresses } from "../../manager/drill/core/lost-addresses.js";
-import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
-import { showAddressJobs } from "../../manager/routes/show-address-jobs.js";
 import { jobEvents } from "../../manager/monitoring/events/core/job-events.js";
 import { notificationOf } from "../../manager/notifications/core/notification.js";
+import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
 import { AddressJobKeeper } from "../../manager/routes/address-jobs/address-job-keeper.js";
+import { showAddressJobs } from "../../manager/routes/show-address-jobs.js";
 import type { Task } from "../../shared/model/task.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { addressJob, ROUTER_STAND_IN } from "../routes/address-job-specs.js";

@@ -2,11 +2,6 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
-import { withCanaries } from "../../manager/services/core/canary-changes.js";
-import {
-  planRollbackToRevision,
-  planServiceRollback,
-} from "../../manager/services/core/service-changes.js";
 import { Allocator } from "../../manager/orchestration/allocator/allocator.js";
 import { RecentlyReleased } from "../../manager/orchestration/allocator/core/recently-released.js";
 import {
@@ -22,6 +17,11 @@ import {
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
 import type { MemoryLog } from "../../manager/raft/memory-log.js";
+import { withCanaries } from "../../manager/services/core/canary-changes.js";
+import {
+  planRollbackToRevision,
+  planServiceRollback,
+} from "../../manager/services/core/service-changes.js";
 import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";

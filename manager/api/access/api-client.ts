@@ -2,12 +2,12 @@
  * Who sends a request. The server of the API sets it in a header and replaces what the client itself
  * sent there, so that the leader gets it with a forwarded request, which only managers can send.
  */
-import type { ApiClient } from "../../access/core/api-client.js";
 import type { IncomingMessage } from "node:http";
 
 import type { FastifyRequest } from "fastify";
 
 import type { AuditedClient } from "../../../shared/model/audit-entry.js";
+import type { ApiClient } from "../../access/core/api-client.js";
 
 export const CLIENT_HEADER = "x-skep-client";
 /** Marks a request that another manager forwarded; it is never forwarded again. */

@@ -7,20 +7,20 @@ import {
   type IssuedClientCertificate,
 } from "../../../shared/docker-api/client-certificate.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { ClientCertificate } from "../../../shared/model/client-certificate.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
-import type { StoreView } from "../../store/core/view.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
-import { pathId, readJson } from "../request-input.js";
-import { type RequestWithBody, serve } from "../route-handler.js";
-import { writerFor } from "./client-writer.js";
 import {
   addCertificate,
   checkClientName,
   revokeCertificates,
   showCertificate,
 } from "../../access/core/client-certificates.js";
+import type { StoreView } from "../../store/core/view.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { pathId, readJson } from "../request-input.js";
+import { type RequestWithBody, serve } from "../route-handler.js";
+import { writerFor } from "./client-writer.js";
 
 const YEAR_MS = 365 * 24 * HOUR_MS;
 

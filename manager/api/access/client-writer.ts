@@ -2,12 +2,12 @@
  * Writes on behalf of a client. Routes have no other way to change the state, so that no change
  * bypasses the limits of the client's role or the audit log.
  */
-import { checkWritesOf } from "../../access/check-writes.js";
 import type { FastifyRequest } from "fastify";
 
 import type { OperationUser } from "../../../shared/docker-api/operation.js";
 import { DEPLOYMENT_HEADER } from "../../../shared/model/release.js";
 import type { ReservedPrefix } from "../../../shared/model/reserved-secrets.js";
+import { checkWritesOf } from "../../access/check-writes.js";
 import { checkDeploymentRuns } from "../../releases/deployments.js";
 import type { StoreWriter } from "../../store/store-access.js";
 import type { ApiContext } from "../api-context.js";

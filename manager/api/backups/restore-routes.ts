@@ -12,11 +12,11 @@ import {
   FailedPreconditionError,
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import type { RepositoryRestore } from "../../backups/repository-restore.js";
 import type { ApiContext } from "../api-context.js";
 import type { RestoreSteps } from "../api-host.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { queryText, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { showSnapshot } from "../volumes/core/show-operations.js";

@@ -8,11 +8,11 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { type EngineResponse, sendError, sendResponse } from "../../../shared/http-proxy.js";
 import { newId, type TaskId } from "../../../shared/model/ids.js";
 import type { ApiContext } from "../api-context.js";
 import type { ContainerNetworks } from "../api-host.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { PassThrough } from "../engine/pass-through.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";

@@ -7,10 +7,10 @@ import type { IncomingMessage } from "node:http";
 import type { VersionedPath } from "../../../shared/docker-api/core/versioned-path.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
 import { undefinedIfRefused } from "../../../shared/engine/response-status.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { EngineResponse } from "../../../shared/http-proxy.js";
 import type { ContainerNetworks } from "../api-host.js";
 import { API_VERSION } from "../core/api-version.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { PassThrough } from "../engine/pass-through.js";
 import { dockerOf } from "../engine/request-engine.js";
 import {

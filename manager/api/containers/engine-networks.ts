@@ -6,11 +6,11 @@ import type { VersionedPath } from "../../../shared/docker-api/core/versioned-pa
 import { type EngineClient, EngineResponseError } from "../../../shared/engine/engine-client.js";
 import { isMissing, undefinedIfRefused } from "../../../shared/engine/response-status.js";
 import { ClusterError, type ErrorCode } from "../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { AttachRequest } from "../../../shared/model/attachment.js";
 import { ENGINE_NETWORK_LABEL, ENGINE_NETWORK_NAME_LABEL } from "../../../shared/model/network.js";
 import { checkResolverNames } from "../../../shared/model/resolver-names.js";
 import type { AttachedContainer, ContainerNetworks } from "../api-host.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { dockerOf, ENGINE_TIMEOUT_MS } from "../engine/request-engine.js";
 import {
   type EndpointFormat,

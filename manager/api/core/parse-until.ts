@@ -1,7 +1,7 @@
 /** The `until` filter of prune requests. */
 import { NS_PER_MS } from "../../../shared/core/time.js";
-import { parseTimestamp } from "../../../shared/model/timestamp.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
+import { parseTimestamp } from "../../../shared/model/timestamp.js";
 
 /**
  * @param nowMs wall clock

@@ -10,13 +10,13 @@ import type { FastifyInstance } from "fastify";
 import { IsolationRequest, NODE_ISOLATION_PATH } from "../../../shared/docker-api/drill.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
+import { cancelIsolation, planIsolation } from "../../drill/core/plan-isolation.js";
+import { findNode } from "../../lookup/core/find-object.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
-import { findNode } from "../../lookup/core/find-object.js";
 import { disconnection, pathId, queryList, queryText, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { cancelIsolation, planIsolation } from "../../drill/core/plan-isolation.js";
 import { Predictor } from "./predictor.js";
 
 /** The agent only runs `nft`, and a follower waits little longer for a forwarded request. */

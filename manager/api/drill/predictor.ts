@@ -1,16 +1,16 @@
 /** Computes the predictions of drills between a manager's other work. */
 import { Limiter } from "../../../shared/async/limiter.js";
+import { runInSlices } from "../../../shared/async/run-in-slices.js";
 import type { Steps } from "../../../shared/core/steps.js";
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import type { Loss, StackSurvey } from "../../../shared/docker-api/drill.js";
+import { imagesToAskFor } from "../../drill/core/judge-images.js";
+import { type DrillRequest, predictLosses } from "../../drill/core/predict-loss.js";
+import { surveyStacks } from "../../drill/core/survey-stacks.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findImageHosts } from "../images/image-hosts.js";
 import { SerializedJson } from "../route-handler.js";
-import { runInSlices } from "../../../shared/async/run-in-slices.js";
-import { imagesToAskFor } from "../../drill/core/judge-images.js";
-import { type DrillRequest, predictLosses } from "../../drill/core/predict-loss.js";
-import { surveyStacks } from "../../drill/core/survey-stacks.js";
 
 /** A survey is kept for this many times as long as it took, however many dashboards are open. */
 const REST_FACTOR = 20;

@@ -2,41 +2,41 @@
  * `/skep/v1/…/plan` and `…/explain`: the effects of a change before it is made, and the reasons for
  * the state of a service, a task or a route. Extensions to Docker's API.
  */
-import { dryRunInput } from "../../orchestration/explain/dry-run-input.js";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
+import { checkServiceChange } from "../../access/check-service-changes.js";
+import { checkService } from "../../access/check-tasks.js";
 import { showAutoscaling } from "../../autoscaling/core/show-autoscaling.js";
+import { findService, findTaskOrSlot } from "../../lookup/core/find-object.js";
 import {
   type ExplainContext,
   explainService,
 } from "../../orchestration/explain/core/explain-service.js";
 import { explainTask } from "../../orchestration/explain/core/explain-task.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
-import type { StoreView } from "../../store/core/view.js";
-import { clientOf } from "../access/api-client.js";
-import { checkServiceChange } from "../../access/check-service-changes.js";
-import { checkService } from "../../access/check-tasks.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
-import { findService, findTaskOrSlot } from "../../lookup/core/find-object.js";
-import { forward, isForwarded } from "../forwarding.js";
-import { pathId, queryText } from "../request-input.js";
-import { RawResponse, serve } from "../route-handler.js";
+import { dryRunInput } from "../../orchestration/explain/dry-run-input.js";
 import { showRoutes } from "../../routes/show-routes.js";
 import { scaleWarnings } from "../../services/core/checks/check-autoscaling.js";
-import { contestedLookups } from "../../services/core/warnings/name-lookups.js";
-import { nameWarnings } from "../../services/core/warnings/name-warnings.js";
-import {
-  readServiceCreate,
-  readServiceRollback,
-  readServiceUpdate,
-} from "../services/service-request.js";
-import type { ServiceRequest } from "../../services/write-service.js";
 import { dryRunChange } from "../../services/core/explain/dry-run-change.js";
 import {
   showServiceExplanation,
   showTaskExplanation,
 } from "../../services/core/explain/show-explanation.js";
+import { contestedLookups } from "../../services/core/warnings/name-lookups.js";
+import { nameWarnings } from "../../services/core/warnings/name-warnings.js";
+import type { ServiceRequest } from "../../services/write-service.js";
+import type { StoreView } from "../../store/core/view.js";
+import { clientOf } from "../access/api-client.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { forward, isForwarded } from "../forwarding.js";
+import { pathId, queryText } from "../request-input.js";
+import { RawResponse, serve } from "../route-handler.js";
+import {
+  readServiceCreate,
+  readServiceRollback,
+  readServiceUpdate,
+} from "../services/service-request.js";
 
 export function serveExplain(app: FastifyInstance, context: ApiContext): void {
   serve(

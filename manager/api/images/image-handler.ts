@@ -13,9 +13,9 @@ import { sendRegistryError } from "../../../shared/images/registry-errors.js";
 import { STORE_HOST, storeNameOf } from "../../../shared/model/stored-image.js";
 import { findImage } from "../../images/core/image-use.js";
 import { checkImageName } from "../../images/core/registry-route.js";
+import { findNode } from "../../lookup/core/find-object.js";
 import { auditedClient } from "../access/api-client.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { findNode } from "../../lookup/core/find-object.js";
 import { toErrorReply } from "../error-reply.js";
 import { proxyToNode } from "../task-containers/node-proxy.js";
 

@@ -2,6 +2,7 @@
 import type { FastifyInstance } from "fastify";
 
 import type { ClusterImage } from "../../../shared/docker-api/stored-images.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import { nodeHostname } from "../../../shared/model/node.js";
 import { imageBytes, STORE_HOST } from "../../../shared/model/stored-image.js";
 import { planRemoval } from "../../images/core/image-changes.js";
@@ -9,7 +10,6 @@ import { holdersOf, usersOfImages } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { formatTime } from "../../../shared/model/format-time.js";
 import { idempotent, queryText } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { findImageHosts } from "./image-hosts.js";

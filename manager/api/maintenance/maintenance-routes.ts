@@ -1,6 +1,7 @@
 /** Drains, handovers and reboots of nodes: extensions to Docker's API. */
 import type { FastifyInstance } from "fastify";
 
+import { runInSlices } from "../../../shared/async/run-in-slices.js";
 import {
   DrainPlanRequest,
   DrainRequest,
@@ -9,17 +10,16 @@ import {
 } from "../../../shared/docker-api/maintenance.js";
 import { newId } from "../../../shared/model/ids.js";
 import { REBOOT_KEY } from "../../../shared/records/reboot.js";
+import { predictDrain } from "../../drains/core/predict-drain.js";
 import { beginDrain, beginHandover } from "../../drains/drains.js";
+import { findNode } from "../../lookup/core/find-object.js";
+import { showReboot } from "../../reboots/core/reboot-lease.js";
+import { updateReboot } from "../../reboots/update-reboot.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { userOf, writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { findNode } from "../../lookup/core/find-object.js";
 import { disconnection, pathId, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { runInSlices } from "../../../shared/async/run-in-slices.js";
-import { predictDrain } from "../../drains/core/predict-drain.js";
-import { showReboot } from "../../reboots/core/reboot-lease.js";
-import { updateReboot } from "../../reboots/update-reboot.js";
 
 export function serveMaintenance(app: FastifyInstance, context: ApiContext): void {
   const { clock } = context;

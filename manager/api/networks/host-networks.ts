@@ -1,13 +1,13 @@
 /** What a host knows by itself of cluster networks: those that it serves, and its containers on them. */
 import type { EndpointResource, NetworkInspect } from "../../../shared/docker-api/network.js";
 import { undefinedIfRefused } from "../../../shared/engine/response-status.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import { ENGINE_NETWORK_LABEL } from "../../../shared/model/network.js";
 import { isIpv6, type OverlayNetwork } from "../../../shared/model/node-networks.js";
-import type { ApiContext } from "../api-context.js";
 import type { Filters } from "../../lookup/core/filters.js";
-import { formatTime } from "../../../shared/model/format-time.js";
-import { dockerOf } from "../engine/request-engine.js";
 import { VNI_OPTION } from "../../networks/core/show-network.js";
+import type { ApiContext } from "../api-context.js";
+import { dockerOf } from "../engine/request-engine.js";
 import { passesNetworkFilters } from "./select-networks.js";
 
 /** The length of ids in `network ls`. A shorter text may be the name of an engine's network. */

@@ -7,22 +7,22 @@ import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { ONE_OFF_FORMAT } from "../../../shared/model/one-off.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
+import { checkService } from "../../access/check-tasks.js";
+import { oneOffSpec, sourceSlot } from "../../one-offs/core/one-off-spec.js";
+import { showOneOff } from "../../one-offs/core/show-one-off.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { createRecord, updateRecord } from "../../records/write-records.js";
+import { acceptSpec, createChange } from "../../services/accept-service.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { clientOf } from "../access/api-client.js";
-import { checkService } from "../../access/check-tasks.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import { idempotent, pathId, queryBoolean, readJson, userAgentOf } from "../request-input.js";
 import { serve } from "../route-handler.js";
-import { acceptSpec, createChange } from "../../services/accept-service.js";
-import { oneOffSpec, sourceSlot } from "../../one-offs/core/one-off-spec.js";
-import { showOneOff } from "../../one-offs/core/show-one-off.js";
 
 export function serveOneOffs(app: FastifyInstance, context: ApiContext): void {
   serveCreation(app, context);

@@ -5,12 +5,12 @@
 import type { IncomingMessage } from "node:http";
 
 import { NotAManagerError } from "../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { authsFor } from "../../../shared/model/registry-credential.js";
 import { registryOfImage } from "../../../shared/model/registry-host.js";
 import { encodeRegistryAuth, REGISTRY_AUTH_HEADER } from "../../../shared/registry-auth-header.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { ApiHost } from "../api-host.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { readRegistryAuth } from "./registry-auth.js";
 
 const DISTRIBUTION = /^\/distribution\/([^?]+)\/json(?=\?|$)/;

@@ -2,10 +2,10 @@
  * Reads registry credentials from requests. Error messages never contain what was sent: clients log
  * them.
  */
-import { decodeRegistryAuth } from "../../images/registry-auth.js";
 import type { FastifyRequest } from "fastify";
 
 import { REGISTRY_AUTH_HEADER } from "../../../shared/registry-auth-header.js";
+import { decodeRegistryAuth } from "../../images/registry-auth.js";
 
 /**
  * The credential in `X-Registry-Auth` as it is stored.

@@ -6,15 +6,15 @@ import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 
 import type { RegistryAuth } from "../../../shared/docker-api/registry.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { RegistryCredential } from "../../../shared/model/registry-credential.js";
 import { isRegistryHost, registryHost } from "../../../shared/model/registry-host.js";
+import { storedAuth } from "../../images/registry-auth.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { idempotent, pathId, readJson } from "../request-input.js";
 import { type RequestWithBody, serve } from "../route-handler.js";
 import { showRegistryLogins } from "./core/show-registry-logins.js";
-import { storedAuth } from "../../images/registry-auth.js";
 
 const replay = (): void => undefined;
 

@@ -10,21 +10,21 @@ import {
   FailedPreconditionError,
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
+import { countWanted, planDeployment } from "../../deployments/plan/deployment-plan.js";
+import { kindOf } from "../../deployments/rollback/core/restore-changes.js";
+import { SECRET } from "../../lookup/core/file-kind.js";
 import { putUpload } from "../../releases/deployment-parts.js";
 import { type Deployer, isStarted, leaseOf } from "../../releases/deployments.js";
 import { startDeployment } from "../../releases/start-deployment.js";
+import { checkSize } from "../../secrets/core/file-changes.js";
 import { clientOf } from "../access/api-client.js";
 import { userOf, writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
-import { SECRET } from "../../lookup/core/file-kind.js";
 import { checkFreeInEngine } from "../networks/check-name-free.js";
 import { disconnection, pathId, readJson } from "../request-input.js";
 import { type RequestWithId, serve } from "../route-handler.js";
-import { checkSize } from "../../secrets/core/file-changes.js";
 import { readBody, readData } from "../secrets/file-routes.js";
-import { countWanted, planDeployment } from "../../deployments/plan/deployment-plan.js";
 import { dryRunner } from "./request-dry-runner.js";
-import { kindOf } from "../../deployments/rollback/core/restore-changes.js";
 
 export function serveDeploymentStart(app: FastifyInstance, context: ApiContext): void {
   const runDry = dryRunner(context);

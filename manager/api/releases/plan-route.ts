@@ -1,8 +1,9 @@
 /** `POST /skep/v1/stacks/plan`: the dry run of a stack's changes. An extension to Docker's API. */
-import { planStackChanges } from "../../deployments/plan/stack-plan.js";
 import type { FastifyInstance } from "fastify";
+
 import type { Steps } from "../../../shared/core/steps.js";
 import { type StackPlan, StackPlanRequest } from "../../../shared/docker-api/stack-plan.js";
+import { planStackChanges } from "../../deployments/plan/stack-plan.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
 import { clientOf } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";

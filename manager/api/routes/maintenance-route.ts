@@ -1,10 +1,10 @@
 /** `POST /skep/v1/routes/maintenance` turns the maintenance page of routes on and off. An extension to Docker's API. */
-import { beginMaintenance, endMaintenance } from "../../routes/maintenance/write-maintenance.js";
-import { checkRequest } from "../../routes/maintenance/check-request.js";
-import { selectAddresses } from "../../routes/maintenance/core/select-routes.js";
 import type { FastifyInstance } from "fastify";
 
 import { RouteMaintenanceRequest } from "../../../shared/docker-api/routes.js";
+import { checkRequest } from "../../routes/maintenance/check-request.js";
+import { selectAddresses } from "../../routes/maintenance/core/select-routes.js";
+import { beginMaintenance, endMaintenance } from "../../routes/maintenance/write-maintenance.js";
 import { writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
 import { readJson } from "../request-input.js";

@@ -1,12 +1,11 @@
 /** `GET /skep/v1/nodes/:id/route-probe?url=URL` lets the node try a route. An extension to Docker's API. */
-import { probeRoute } from "../../node-access/tunnels/probe-route.js";
-
 import type { FastifyInstance } from "fastify";
 
 import type { RouteProbe } from "../../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
 import { findNode } from "../../lookup/core/find-object.js";
+import { probeRoute } from "../../node-access/tunnels/probe-route.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
 import { pathId, queryText } from "../request-input.js";
 import { serve } from "../route-handler.js";
 

@@ -1,9 +1,9 @@
 /** `POST /skep/v1/routes/retry` ends the wait of failed certificates. An extension to Docker's API. */
-import { dueHosts, type Retried, retryCertificate } from "../../routes/certificates/retry-now.js";
 import type { FastifyInstance } from "fastify";
 
 import { RouteRetryRequest } from "../../../shared/docker-api/routes.js";
 import { ROUTER_SECRET_PREFIX } from "../../../shared/model/router.js";
+import { dueHosts, type Retried, retryCertificate } from "../../routes/certificates/retry-now.js";
 import { updateInBatches } from "../../store/batches.js";
 import { writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";

@@ -1,14 +1,14 @@
 /** `POST /skep/v1/services/{id}/promote` and `…/abort`: end the hold of an update at its canaries. */
 import type { FastifyInstance } from "fastify";
 
-import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
-import { writerFor } from "../access/client-writer.js";
-import type { ApiContext } from "../api-context.js";
 import { findService } from "../../lookup/core/find-object.js";
-import { idempotent, pathId, queryText, queryVersion, userAgentOf } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import { checkHolds, planPromotion } from "../../services/core/canary-changes.js";
 import { planServiceRollback } from "../../services/core/service-changes.js";
+import { writerFor } from "../access/client-writer.js";
+import type { ApiContext } from "../api-context.js";
+import { idempotent, pathId, queryText, queryVersion, userAgentOf } from "../request-input.js";
+import { serve } from "../route-handler.js";
 
 export function serveCanaries(app: FastifyInstance, context: ApiContext): void {
   for (const verb of ["promote", "abort"] as const) {

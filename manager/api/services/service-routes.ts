@@ -1,11 +1,13 @@
 /** `/services`: lists, creates, inspects, updates, rolls back, rebalances, runs and removes services. */
-import { applyRequest } from "../../services/write-service.js";
 import type { FastifyInstance } from "fastify";
 
 import { completeUpdates } from "../../../shared/docker-api/defaults.js";
 import type { JobRun } from "../../../shared/docker-api/service-spec.js";
 import { isAddressJob } from "../../../shared/model/schedule.js";
 import type { Service } from "../../../shared/model/service.js";
+import { parseFilters } from "../../lookup/core/filters.js";
+import { findService } from "../../lookup/core/find-object.js";
+import { selectServices, SERVICE_FILTERS } from "../../lookup/core/select-objects.js";
 import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import {
@@ -14,22 +16,20 @@ import {
 } from "../../orchestration/orchestrator/execute-action.js";
 import { factsOfRequestedRun } from "../../routes/address-jobs/core/plan-address-job.js";
 import { storeAddressJob } from "../../routes/address-jobs/store-address-job.js";
-import type { StoreView } from "../../store/core/view.js";
-import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
-import { parseFilters } from "../../lookup/core/filters.js";
-import { findService } from "../../lookup/core/find-object.js";
-import { selectServices, SERVICE_FILTERS } from "../../lookup/core/select-objects.js";
-import { showSchedule } from "../../services/core/show/show-schedule.js";
-import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
-import { SerializedJson, serve } from "../route-handler.js";
-import { serveCanaries } from "./canary-routes.js";
 import { showAvailability } from "../../services/core/min-available.js";
 import { planRebalanceRequest } from "../../services/core/rebalance-request.js";
 import { planRunRequest } from "../../services/core/run-request.js";
 import { serializeServices } from "../../services/core/show/serialize-services.js";
 import { showHistory } from "../../services/core/show/show-history.js";
+import { showSchedule } from "../../services/core/show/show-schedule.js";
 import { showService } from "../../services/core/show/show-service.js";
+import { applyRequest } from "../../services/write-service.js";
+import type { StoreView } from "../../store/core/view.js";
+import { writerFor } from "../access/client-writer.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
+import { SerializedJson, serve } from "../route-handler.js";
+import { serveCanaries } from "./canary-routes.js";
 import { ServiceList } from "./service-list.js";
 import { readServiceCreate, readServiceRollback, readServiceUpdate } from "./service-request.js";
 

@@ -12,16 +12,16 @@ import {
   InvalidArgumentError,
   UnavailableError,
 } from "../../../shared/errors/cluster-error.js";
-import { clientOf } from "../access/api-client.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
 import {
   MalformedRequestError,
   SwarmNotLockedError,
 } from "../../../shared/errors/malformed-request.js";
-import { queryBoolean, queryFlag, queryVersion, readJson } from "../request-input.js";
-import { serve } from "../route-handler.js";
 import { checkInit, checkJoin } from "../../swarm/core/check-swarm.js";
 import { showSwarm } from "../../swarm/core/show-cluster.js";
+import { clientOf } from "../access/api-client.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { queryBoolean, queryFlag, queryVersion, readJson } from "../request-input.js";
+import { serve } from "../route-handler.js";
 import { applyOptions, noSwarm, requireCluster, updateSwarm } from "./update-swarm.js";
 
 /** Clients that may not add nodes get this text in place of a token, and `docker swarm join-token` shows it. */

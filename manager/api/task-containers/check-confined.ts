@@ -1,11 +1,11 @@
 /** Refuses operators the containers of tasks that have access to their host. */
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { Task } from "../../../shared/model/task.js";
+import { checkNotHelper } from "../../access/check-tasks.js";
 import { hostAccessOf } from "../../node-access/host-access.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
-import { checkNotHelper } from "../../access/check-tasks.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 
 /** @throws PermissionDeniedError */
 export function checkConfined(view: StoreView, task: Task): void {

@@ -27,6 +27,7 @@ import {
 import type { NetworkId, NodeId } from "../../../shared/model/ids.js";
 import { networkName } from "../../../shared/model/network.js";
 import type { Task } from "../../../shared/model/task.js";
+import { showTask } from "../../services/core/show/show-task.js";
 import { clientOf } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
@@ -36,7 +37,6 @@ import { mayDiffer, showContainer } from "../containers/core/show-container.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
 import { readRawBody } from "../raw-body.js";
-import { showTask } from "../../services/core/show/show-task.js";
 import { checkConfined, ConfinedExecs, unprivilegedExec } from "./check-confined.js";
 import { accessAction } from "./core/access-action.js";
 import { formatExecId, parseExecId } from "./core/exec-id.js";

@@ -3,9 +3,9 @@ import type { FastifyInstance } from "fastify";
 
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { findNode, findService } from "../../lookup/core/find-object.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
-import { findNode, findService } from "../../lookup/core/find-object.js";
 import { queryText } from "../request-input.js";
 import { serve } from "../route-handler.js";
 import { type ReportOutcome, showUsage } from "./core/show-usage.js";

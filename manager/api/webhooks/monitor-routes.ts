@@ -3,6 +3,8 @@ import type { FastifyInstance } from "fastify";
 
 import { MonitorRequest } from "../../../shared/docker-api/monitor.js";
 import { NotFoundError } from "../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import { MONITOR_KEY } from "../../../shared/records/monitor.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { ping } from "../../notifications/post.js";
@@ -13,8 +15,6 @@ import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
-import { formatTime } from "../../../shared/model/format-time.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { idempotent, readJson } from "../request-input.js";
 import { type RequestWithBody, serve } from "../route-handler.js";
 import { beginTest, resultOfTest } from "./receiver-test.js";

@@ -2,12 +2,12 @@
 import type { FastifyRequest } from "fastify";
 
 import type { WebhookResult } from "../../../shared/docker-api/webhook.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { Outcome } from "../../notifications/core/delivery.js";
 import type { StoreView } from "../../store/core/view.js";
 import { auditedClient } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";
-import { formatTime } from "../../../shared/model/format-time.js";
 
 /** Writes the audit entry. A follower fails at this write, and forwards the request to the leader. */
 export function beginTest<Receiver extends StoredRecord>(

@@ -1,10 +1,10 @@
 /** Reads the request for a new webhook. No error quotes the URL, or a value that may be the URL. */
 import { WebhookRequest } from "../../../shared/docker-api/webhook.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { WEBHOOK_EVENTS, WEBHOOK_TYPES } from "../../../shared/model/webhook.js";
 import type { Facts } from "../../../shared/records/record.js";
 import { defaultType } from "../../notifications/core/payload.js";
-import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { readJson } from "../request-input.js";
 import type { RequestWithBody } from "../route-handler.js";
 

@@ -21,8 +21,8 @@ import { isAddressJob } from "../../../shared/model/schedule.js";
 import { serviceName } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import type { Dependency, Dependent } from "../../../shared/rollout/core/dependency.js";
-import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
 import type { StoreView } from "../../store/core/view.js";
+import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
 import { imageCheckStages } from "./image-check.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
 

@@ -1,12 +1,12 @@
 /** Runs the dry runs of whole stacks without holding up the manager. */
-import { dryRunInput, type DryRunSource } from "../../orchestration/explain/dry-run-input.js";
 import { Limiter } from "../../../shared/async/limiter.js";
+import { runInSlices } from "../../../shared/async/run-in-slices.js";
 import { runAtOnce, type Steps } from "../../../shared/core/steps.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { ExplainContext } from "../../orchestration/explain/core/explain-service.js";
+import { dryRunInput, type DryRunSource } from "../../orchestration/explain/dry-run-input.js";
 import { copyState } from "../../store/core/copy-state.js";
 import { Head } from "../../store/core/head.js";
-import { runInSlices } from "../../../shared/async/run-in-slices.js";
 
 /** A small stack is planned at once, because a copy of a large state would take longer than the plan. */
 const OBJECTS_AT_ONCE = 50;

@@ -28,9 +28,8 @@ import { isUpdatePaused, serviceName } from "../../../shared/model/service.js";
 import { namedLabelWarnings } from "../../../shared/model/settings/check-labels.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
-import type { Change } from "../../store/core/change.js";
-import type { ApiClient } from "../../access/core/api-client.js";
 import { checkService } from "../../access/check-tasks.js";
+import type { ApiClient } from "../../access/core/api-client.js";
 import {
   CONFIG,
   type FileKind,
@@ -45,6 +44,7 @@ import { checkFileSpec } from "../../secrets/core/file-changes.js";
 import { earlierVersions, planNewVersion, usersOf } from "../../secrets/core/rotation.js";
 import { checkIsCurrent } from "../../secrets/rotate.js";
 import { acceptSpec, createChange, updateChange } from "../../services/accept-service.js";
+import type { Change } from "../../store/core/change.js";
 import { checkKeepsLogin } from "./core/check-login.js";
 import {
   type DryRunInput,

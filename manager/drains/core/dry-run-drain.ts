@@ -8,7 +8,6 @@ import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Task } from "../../../shared/model/task.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
-import { planDrain } from "./drain-change.js";
 import { simulateReports } from "../../orchestration/explain/core/simulate-agents.js";
 import type { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { actionChanges } from "../../orchestration/orchestrator/core/action-changes.js";
@@ -18,6 +17,7 @@ import {
 } from "../../orchestration/orchestrator/core/reconcile-service.js";
 import { type SlotKey, slotKey } from "../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../store/core/view.js";
+import { planDrain } from "./drain-change.js";
 
 /** Under a minimum, tasks may leave one by one, and each takes a few passes. */
 const PASSES_MAX = 1_000;

@@ -17,8 +17,8 @@ import { claimedRoutes, stackOf } from "../../routes/core/claimed-routes.js";
 import { holdersOf } from "../../routes/floating/core/floating-groups.js";
 import { judgeService } from "./judge-service.js";
 import { MORE_MANAGERS } from "./remedies.js";
-import type { SimulatedLoss } from "./simulated-loss.js";
 import type { ServiceFacts } from "./service-facts.js";
+import type { SimulatedLoss } from "./simulated-loss.js";
 
 /** The generator yields wherever the caller may pause. */
 export function* judgeLoss(

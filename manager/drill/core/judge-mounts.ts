@@ -6,8 +6,8 @@ import { type Observation, someOf, staysDown, unchecked } from "../../../shared/
 import { isLocalVolume } from "../../../shared/model/volumes/local-volumes.js";
 import { isSharedMount } from "../../../shared/model/volumes/shared-volumes.js";
 import { SHARE_FILES } from "./remedies.js";
-import { isLostHost, type SimulatedLoss } from "./simulated-loss.js";
 import type { ServiceFacts } from "./service-facts.js";
+import { isLostHost, type SimulatedLoss } from "./simulated-loss.js";
 
 /** Every host has these paths, and a task expects no particular content in them. */
 const OF_EVERY_HOST = [

@@ -22,8 +22,8 @@ import {
   mountedCopies,
 } from "../../volumes/core/model/anonymous-volumes.js";
 import { KEEP_DATA } from "./remedies.js";
-import type { SimulatedLoss } from "./simulated-loss.js";
 import type { ServiceFacts } from "./service-facts.js";
+import type { SimulatedLoss } from "./simulated-loss.js";
 
 /** A part of the time until a service is back. The duration is undefined if it has never been measured. */
 type Phase = readonly [durationMs: number | undefined, purpose: string];

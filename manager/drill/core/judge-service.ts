@@ -24,8 +24,8 @@ import { judgeImage } from "./judge-images.js";
 import { judgeFolders, judgeShares } from "./judge-mounts.js";
 import { judgeReturn } from "./judge-return.js";
 import { findCause, KEEP_DATA, MORE_MANAGERS } from "./remedies.js";
-import type { SimulatedLoss } from "./simulated-loss.js";
 import type { ServiceFacts } from "./service-facts.js";
+import type { SimulatedLoss } from "./simulated-loss.js";
 
 export function judgeService(loss: SimulatedLoss, facts: ServiceFacts): Observation[] {
   const { isLasting, minimum, name, primary, ready, service, template } = facts;

@@ -1,5 +1,4 @@
 /** Predicts what the loss of a node or a zone would do to tasks, volumes, routes and the quorum. */
-import { isGlobal, type Service, serviceName } from "../../../shared/model/service.js";
 import type {
   JudgedLoss,
   Loss,
@@ -16,6 +15,7 @@ import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { quorumOf } from "../../../shared/model/quorum.js";
 import { routeUrl } from "../../../shared/model/route.js";
+import { isGlobal, type Service, serviceName } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { failsDrill } from "../../../shared/model/verdict.js";
@@ -38,8 +38,8 @@ import { describeAbsence } from "../../volumes/core/placement/volume-node.js";
 import { judgeLoss } from "./judge-loss.js";
 import { lostAddresses } from "./lost-addresses.js";
 import { lostVolume, predictRecovery } from "./lost-volumes.js";
-import type { SimulatedLoss } from "./simulated-loss.js";
 import { gatherFacts, isDrilled, type ServiceFacts, stacksOf } from "./service-facts.js";
+import type { SimulatedLoss } from "./simulated-loss.js";
 
 export interface DrillRequest {
   /** Each of these nodes is lost alone. Without nodes and without a label, every node is lost in turn. */

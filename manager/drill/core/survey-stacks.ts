@@ -1,9 +1,9 @@
 /** Computes the verdict of each stack for the dashboard. The dashboard asks again and again, so the work has limits. */
 import type { StackSurvey, Verdicts } from "../../../shared/docker-api/drill.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import { isDown, nodeHostname } from "../../../shared/model/node.js";
 import { stackVerdicts, unchecked, verdictsOf, worstFirst } from "../../../shared/model/verdict.js";
 import type { StoreView } from "../../store/core/view.js";
-import { formatTime } from "../../../shared/model/format-time.js";
 import { type DrillRequest, predictLosses } from "./predict-loss.js";
 import { isDrilled, stacksOf } from "./service-facts.js";
 

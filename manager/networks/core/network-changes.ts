@@ -31,11 +31,11 @@ import {
 } from "../../../shared/model/network.js";
 import { isIpv6 } from "../../../shared/model/node-networks.js";
 import { checkResolverNames } from "../../../shared/model/resolver-names.js";
+import { findNetwork } from "../../lookup/core/find-object.js";
 import { freeSubnet, subnetCount } from "../../orchestration/allocator/core/subnet-pool.js";
 import { freeVni } from "../../orchestration/allocator/core/vni-pool.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { findNetwork } from "../../lookup/core/find-object.js";
 import { cidrOfHost, findHostConflict, type HostRange } from "./host-range.js";
 
 /**

@@ -9,10 +9,10 @@ import { primaryAlias } from "../../../shared/model/primary-alias.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
-import { aliasesOn, hostnameOf } from "../state/core/service-endpoints.js";
 import { isOnDownNode } from "../../orchestration/orchestrator/core/node-eligibility.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
+import { aliasesOn, hostnameOf } from "../state/core/service-endpoints.js";
 
 export interface NetworkUsage {
   readonly Peers: PeerInfo[];

@@ -6,6 +6,7 @@ import type {
   SubnetStatus,
 } from "../../../shared/docker-api/network.js";
 import type { NetworkAttachment } from "../../../shared/docker-api/task.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import type { NetworkId } from "../../../shared/model/ids.js";
 import { offsetIn, rangeOf, rangeOfAddress } from "../../../shared/model/ip-address.js";
 import { macOf } from "../../../shared/model/mac-address.js";
@@ -20,7 +21,6 @@ import { isTerminal } from "../../../shared/model/task-state.js";
 import { poolSize } from "../../orchestration/allocator/core/address-pool.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
-import { formatTime } from "../../../shared/model/format-time.js";
 
 export const VNI_OPTION = "com.docker.network.driver.overlay.vxlanid_list";
 

@@ -1,7 +1,7 @@
 /** API representation of a node. */
 import type { ManagerStatus, Node as ShownNode } from "../../../shared/docker-api/node-spec.js";
-import { type Node, nodeAvailability, nodeRole } from "../../../shared/model/node.js";
 import { formatTime } from "../../../shared/model/format-time.js";
+import { type Node, nodeAvailability, nodeRole } from "../../../shared/model/node.js";
 
 /** Raft status of a node's manager. `address` is `host:port`. */
 export interface ManagerRaftStatus {

@@ -1,7 +1,7 @@
 /** Connects explanations and dry runs, which are pure, to a running manager. */
-import type { LeaderObservations } from "../orchestrator/core/leader-observations.js";
-import type { StoreReader } from "../../store/store-access.js";
 import type { Clock } from "../../../shared/ports/clock.js";
+import type { StoreReader } from "../../store/store-access.js";
+import type { LeaderObservations } from "../orchestrator/core/leader-observations.js";
 import type { ExplainContext } from "./core/explain-service.js";
 
 /** The parts of a manager that a dry run reads. */

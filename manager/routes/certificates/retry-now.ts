@@ -1,16 +1,16 @@
 /** Ends the wait of certificates whose orders have failed, at a user's request. */
 import type { RouteRetryResponse } from "../../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import { canonicalHost } from "../../../shared/model/host-name.js";
 import { tlsOption } from "../../../shared/model/route.js";
+import type { StoreView } from "../../store/core/view.js";
+import type { Transaction } from "../../store/store-access.js";
+import { claimedRoutes } from "../core/claimed-routes.js";
 import { planRetry } from "./core/retry.js";
 import { acmeState } from "./name-state.js";
 import { noteStatus } from "./note-status.js";
 import { routeCertificates } from "./route-certificates.js";
-import { claimedRoutes } from "../core/claimed-routes.js";
-import type { StoreView } from "../../store/core/view.js";
-import type { Transaction } from "../../store/store-access.js";
-import { formatTime } from "../../../shared/model/format-time.js";
 
 export type Retried = RouteRetryResponse["Certificates"][number];
 

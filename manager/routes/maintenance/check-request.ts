@@ -1,8 +1,8 @@
 /** Validates a request to turn a maintenance page on or off. */
-import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { KIB } from "../../../shared/core/bytes.js";
 import { DAY_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { RouteMaintenanceRequest } from "../../../shared/docker-api/routes.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { syntaxProblem } from "../../../shared/model/settings/syntax.js";
 import { ADDRESS_RANGE } from "../../../shared/model/settings/table/router.js";
 

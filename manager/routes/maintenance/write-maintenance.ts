@@ -1,14 +1,14 @@
 /** Stores which routes show a maintenance page. */
-import { RETRY_AFTER_S } from "./check-request.js";
-import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { MIB } from "../../../shared/core/bytes.js";
 import type { RouteMaintenanceRequest } from "../../../shared/docker-api/routes.js";
+import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { listRecords } from "../../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../../records/write-records.js";
-import { MAINTENANCE_KIND } from "../core/maintenances.js";
-import { LIMITS_AND_MAINTENANCE_FORMAT } from "../core/route-formats.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { Transaction } from "../../store/store-access.js";
+import { MAINTENANCE_KIND } from "../core/maintenances.js";
+import { LIMITS_AND_MAINTENANCE_FORMAT } from "../core/route-formats.js";
+import { RETRY_AFTER_S } from "./check-request.js";
 
 /** The table of routes is one message, which has all pages. */
 const PAGES_BYTES_MAX = 4 * MIB;

@@ -10,7 +10,6 @@ import {
   sampleTask,
 } from "../../../test/samples/objects.js";
 import { testLogger } from "../../../test/setup/bug-watch.js";
-import { showRoutes } from "../show-routes.js";
 import { EventLog } from "../../monitoring/events/event-log.js";
 import { routeHealthMetric } from "../../monitoring/metrics/core/route-health-metrics.js";
 import { NotificationLog } from "../../notifications/notification-log.js";
@@ -19,6 +18,7 @@ import type { Change } from "../../store/core/change.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import { RoutePublisher } from "../route-publisher.js";
 import { planRouter } from "../router-service.js";
+import { showRoutes } from "../show-routes.js";
 import { RouteMonitor } from "./route-monitor.js";
 
 const NODE = sampleNode({ networkPlugins: ["overlay"], release: { StateFormat: 9 } });

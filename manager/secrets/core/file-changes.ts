@@ -3,8 +3,8 @@ import type { ConfigSpec } from "../../../shared/docker-api/config.js";
 import type { SecretSpec } from "../../../shared/docker-api/secret.js";
 import { InvalidArgumentError, UnimplementedError } from "../../../shared/errors/cluster-error.js";
 import { VERSION_OF_LABEL } from "../../../shared/model/secret.js";
-import type { Change } from "../../store/core/change.js";
 import type { FileKind, StoredFile } from "../../lookup/core/file-kind.js";
+import type { Change } from "../../store/core/change.js";
 
 const NAME = /^[a-z\d](?:[\w.-]*[a-z\d])?$/i;
 const NAME_LENGTH_MAX = 64;

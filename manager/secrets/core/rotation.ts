@@ -12,13 +12,13 @@ import { routeTexts } from "../../../shared/model/route.js";
 import { SHIPPED_LABEL, VERSION_OF_LABEL } from "../../../shared/model/secret.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
+import type { FileKind, FileReference, StoredFile } from "../../lookup/core/file-kind.js";
 import { isDatabase } from "../../orchestration/orchestrator/core/updater/awaited-database.js";
 import { allReleases } from "../../releases/core/read-releases.js";
-import type { Change } from "../../store/core/change.js";
-import type { StoreView } from "../../store/core/view.js";
-import type { FileKind, FileReference, StoredFile } from "../../lookup/core/file-kind.js";
 import { withCanaries } from "../../services/core/canary-changes.js";
 import { type PlannedUpdate, planServiceUpdate } from "../../services/core/service-changes.js";
+import type { Change } from "../../store/core/change.js";
+import type { StoreView } from "../../store/core/view.js";
 
 /**
  * An earlier version with this data becomes the current one again, so the tasks that still have it, as

@@ -1,10 +1,10 @@
 /** API representation of secrets and configs, and the filters of their lists. */
 import type { Config as ShownConfig } from "../../../shared/docker-api/config.js";
 import type { Secret as ShownSecret } from "../../../shared/docker-api/secret.js";
-import type { StoreView } from "../../store/core/view.js";
+import { formatTime } from "../../../shared/model/format-time.js";
 import type { FileKind, StoredFile } from "../../lookup/core/file-kind.js";
 import { type Filters, passesLabels } from "../../lookup/core/filters.js";
-import { formatTime } from "../../../shared/model/format-time.js";
+import type { StoreView } from "../../store/core/view.js";
 
 export const FILE_FILTERS = ["id", "name", "names", "label"] as const;
 

@@ -7,8 +7,8 @@ import type {
   SwarmSpec,
 } from "../../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError, UnimplementedError } from "../../../shared/errors/cluster-error.js";
-import type { DataPath } from "../../../shared/model/cluster.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
+import type { DataPath } from "../../../shared/model/cluster.js";
 import { checkSettings } from "./check-settings.js";
 
 const CLUSTER_NAME = "default";

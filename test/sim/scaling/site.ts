@@ -1,9 +1,9 @@
 /** One autoscaled service on three hosts: the real store, orchestration, autoscaler and checks of updates. */
-import { planNetwork } from "../../../manager/networks/core/network-changes.js";
-import { acceptSpec, updateChange } from "../../../manager/services/accept-service.js";
 import { Autoscaler } from "../../../manager/autoscaling/autoscaler.js";
 import { servingTasks } from "../../../manager/autoscaling/core/serving-tasks.js";
+import { planNetwork } from "../../../manager/networks/core/network-changes.js";
 import { findScalingLimits } from "../../../manager/problems/core/rules/scaling-limits.js";
+import { acceptSpec, updateChange } from "../../../manager/services/accept-service.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";

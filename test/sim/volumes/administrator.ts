@@ -1,10 +1,10 @@
 /** The commands of a user, made with the same functions as the API's routes. Time passes while they run. */
 import { Readable } from "node:stream";
 
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { putRepository, type Repository } from "../../../manager/backups/repository.js";
 import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
 import { beginDrain } from "../../../manager/drains/drains.js";
+import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";

@@ -3,8 +3,8 @@
  * reach while their host is cut off. No run lacks addresses or overlaps another without a fault, and in the end
  * the zone has exactly the routers that run.
  */
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import { AddressJobKeeper } from "../../../manager/routes/address-jobs/address-job-keeper.js";
+import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";

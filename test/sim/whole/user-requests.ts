@@ -3,6 +3,8 @@
  * request that does not fit (nothing to roll back to, a node that is not down) is refused, as in
  * the API.
  */
+import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
+import { planDrain } from "../../../manager/drains/core/drain-change.js";
 import { planPromotion, withCanaries } from "../../../manager/services/core/canary-changes.js";
 import { planRebalanceRequest } from "../../../manager/services/core/rebalance-request.js";
 import {
@@ -12,8 +14,6 @@ import {
   planServiceUpdate,
   splitSpec,
 } from "../../../manager/services/core/service-changes.js";
-import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
-import { planDrain } from "../../../manager/drains/core/drain-change.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";

@@ -3,11 +3,11 @@
  * networks that the engine may not have, and builds the body that the engine gets once their
  * addresses are allocated. All other fields stay unchanged.
  */
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import {
   ENDPOINTS_SINCE_MINOR,
   staticAddresses,
 } from "../../../../shared/model/engine-endpoint.js";
-import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 
 export type Fields = Readonly<Record<string, unknown>>;
 

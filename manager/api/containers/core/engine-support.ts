@@ -2,13 +2,13 @@
  * Adapts a request that creates a container to the host's engine. Clients send all fields of the
  * API version that Skep announces, and an older engine would ignore those that it does not know.
  */
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { ENDPOINTS_SINCE_MINOR } from "../../../../shared/model/engine-endpoint.js";
 import {
   containerFeatures,
   describeRequirement,
   type EngineFeature,
 } from "../../../../shared/model/engine-features.js";
-import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { endpointsOf, type Fields, fieldsOf, textOf } from "./container-request.js";
 
 const ANNOTATIONS = { what: "--annotation", apiMinor: 43 };

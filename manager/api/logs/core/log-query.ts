@@ -1,6 +1,6 @@
 /** The query of a request for logs, with Docker's rules and messages. */
-import { type FilteredLogOptions, parseLogPattern } from "../../../../shared/model/task-log.js";
 import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
+import { type FilteredLogOptions, parseLogPattern } from "../../../../shared/model/task-log.js";
 
 export interface LogQuery {
   readonly stdout: boolean;

@@ -2,12 +2,12 @@
 import type { StackSummary } from "../../../../shared/docker-api/overview.js";
 import { type Route, routeAddress, routesOf, routeUrl } from "../../../../shared/model/route.js";
 import type { Service } from "../../../../shared/model/service.js";
+import { isDrilled, isLasting, stacksOf } from "../../../drill/core/service-facts.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { maintenancesByRoute } from "../../../routes/core/maintenances.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { isDrilled, isLasting, stacksOf } from "../../../drill/core/service-facts.js";
 
 /** Skep's own services, such as routers and helpers, are left out. */
 export function summarizeStacks(view: StoreView): StackSummary[] {

@@ -28,8 +28,8 @@ import { isTerminal } from "../../../../shared/model/task-state.js";
 import { describePrimary } from "../../../orchestration/explain/core/describe-primary.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
-import type { StoreView } from "../../../store/core/view.js";
 import { showSchedule } from "../../../services/core/show/show-schedule.js";
+import type { StoreView } from "../../../store/core/view.js";
 
 export function summarizeNode(node: Node): NodeSummary {
   return {

@@ -1,9 +1,9 @@
 /** Converts the cluster's registry credentials to their form in the API, without the secrets. */
 import type { RegistryAuth, RegistryLogin } from "../../../../shared/docker-api/registry.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import { isRegistryHost, registryOfImage } from "../../../../shared/model/registry-host.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { formatTime } from "../../../../shared/model/format-time.js";
 
 export function showRegistryLogins(view: StoreView): readonly RegistryLogin[] {
   const services = view.services().map((service) => ({

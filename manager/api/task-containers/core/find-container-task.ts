@@ -3,6 +3,7 @@
  * `agent.host1` for a global service), by the task's id, or by its container's name or id.
  */
 import { ClusterError, NotFoundError } from "../../../../shared/errors/cluster-error.js";
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
@@ -14,7 +15,6 @@ import {
   type Slot,
 } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 
 /**
  * Shorter beginnings of ids are left to the host's engine: `db` is the name of an image or a network,

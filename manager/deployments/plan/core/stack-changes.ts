@@ -4,9 +4,9 @@ import type { NetworkId } from "../../../../shared/model/ids.js";
 import { networkName } from "../../../../shared/model/network.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { CONFIG, SECRET } from "../../../lookup/core/file-kind.js";
 import { groupBySlot } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { CONFIG, SECRET } from "../../../lookup/core/file-kind.js";
 
 /**
  * Whether nothing of a service runs or will run, although not all of its tasks have completed.

@@ -6,8 +6,8 @@ import { COMMIT_LABEL } from "../../../../shared/model/commit-label.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { stackOf } from "../../../routes/core/claimed-routes.js";
-import type { StoreView } from "../../../store/core/view.js";
 import { modeOf } from "../../../services/core/service-changes.js";
+import type { StoreView } from "../../../store/core/view.js";
 
 export interface Revising {
   /** The tasks are replaced even if nothing else changes. */

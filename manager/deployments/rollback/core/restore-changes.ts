@@ -8,15 +8,15 @@ import { isKnownAs } from "../../../../shared/model/secret.js";
 import { isUpdatePaused, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { CONFIG, type FileKind, SECRET } from "../../../lookup/core/file-kind.js";
 import { isServing } from "../../../networks/state/core/service-endpoints.js";
 import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
 import { templateDigest } from "../../../releases/core/stack-content.js";
-import type { Change } from "../../../store/core/change.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { CONFIG, type FileKind, SECRET } from "../../../lookup/core/file-kind.js";
 import { planFormerVersion, usersOf } from "../../../secrets/core/rotation.js";
 import { checkPrimaryAliases } from "../../../services/core/checks/check-primary.js";
 import { planServiceCreate, planServiceUpdate } from "../../../services/core/service-changes.js";
+import type { Change } from "../../../store/core/change.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { restoredSpec } from "./restored-spec.js";
 
 export function kindOf({ Kind }: Pick<ReleasedFile, "Kind">): FileKind {

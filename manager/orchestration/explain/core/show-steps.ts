@@ -7,11 +7,11 @@ import type {
 } from "../../../../shared/docker-api/plan-and-explain.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
+import type { StoreView } from "../../../store/core/view.js";
 import type { NodeRefusal } from "./explain-placement.js";
 import type { PlannedAction, PlannedStep } from "./planned-steps.js";
 import { slotName } from "./task-name.js";
 import type { WaitingTasks } from "./waiting-tasks.js";
-import type { StoreView } from "../../../store/core/view.js";
 
 /** Number of rejecting nodes listed one by one, those with the smallest shortfall first. */
 const NEAREST_SHOWN = 5;

@@ -1,12 +1,12 @@
 /** Selects the routes for which a request turns the maintenance page on or off. */
-import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import type { RouteMaintenanceRequest } from "../../../../shared/docker-api/routes.js";
+import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import { addressOf } from "../../../../shared/model/route.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { shortened } from "../../../../shared/model/settings/syntax.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { claimedRoutes, stackOf } from "../../core/claimed-routes.js";
 import { maintenancesByRoute } from "../../core/maintenances.js";
-import type { StoreView } from "../../../store/core/view.js";
 
 interface Candidate {
   readonly address: string;

@@ -6,8 +6,8 @@ import { completeServiceSpec } from "../../../../shared/docker-api/defaults.js";
 import { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { checkShape } from "../../../../shared/docker-api/validate.js";
 import { ClusterError } from "../../../../shared/errors/cluster-error.js";
-import { checkService } from "./check-service.js";
 import { splitSpec } from "../service-changes.js";
+import { checkService } from "./check-service.js";
 
 const GOOD = {
   Name: "web",

@@ -13,11 +13,11 @@ import {
   InvalidFieldError,
   invalidServiceLabel,
 } from "../../../../shared/errors/invalid-field.js";
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { BOUND_PORTS_LABEL, boundPortsProblem } from "../../../../shared/model/bound-ports.js";
 import { isJob } from "../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../shared/model/service-name.js";
 import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
-import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { checkAutoscaling } from "./check-autoscaling.js";
 import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";

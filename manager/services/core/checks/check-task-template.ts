@@ -6,10 +6,10 @@ import {
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
 import { inField, InvalidFieldError } from "../../../../shared/errors/invalid-field.js";
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { parseConstraints } from "../../../../shared/model/constraint.js";
 import { checkResolverNames } from "../../../../shared/model/resolver-names.js";
 import { NANO_CPUS_PER_CPU } from "../../../../shared/model/resources.js";
-import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { checkContainer } from "./check-container.js";
 
 /** A thousandth of a CPU, the smallest share that the kernel can schedule. */

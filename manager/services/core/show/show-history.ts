@@ -3,11 +3,11 @@
  * between their templates.
  */
 import type { ServiceRevision } from "../../../../shared/docker-api/service-history.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import { distinctPorts } from "../../../../shared/model/route-ports.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { formatTime } from "../../../../shared/model/format-time.js";
 
 export function showHistory(view: StoreView, service: Service): ServiceRevision[] {
   const activeTasks = view.tasksOfService(service.id).filter(({ desired }) => shouldRun(desired));

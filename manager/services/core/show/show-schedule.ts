@@ -1,10 +1,10 @@
 /** API representation of a schedule and its runs. */
 import type { JobRun, ScheduleStatus } from "../../../../shared/docker-api/service-spec.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import { cronText, type Run, scheduleOf } from "../../../../shared/model/schedule.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { currentState } from "../../../orchestration/orchestrator/core/due-runs.js";
-import { formatTime } from "../../../../shared/model/format-time.js";
 
 /**
  * @param tasks returns the service's tasks, if each run should list its tasks

@@ -12,16 +12,16 @@ import type {
   UpdateStatus,
 } from "../../../../shared/docker-api/service-spec.js";
 import { canaryCount } from "../../../../shared/model/canary.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
 import {
   isJob,
   type RebalanceProgress,
   type Service,
   type UpdateProgress,
 } from "../../../../shared/model/service.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { formatTime } from "../../../../shared/model/format-time.js";
-import { showSchedule } from "./show-schedule.js";
 import { withPrefixLength } from "../../../networks/core/show-network.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { showSchedule } from "./show-schedule.js";
 
 export function showService(view: StoreView, service: Service): ShownService {
   const { previous } = service;

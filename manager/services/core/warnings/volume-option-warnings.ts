@@ -5,8 +5,8 @@ import type { Service } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { mountedName } from "../../../volumes/core/model/mounts.js";
 import { volumesNamed } from "../../../volumes/core/lookup/read-volumes.js";
+import { mountedName } from "../../../volumes/core/model/mounts.js";
 import { currentNode } from "../../../volumes/core/model/volume-state.js";
 
 type VolumeOptions = NonNullable<Mount["VolumeOptions"]>;
