@@ -3,7 +3,7 @@
  * share these functions, so all of them refuse the same specs with the same errors.
  */
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
-import { ServiceSpec } from "../../shared/docker-api/service-spec.js";
+import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { isJob, type Service } from "../../shared/model/service.js";
 import { withStoredLabels } from "../../shared/model/settings/find-setting.js";

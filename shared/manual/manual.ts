@@ -13,13 +13,13 @@ export interface Page {
 
 export interface PageLink {
   readonly page: Page;
-  /** Empty for the whole page. */
+  /** The name of a section; empty for the whole page. */
   readonly section: string;
 }
 
 export class Manual {
   readonly #files: ManualFiles;
-  /** Of the texts and of their folders. */
+  /** The paths of the texts and of their folders. */
   readonly #paths: readonly string[];
   readonly #pages = new Map<string, Page>();
 
@@ -78,7 +78,10 @@ export class Manual {
   }
 }
 
-/** Without the top folder: a user who asks for `deploy` does not mean that folder. */
+/**
+ * Lists the folders above a path, except the top one: a user who asks for `deploy` does not mean
+ * that folder.
+ */
 function foldersAbove(path: string): string[] {
   const folder = path.slice(0, Math.max(0, path.lastIndexOf("/")));
   return folder.includes("/") ? [folder, ...foldersAbove(folder)] : [];

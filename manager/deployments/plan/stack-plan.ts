@@ -8,11 +8,11 @@ import { mapInSteps, type Steps } from "../../../shared/core/steps.js";
 import { describeDifference } from "../../../shared/differences.js";
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import {
-  type FileStep,
-  type PlannedFile,
-  type ServiceStep,
-  type StackPlan,
+import type {
+  FileStep,
+  PlannedFile,
+  ServiceStep,
+  StackPlan,
   StackPlanRequest,
 } from "../../../shared/docker-api/stack-plan.js";
 import { assert } from "../../../shared/errors/assert.js";
