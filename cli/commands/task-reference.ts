@@ -1,4 +1,8 @@
-/** Commands that take a task also take the name of a service, or its short name in the current project. */
+/**
+ * Resolves the task that a command such as `skep exec` or `skep cp` is given. Users may also name a
+ * service, by its full name or by its short name in the current project, which is the stack of the
+ * current folder. If a service has a primary, as a replicated database does, that task is preferred.
+ */
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
 import { type CommandContext, printLine } from "../context.js";
@@ -45,6 +49,11 @@ export async function projectTasks(
   );
 }
 
+/**
+ * Finds the service with this short name in the current project.
+ * @param name the reference without the number of a replica
+ * @returns undefined if there is no project, or if the reference means a container or another service
+ */
 async function impliedService(
   context: CommandContext,
   name: string,
@@ -56,7 +65,7 @@ async function impliedService(
   const own = scopedName(stack, name);
   const service = await serviceNamed(client, own);
   if (service === undefined) {
-    if (!(await isUnknown(client, name, reference))) return undefined;
+    if (!(await namesNothing(client, name, reference))) return undefined;
     const services =
       (await unless("refused", client.request("GET /services", ofStack(stack)))) ?? [];
     // `selectNamed` throws an error that lists the services of the stack.
@@ -76,7 +85,8 @@ async function impliedService(
   return undefined;
 }
 
-async function isUnknown(client: Client, name: string, reference: string): Promise<boolean> {
+/** Whether the reference is certain to mean no task, no service and no container. */
+async function namesNothing(client: Client, name: string, reference: string): Promise<boolean> {
   if (name.includes(".") || (await serviceNamed(client, name)) !== undefined) return false;
   return await client.request("GET /containers/:id/json", { id: reference }).then(
     () => false,
@@ -94,9 +104,9 @@ export async function replicasOf(
   index: number | undefined,
 ): Promise<Task[]> {
   const tasks = await startedTasks(client, service);
-  const isCounted = service.Spec.Mode?.Replicated === undefined;
+  const isByPosition = service.Spec.Mode?.Replicated === undefined;
   const chosen = tasks.filter(
-    ({ Slot }, at) => index === undefined || index === (isCounted ? at + 1 : Slot),
+    ({ Slot }, at) => index === undefined || index === (isByPosition ? at + 1 : Slot),
   );
   if (chosen.length > 0) return chosen;
   const { Name: name = "" } = service.Spec;
@@ -108,8 +118,9 @@ export async function replicasOf(
 }
 
 /**
- * A container of the daemon's own host counts before a service of the same name.
- * @returns what the routes for containers understand
+ * Turns the name of a service into the id of its task, and leaves any other reference as it is. A
+ * container on the daemon's own host takes precedence over a service of the same name.
+ * @returns the `:id` for the API's `/containers/:id/…` requests
  * @throws UsageError if the service has no running task, or several tasks and no primary
  */
 export async function containerReference(client: Client, reference: string): Promise<string> {

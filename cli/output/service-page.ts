@@ -1,4 +1,7 @@
-/** Renders `skep service inspect --pretty`. */
+/**
+ * Renders `skep service inspect --pretty`. The uneven tabs and blanks are deliberate: the lines that
+ * Docker also prints have Docker's layout.
+ */
 import { goDuration } from "../../shared/core/time.js";
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import type { CanaryStatus } from "../../shared/docker-api/plan-and-explain.js";
@@ -14,6 +17,7 @@ export interface ServicePageOptions {
   /** Names by network id. */
   readonly networkNames: ReadonlyMap<string, string>;
   readonly canaries?: CanaryStatus | undefined;
+  /** The present time, from which the age of an update is computed. */
   readonly wallMs: number;
 }
 

@@ -57,6 +57,7 @@ function connect(terminal: Terminal, execId: string): WebSocket {
     // The API refuses a resize after the shell has ended.
     request("POST /exec/:id/resize", { id: execId, query }).catch(() => undefined);
   };
+  // The first output shows that the shell has started, and only then can it be resized.
   const onFirstOutput = (): void => {
     resize();
     terminal.onResize(resize);

@@ -1,4 +1,9 @@
-/** Connects the planner of volumes, its writes and its effects to the keeper of operations. */
+/**
+ * Builds the leader's loop that backs up, restores and moves volumes. The generic `OperationKeeper`
+ * asks the planner for the next step of each subject, and commits the step or carries out its effect.
+ * A subject is an operation (`operation/ID`), or a standing duty for one volume, such as its backup
+ * schedule (`schedule/KEY`) or the renaming and removal of its copies (`copies/KEY`).
+ */
 import { newId } from "../../shared/model/ids.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
@@ -18,6 +23,7 @@ export function volumeOperationKeeper(
   const { random, storage } = options;
   const kind: OperationKind<Writes, Effect, Answer, Subject> = {
     name: "volume operations",
+    // An operation that has ended stays a subject until its processes, locks and helpers are closed.
     allSubjects: (view) => allSubjects(view, storage.unclosed()),
     affectedSubjects,
     collectingDelayMs: (view) => collectingDelayMs(allVolumes(view).length),
@@ -28,6 +34,7 @@ export function volumeOperationKeeper(
           ...input,
           newId: () => newId(random),
           unclosed: () => storage.unclosed(),
+          // The last error in renaming or removing a copy of the volume.
           problemOf: (key) =>
             resultsOf(`copies/${key}`).findLast(({ error }) => error)?.error?.message,
         },
@@ -35,7 +42,8 @@ export function volumeOperationKeeper(
       ),
     write,
     carryOut: (effect, signal, subject) => carryOut(options, effect, signal, idOfSubject(subject)),
-    // Only an order can be repeated from any point. A download, for example, needs an empty volume.
+    // An order tells a node to create, copy, hold, rename or discard a copy, and can be repeated from
+    // any point. Other effects cannot: a download, for example, needs an empty volume.
     failsWhenAborted: (effect) => effect.kind !== "order",
     showText: (text, subject) => showStep(options, idOfSubject(subject), text),
   };

@@ -1,15 +1,17 @@
 /**
  * Encryption of files with AES-256-GCM. Each file has a key of its own, derived (HKDF-SHA-256) from
- * a long-lived key, a random salt, and the file's header. It is stored in the file as a reference:
+ * a long-lived key, a random salt, and the file's header. The file does not contain its key, only
+ * this reference, from which the key is derived again:
  *
  * ```
  *  0   8 bytes  id of the long-lived key
  *  8  16 bytes  salt
  * ```
  *
- * Each part is stored as nonce (12 bytes), encrypted data, tag (16 bytes). Nonces are random, because
- * a log that continues after a crash writes to positions that were written before. 2^32 of them are
- * safe under one key (NIST SP 800-38D, 8.3): with a key per file that bound is never reached.
+ * A file is encrypted in parts, such as the records of a log or the chunks of a snapshot. Each part is
+ * stored as nonce (12 bytes), encrypted data, tag (16 bytes). Nonces are random, because a log that
+ * continues after a crash writes to positions that were written before. 2^32 random nonces are safe
+ * under one key (NIST SP 800-38D, 8.3): with a key per file that bound is never reached.
  */
 import {
   createCipheriv,
@@ -51,7 +53,7 @@ export function keyIdOf(reference: Uint8Array): string {
   return Buffer.from(reference.subarray(0, KEY_ID_BYTES)).toString("hex");
 }
 
-/** @param key the one that the reference names. */
+/** @param key the long-lived key that the reference names. */
 export function openEncryptedFile(
   key: EncryptionKey,
   file: { readonly header: Uint8Array; readonly reference: Uint8Array },

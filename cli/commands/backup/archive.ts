@@ -1,4 +1,8 @@
-/** `skep backup archive`: turns on recovery to a point in time, and waits until the archive has been restored once. */
+/**
+ * `skep backup archive` turns on recovery to a point in time, and waits until the archive has been
+ * restored once. The archive consists of spans, which are periods in which any time can be restored.
+ * The open span has no end yet, and receives the database's new commits.
+ */
 import type { BackupStatus } from "../../../shared/docker-api/backups.js";
 import { CLUSTER_BACKUP, DEFAULT_ARCHIVE_DAYS } from "../../../shared/model/backup.js";
 import { printable } from "../../../shared/printable-text.js";
@@ -14,6 +18,7 @@ import { waitForServices } from "../file/rotate.js";
 import { readRepositoryFlags, REPOSITORY_FLAGS } from "../swarm/repository-flags.js";
 import { findStatus, follow, listBackups } from "./follow.js";
 
+// `--image` names the image of restic, which does not write the archive.
 const { image: _image, ...ACCESS_FLAGS } = REPOSITORY_FLAGS;
 
 const FLAGS = {
@@ -36,7 +41,7 @@ export const archiveCommand = defineCommand({
         throw new UsageError("--remove takes no address and no settings");
       const { Services } = await client.request("DELETE /skep/v1/backups/:id/archive", { id });
       await waitForServices(context, Services, "quiet");
-      await backUpState(context);
+      await backUpClusterState(context);
       printLine(stdout, "The database is no longer archived. What is in the archive stays.");
       return;
     }
@@ -52,7 +57,7 @@ export const archiveCommand = defineCommand({
     });
     printLine(stdout, `The archive ${Address} can be written. The members restart in turn.`);
     await waitForServices(context, Services, "quiet");
-    await backUpState(context);
+    await backUpClusterState(context);
     printLine(stdout, "Waiting for the first full backup.");
     await untilRestored(context, id, Address);
     printLine(
@@ -79,10 +84,10 @@ async function untilRestored(
     const { Problem, Spans = [] } = status.Archive?.Address === address ? status.Archive : {};
     if (Problem !== undefined)
       throw new PartialFailureError([printable(`the archive is turned on, but fails: ${Problem}`)]);
-    const span = Spans.find(({ To }) => To === undefined);
-    const id = span && verificationSince(status, span.From);
-    if (id !== undefined) {
-      await follow(context, status.Name, { ID: id });
+    const openSpan = Spans.find(({ To }) => To === undefined);
+    const verificationId = openSpan && verificationSince(status, openSpan.From);
+    if (verificationId !== undefined) {
+      await follow(context, status.Name, { ID: verificationId });
       return;
     }
     await poller.wait();
@@ -98,8 +103,11 @@ function verificationSince({ History, Running }: BackupStatus, time: string): st
   )?.ID;
 }
 
-/** A cluster that is restored after a disaster finds the archive's settings in its state. */
-async function backUpState(context: CommandContext): Promise<void> {
+/**
+ * Backs up the cluster's state, so that a cluster that is restored after a disaster has the archive's
+ * new settings. A backup that is already running may have begun before they changed.
+ */
+async function backUpClusterState(context: CommandContext): Promise<void> {
   const running = findStatus(await listBackups(context.client), CLUSTER_BACKUP)?.Running;
   if (running !== undefined) await follow(context, CLUSTER_BACKUP, running, "quiet");
   const begun = await context.client.request("POST /skep/v1/backups/:id/run", {

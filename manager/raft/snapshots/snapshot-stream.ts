@@ -27,7 +27,7 @@ import {
 
 export interface Snapshot extends EntryId {
   readonly membership: Membership;
-  /** Returned early if the snapshot fails. */
+  /** The state. If encoding ends early, the iterator's `return` is called, so that it can clean up. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
@@ -47,7 +47,8 @@ export async function* encodeSnapshot(
 ): AsyncGenerator<Uint8Array> {
   const state = snapshot.chunks[Symbol.asyncIterator]();
   try {
-    // Whether the file must be encrypted depends on the start of the state.
+    // The first chunk is read before the header is written, because `checkSnapshot` may find in it
+    // that the file must be encrypted.
     let next = await state.next();
     if (next.done !== true) encryption?.checkSnapshot(next.value);
     const { start, cipher } = await startOf(snapshot, encryption);
@@ -74,7 +75,8 @@ async function startOf(
 class ChunkEncoder {
   #at: number;
   readonly #cipher: FileCipher | undefined;
-  #seed = 0;
+  /** Each checksum continues the previous one, so a chunk that is missing or out of order is noticed. */
+  #previousCrc = 0;
 
   /** @param at offset of the first chunk. */
   constructor(at: number, cipher: FileCipher | undefined) {
@@ -85,15 +87,15 @@ class ChunkEncoder {
   *encode(chunk: Uint8Array): Generator<Uint8Array> {
     const stored = this.#cipher?.encrypt(chunk, chunkContext(this.#at)) ?? chunk;
     assert(stored.length <= MAX_CHUNK_BYTES, `a snapshot chunk of ${stored.length} bytes`);
-    const header = encodeChunkHeader(stored, this.#seed);
+    const header = encodeChunkHeader(stored, this.#previousCrc);
     yield header.bytes;
     yield stored;
-    this.#seed = header.crc;
+    this.#previousCrc = header.crc;
     this.#at += header.bytes.length + stored.length;
   }
 
   end(): Uint8Array {
-    return encodeSnapshotEnd(this.#seed);
+    return encodeSnapshotEnd(this.#previousCrc);
   }
 }
 
@@ -121,17 +123,17 @@ export async function* decodeSnapshot(
       "this is an encrypted snapshot of a manager, which only that manager can read: use a backup",
     );
   }
-  for (let seed = 0, section: "membership" | "state" = "membership"; ; section = "state") {
+  for (let previousCrc = 0, section: "membership" | "state" = "membership"; ; section = "state") {
     const { at } = input;
-    const header = decodeChunkHeader(await input.take(CHUNK_HEADER_BYTES), seed);
+    const header = decodeChunkHeader(await input.take(CHUNK_HEADER_BYTES), previousCrc);
     if (header === undefined) throw new DamagedBackupError(at, "a chunk or the end");
     if (header.kind === "end") break;
     const data = await input.take(header.bytes);
-    if (data.length < header.bytes || crc32c(data, 0, data.length, seed) !== header.crc) {
+    if (data.length < header.bytes || crc32c(data, 0, data.length, previousCrc) !== header.crc) {
       throw new DamagedBackupError(at, `${header.bytes} bytes with the right checksum`);
     }
     if (section === "state") yield data;
-    seed = header.crc;
+    previousCrc = header.crc;
   }
   if ((await input.take(1)).length > 0) throw new DamagedBackupError(input.at - 1, "its end");
 }

@@ -5,7 +5,7 @@
 import { canaryCount, isCanary } from "../../../../shared/model/canary.js";
 import { planReplicatedSlots } from "./replicated.js";
 import type { ServiceContext } from "./service-context.js";
-import { isHeld, latestTask, type Slot } from "./slot.js";
+import { isOccupied, latestTask, type Slot } from "./slot.js";
 import { type SlotGroup, vacantNumbers } from "./slot-plan.js";
 
 export function planCanarySlots(
@@ -24,7 +24,7 @@ export function planCanarySlots(
     context,
   );
   const missing = stable.vacant.length;
-  const vacant = vacantNumbers(slots.filter(isHeld), missing + canaries.vacant.length);
+  const vacant = vacantNumbers(slots.filter(isOccupied), missing + canaries.vacant.length);
   return {
     stable: { plan: { ...stable, vacant: vacant.slice(0, missing) }, context: stableContext },
     canaries: { plan: { ...canaries, slots, vacant: vacant.slice(missing) }, context },

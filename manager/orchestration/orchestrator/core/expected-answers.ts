@@ -1,7 +1,9 @@
 /**
- * Decides which answers a new task is compared with before it becomes ready. Only the tasks that
- * bring a new version are compared. A repair or an undo must also succeed while the service's
- * database is down.
+ * Decides which answers a new task is compared with before it becomes ready. An answer is the HTTP
+ * status that a task gave to a request for one of its routes.
+ *
+ * Only the tasks that bring a new version are compared. Restarts and rollbacks are not, because they
+ * must succeed even while the service's database is down and every version answers with errors.
  */
 import { compareRevisions } from "../../../../shared/model/revision.js";
 import { isRouted, routeAddress, routesOf } from "../../../../shared/model/route.js";
@@ -18,7 +20,8 @@ type Answers = readonly RouteAnswer[] | undefined;
 
 /**
  * @param number the revision of the new task
- * @param predecessor the task that it replaces
+ * @param predecessor the task that the new task replaces
+ * @returns undefined if the new task is not compared
  */
 export function expectedAnswersOf(
   view: StoreView,
@@ -30,11 +33,17 @@ export function expectedAnswersOf(
   const revision = view.revision(service.id, number);
   if (revision === undefined || revision.rollbackOf !== undefined) return undefined;
   if (READY.read(revision.template.ContainerSpec?.Labels).compare === "off") return undefined;
-  const running = findRecord(view, "deployment", service.frame.Labels?.[STACK_LABEL] ?? "");
+  const runningDeployment = findRecord(
+    view,
+    "deployment",
+    service.frame.Labels?.[STACK_LABEL] ?? "",
+  );
   // The rollback of a stack may return to a revision, or a service, that is no longer stored.
-  if (running?.facts.release.RollbackOf !== undefined) return undefined;
-  if (number === 1) return running && answersOfMovingRoutes(view, service, running.key);
+  if (runningDeployment?.facts.release.RollbackOf !== undefined) return undefined;
+  if (number === 1)
+    return runningDeployment && answersOfMovingRoutes(view, service, runningDeployment.key);
 
+  // Revisions that differ only in their placement are the same version.
   const isFormerVersion = (task: Task): boolean =>
     task.revision < number &&
     compareRevisions(view.revision(service.id, task.revision), revision) === "container";
@@ -65,7 +74,8 @@ export function answerOfService(
 }
 
 /**
- * A service that a deployment creates for the routes of another one is that service's next version.
+ * A deployment may create a service that takes over the routes of another service, as after a rename
+ * in the Compose file. The new service is then compared with the routes' present owners.
  */
 function answersOfMovingRoutes(view: StoreView, { frame }: Service, stack: string): Answers {
   const addresses = routesOf(frame).map(routeAddress);

@@ -10,7 +10,7 @@ import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import type { Action } from "./action.js";
 import { planGlobalSlots } from "./global.js";
 import type { ServiceContext } from "./service-context.js";
-import { isHeld, type Slot } from "./slot.js";
+import { isOccupied, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
 
 /** @param slots all slots of the service, ordered by number */
@@ -20,16 +20,16 @@ export function planReplicatedJobSlots(
   context: ServiceContext,
 ): SlotPlan {
   const { run, earlier } = separateRuns(slots, context);
-  const held = run.filter(isHeld);
-  const done = held.filter((slot) => isDone(slot, context));
+  const occupied = run.filter(isOccupied);
+  const done = occupied.filter((slot) => isDone(slot, context));
   // After a scale-down the highest unfinished slots are removed.
-  const open = held.filter((slot) => !isDone(slot, context));
+  const open = occupied.filter((slot) => !isDone(slot, context));
   const kept = open.slice(0, Math.max(0, total - done.length));
   const active = kept.filter((slot) => slot.active.length > 0).length;
   const missing = total - done.length - kept.length;
   return {
     slots: run,
-    vacant: vacantNumbers(held, Math.min(missing, concurrent - active)),
+    vacant: vacantNumbers(occupied, Math.min(missing, concurrent - active)),
     kept,
     updatable: [],
     actions: [

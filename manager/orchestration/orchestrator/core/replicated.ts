@@ -6,7 +6,7 @@ import type { NodeId } from "../../../../shared/model/ids.js";
 import { isReady } from "../../../../shared/model/task.js";
 import { isOnDownNode } from "./node-eligibility.js";
 import type { ServiceContext } from "./service-context.js";
-import { compareSlots, isHeld, latestTask, type Slot } from "./slot.js";
+import { compareSlots, isOccupied, latestTask, type Slot } from "./slot.js";
 import { removeSlot, type SlotPlan, vacantNumbers } from "./slot-plan.js";
 import { isInterrupted } from "./stop-slot.js";
 import { isOutdated } from "./updater/slot-progress.js";
@@ -17,13 +17,14 @@ export function planReplicatedSlots(
   slots: readonly Slot[],
   context: ServiceContext,
 ): SlotPlan {
-  const held = slots.filter(isHeld);
-  const surplus = held.length <= replicas ? [] : byPriority(held, context).slice(replicas);
+  const occupied = slots.filter(isOccupied);
+  const surplus = occupied.length <= replicas ? [] : byPriority(occupied, context).slice(replicas);
   const surplusKeys = new Set(surplus.map((slot) => slot.key));
-  const kept = surplus.length === 0 ? held : held.filter((slot) => !surplusKeys.has(slot.key));
+  const kept =
+    surplus.length === 0 ? occupied : occupied.filter((slot) => !surplusKeys.has(slot.key));
   return {
     slots,
-    vacant: vacantNumbers(held, replicas - held.length),
+    vacant: vacantNumbers(occupied, replicas - occupied.length),
     kept,
     updatable: kept,
     actions: surplus.flatMap(removeSlot),
@@ -46,9 +47,9 @@ interface RankedSlot {
  * Orders slots by priority to keep. Among slots of equal merit, those whose node has the fewest
  * tasks of the service come first, so that the remaining tasks stay balanced, and then low numbers.
  */
-function byPriority(held: readonly Slot[], context: ServiceContext): Slot[] {
+function byPriority(occupied: readonly Slot[], context: ServiceContext): Slot[] {
   const restored = revisionRestoredByAbort(context);
-  const ranked = held.map((slot): RankedSlot => {
+  const ranked = occupied.map((slot): RankedSlot => {
     const outdated = isOutdated(slot, context);
     const { revision = 0 } = latestTask(slot) ?? {};
     const serves =

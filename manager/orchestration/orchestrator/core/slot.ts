@@ -79,18 +79,19 @@ function slotWithOneTask(key: SlotKey, task: Task, tasks: readonly Task[]): Slot
 }
 
 /**
- * Tasks of one command have the same version: ordered by creation time, then id. Any total order
- * works.
+ * Tasks that were changed by the same command of the Raft log have the same version. They are ordered
+ * by creation time and then by id, but any total order would work.
  */
 function byVersion(a: Task, b: Task): number {
   return a.version - b.version || a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1);
 }
 
 /**
- * A slot is held while it has an active task, and after its last task ended and must not be
- * restarted: as in Docker, that task stays and is not replaced.
+ * An occupied slot counts as one of the service's replicas. A slot is occupied while it has an active
+ * task. It stays occupied if its last task has ended and must not be restarted: as in Docker, that
+ * task is not replaced.
  */
-export function isHeld(slot: Slot): boolean {
+export function isOccupied(slot: Slot): boolean {
   return slot.active.length > 0 || slot.past.length > 0;
 }
 
@@ -106,7 +107,10 @@ export function hasStopped(task: Task): boolean {
   return isTerminal(task.status.state) || (!isPlaced(task) && !shouldRun(task.desired));
 }
 
-/** The allocator or the scheduler has found no room for the task. */
+/**
+ * The allocator or the scheduler has found no room for the task. A task that is held back has an error
+ * too, but it has not been offered to them yet.
+ */
 export function isRefused(task: Task): boolean {
   const { error, state } = task.status;
   if (error === undefined || isTerminal(state) || !shouldRun(task.desired)) return false;

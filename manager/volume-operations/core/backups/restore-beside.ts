@@ -1,4 +1,10 @@
-/** Restores an archive or a dump into a copy of the service, and leaves the live data alone. */
+/**
+ * Restores a database into a second service, the restored copy, and leaves the live data alone. The
+ * source is the database's continuous archive, or a dump from a backup.
+ *
+ * A plan is computed again after each step. The function of a step returns undefined once the step is
+ * done, so `first() ?? second()` runs the steps in order.
+ */
 import { assert } from "../../../../shared/errors/assert.js";
 import { ARCHIVES_FORMAT, KEPT_LINEAGE } from "../../../../shared/model/backup.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
@@ -31,7 +37,7 @@ import {
   type Step,
   type VolumePlanningInput,
 } from "../step.js";
-import { untilRoomForCopies } from "../steps/room.js";
+import { hasFoundRoom, untilRoomForCopies } from "../steps/room.js";
 import { chooseSpan } from "./archive-spans.js";
 import { newMomentMs } from "./back-up.js";
 
@@ -44,8 +50,13 @@ export function checkRestoredCopy(view: StoreView, intent: Intent): void {
   checkReadableByManagers(view, ARCHIVES_FORMAT);
   const key = firstKey(intent);
   if (operation === "restore-beside") checkRestoreBeside(view, intent);
-  else if (operation === "verify-archive") chooseSpan(requireArchive(view, key), intent.untilMs);
+  else if (operation === "verify-archive") checkArchiveHasTime(requireArchive(view, key), intent);
   else requireCopy(view, key);
+}
+
+/** @throws FailedPreconditionError if the archive cannot be restored to the requested time */
+function checkArchiveHasTime(archive: Archive, { untilMs }: Intent): void {
+  chooseSpan(archive, untilMs);
 }
 
 function requireArchive(view: StoreView, key: string): Archive {
@@ -79,7 +90,8 @@ function checkRestoreBeside(view: StoreView, intent: Intent): void {
   if (view.serviceByName(name) !== undefined)
     fail(`service ${name} exists already: remove it first with \`skep service rm ${name}\``);
   const { archive } = backupLogOf(view, key);
-  if (archive !== undefined && intent.snapshotId === undefined) chooseSpan(archive, intent.untilMs);
+  if (archive !== undefined && intent.snapshotId === undefined)
+    checkArchiveHasTime(archive, intent);
 }
 
 export function planRestoreBeside(run: Run): Step {
@@ -87,16 +99,18 @@ export function planRestoreBeside(run: Run): Step {
   const key = firstKey(operation);
   if (backupLogOf(view, key).archive !== undefined && operation.snapshotId === undefined) {
     const time = operation.untilMs === undefined ? "its end" : formatUtc(operation.untilMs);
-    return restoreArchive(run, "keep") ?? keep(run, `the archive up to ${time}`);
+    return restoreArchive(run, "keep") ?? completeWithCopy(run, `the archive up to ${time}`);
   }
   const listing = listRepository(run, "list");
   if (listing !== undefined) return listing;
   const [backup] = chooseBackups(view, operation, listedSnapshots(run, "list"));
   if (backup?.snapshot.content !== "dump") fail(`that backup of ${key} has files, and no dump`);
+  // The dump is loaded into the new service, so the download names no volume.
+  const download = { ...backup, into: "" };
   return (
     untilRoomForCopies(run, [backup]) ??
-    perform(run, RESTORE, { kind: "restore-dump", nodeId, download: { ...backup, into: "" } }) ??
-    keep(run, describeSnapshot(backup.snapshot))
+    perform(run, RESTORE, { kind: "restore-dump", nodeId, download }) ??
+    completeWithCopy(run, describeSnapshot(backup.snapshot))
   );
 }
 
@@ -109,14 +123,16 @@ export function planArchiveVerification(run: Run): Step {
 }
 
 /**
- * The first part of a restore from the restored copy. Its dump becomes a backup that no other
- * displaces and no later restore chooses, and the operation goes on as a restore of that backup.
+ * Plans the first part of a restore from the restored copy. The copy's dump becomes a backup, and the
+ * operation goes on as a restore of that backup. The backup gets a lineage (a series of backups) of
+ * its own, so no other backup displaces it and no later restore chooses it.
  */
 export function planDumpOfCopy(input: VolumePlanningInput, operation: VolumeOperation): Step {
   const key = firstKey(operation);
   const { id: taskId, nodeId } = requireCopy(input.view, key);
   assert(nodeId !== undefined, "a running task has a node");
   const { momentMs: atMs, ...rest } = operation;
+  // The backup's time is stored first, so that a repeated upload has the same time.
   if (atMs === undefined)
     return change({
       operation: { ...operation, momentMs: newMomentMs({ ...input, operation, nodeId }) },
@@ -147,19 +163,24 @@ function restoreArchive(run: Run, purpose: ArchiveRestore["purpose"]): Step | un
   );
 }
 
-/** An earlier time may be in the archive already, so a failure ends only a restore of its end. */
+/**
+ * Has the primary send its last commits to the archive. If that fails, a restore to the archive's end
+ * fails too. A restore to a given time goes on, because that time may be in the archive already.
+ */
 function flush(run: Run, key: string): Step | undefined {
-  const { operation, results, view } = run;
+  const { operation, view } = run;
   const data = findDistributed(view, key);
   const [primary] = data === undefined ? [] : writingMembers(view, data);
-  if (primary === undefined || results.has("has room")) return undefined;
+  // The check for room follows the flush, so an operation that has passed it does not flush again.
+  if (primary === undefined || hasFoundRoom(run)) return undefined;
   const member = { key, taskId: primary.task.id };
   const effect = { kind: "flush-archive", nodeId: primary.node.id, member } as const;
   const carryOut = operation.untilMs === undefined ? perform : attempt;
   return carryOut(run, "flush", effect, "archiving the last commits");
 }
 
-function keep(run: Run, source: string): Step {
+/** Ends the operation, and records the restored copy and what it was restored from. */
+function completeWithCopy(run: Run, source: string): Step {
   const { restored } = run.results.get(RESTORE) ?? {};
   const service = restored && run.view.service(restored.serviceId);
   if (restored === undefined || service === undefined) fail("the restored copy was removed");

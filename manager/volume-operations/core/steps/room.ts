@@ -28,6 +28,8 @@ import { attempt, change, type Run, type Step } from "../step.js";
 const CANDIDATES_MAX = 8;
 /** How many nodes a refusal describes. */
 const DESCRIBED_MAX = 3;
+/** The name of the step which notes that the check has passed. */
+const HAS_ROOM = "has room";
 
 /** A backup of the volume, or without one, its present content. */
 export interface Content {
@@ -56,10 +58,15 @@ export function untilRoomToLoad(
   return members.length === 0 ? undefined : once(run, () => checkMembers(run, content, members));
 }
 
+/** Whether the operation has passed its check for room. */
+export function hasFoundRoom({ results }: Run): boolean {
+  return results.has(HAS_ROOM);
+}
+
 /** A later change of the cluster must not interrupt the work for another measurement. */
 function once(run: Run, check: () => Step | undefined): Step | undefined {
-  if (run.results.has("has room")) return undefined;
-  return check() ?? { kind: "change", name: "has room" };
+  if (hasFoundRoom(run)) return undefined;
+  return check() ?? { kind: "change", name: HAS_ROOM };
 }
 
 function placeCopies(run: Run, contents: readonly Content[]): Step | undefined {

@@ -18,13 +18,13 @@ import type { Draft, DraftVolume } from "./draft.js";
 const SLOT_NAME = /^[\w.-]+\.\w+$/;
 
 export function assignCopies(draft: Draft, newCopies: readonly Report[]): void {
-  for (const report of inOrderOfKeys(draft, newCopies)) assignBySlot(draft, report);
+  for (const report of inOrderOfAssignment(draft, newCopies)) assignBySlot(draft, report);
   const withoutSlot = newCopies.filter((report) => slotsOfCopy(draft, report).length === 0);
   if (withoutSlot.length > 0) assignWithoutSlot(draft, withoutSlot);
 }
 
 /** The first copy gets the plain name as its key, and with it the backups that the repository has under that name. */
-function inOrderOfKeys(draft: Draft, reports: readonly Report[]): Report[] {
+function inOrderOfAssignment(draft: Draft, reports: readonly Report[]): Report[] {
   const claimsOn = (report: Report): Claim[] => draft.claims.onNode(report.node.id);
   const hasPolicy = (report: Report): boolean =>
     claimsOn(report).some(({ user }) => declaredPolicy(user.service, draft.input.name));
@@ -86,7 +86,7 @@ function enterSlots(draft: Draft, volume: DraftVolume, report: Report): void {
   for (const slot of slots) if (!draft.volumeOfSlot.has(slot)) draft.volumeOfSlot.set(slot, volume);
 }
 
-/** These copies were made by hand, or from an archive. Each replaces at most one lost volume. */
+/** These copies were made by hand, or restored from an archive file. Each replaces at most one lost volume. */
 function assignWithoutSlot(draft: Draft, reports: readonly Report[]): void {
   const lost = new Set(
     draft
@@ -194,6 +194,7 @@ function addCopy(
 function isLeftoverScratch(draft: Draft, volume: Volume, report: Report): boolean {
   if (report.name !== scratchName(volume.name, report.id)) return false;
   const current = currentCopy(volume);
+  // The record of replicated or shared data has no current copy, so its absence is no sign of a restored state.
   if (current === undefined) return draft.input.distributedPolicy !== undefined;
   return current.doubt === undefined;
 }

@@ -38,7 +38,7 @@ function reviewCurrent(draft: Draft, volume: DraftVolume, node: Node): void {
     return;
   }
 
-  // Rule 3c.
+  // Rule 3c. The current copy has a `doubt` if the state was restored, or if the copy is missing.
   const hasSlotStartedEmpty = volume.candidates.some(
     ({ report }) => report.restoredMs === 0 && volume.slots.includes(report.slot),
   );
@@ -46,7 +46,7 @@ function reviewCurrent(draft: Draft, volume: DraftVolume, node: Node): void {
     volume.copies = withCurrent(volume.copies, undefined, firstCandidate.copy.origin.atMs);
 }
 
-/** An archive must have been restored after this time to replace the current copy. */
+/** A candidate replaces the current copy only if its label `skep.restored` (`restoredMs`) is later than this time. */
 function currentSinceMs(current: VolumeCopy, node: Node): number {
   const restoredMs = reportOf(node, current.name)?.restoredMs ?? 0;
   if (restoredMs > 0) return restoredMs;
@@ -90,7 +90,7 @@ function promote(draft: Draft, volume: DraftVolume, chosen: Candidate): void {
   const isEmptyStart = report.restoredMs === 0 && ownClaims(draft, volume, chosen).length > 0;
   if (isEmptyStart && !hasBackups(volume)) releaseOtherSlots(draft, volume, report);
 
-  // A restored archive also outdates the older candidates, unless the slot of another volume has used them.
+  // A copy from an archive file also outdates the older candidates, unless the slot of another volume has used them.
   const atMs = replacementMs(report);
   for (const other of volume.candidates) {
     const isUsedByOthers = draft.claims

@@ -62,6 +62,7 @@ function claimsOnCopy(view: StoreView, report: Report): Claim[] {
   for (const task of view.tasksOfNode(report.node.id)) {
     if (!isPlaced(task) || !taskMounts(view, task, report.name)) continue;
     const user = userOfTask(view, task);
+    // Backup helpers and the services of `skep run` mount the volumes of other services.
     if (user === undefined || borrowsVolumes(user.service)) continue;
     const slot = slotName(user);
     // Another slot may have created the copy after such a task had ended.

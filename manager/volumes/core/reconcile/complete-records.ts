@@ -71,7 +71,8 @@ function outdatedCopyTest(draft: Draft, volume: Volume): (kept: VolumeCopy) => b
   const current = currentCopy(volume);
   if (current?.doubt !== undefined || draft.isBusy(volume)) return () => false;
 
-  // A lost member starts empty on any node. But a revert cannot give the name back to a copy with driver options.
+  // A member of replicated data that has lost its copy starts empty on any node, so all its kept copies are outdated.
+  // They keep the name if they have driver options, because a revert could not give it back to them.
   const hasDriverOptions = Object.keys(volume.options.driver).length > 0;
   if (isLostMember(view, volume) && !hasDriverOptions) return () => true;
 

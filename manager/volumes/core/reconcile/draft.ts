@@ -17,7 +17,7 @@ export interface VolumeInput {
   readonly lineageOfNewCopies?: string;
   /** The copies that the nodes have, including those that were set aside under another name. */
   readonly reports: readonly Report[];
-  /** The services that mount the name, without placeholders. */
+  /** The services that mount the name literally, and not through a template such as `data-{{.Task.Slot}}`. */
   readonly services: readonly Service[];
   /** The policy of the replicated or shared data that has the name as its key. */
   readonly distributedPolicy?: Volume["policy"];
@@ -94,7 +94,10 @@ export class Draft {
     return volumesStay(labels) || hasBackups(volume) || this.isBusy(volume);
   }
 
-  /** Whether the volume has no current copy on a node of the cluster, and no candidate for it. */
+  /**
+   * Whether the volume has no current copy on a node of the cluster, and no candidate for it. Step 2 asks this, so
+   * that a lost volume that has just got a candidate is not given a second one for being lost.
+   */
   isLost(volume: DraftVolume): boolean {
     return currentNode(this.view, volume) === undefined && volume.candidates.length === 0;
   }
@@ -108,7 +111,10 @@ export class Draft {
   }
 }
 
-/** The disks may be ahead of a restored state, so its pending renames and removals of scratch copies are cancelled. */
+/**
+ * The disks may be ahead of a restored state, so its pending renames and removals of scratch copies are cancelled.
+ * The current copy gets a `doubt`, by which the later steps know that the record may be older than the disks.
+ */
 function inEpoch(volume: Volume, epoch: number): Volume {
   if (volume.epoch === epoch) return volume;
   const copies = volume.copies.map(({ renameTo: _cancelled, ...copy }): VolumeCopy =>

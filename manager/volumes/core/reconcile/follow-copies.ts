@@ -79,7 +79,8 @@ function isInOperation(draft: Draft, volume: Volume, copy: VolumeCopy): boolean 
 function asReported(volume: Volume, copy: VolumeCopy, report: Report): VolumeCopy {
   const { name, node, restoredMs } = report;
   const { doubt, renameTo, ...unchanged } = copy;
-  // A real id replaces a provisional one, and never the reverse. The name of a kept copy contains its id.
+  // A copy has a provisional id while its agent is too old to report ids. A real id replaces a provisional one, and
+  // never the reverse. The name of a kept copy contains its id.
   const id = isProvisional(report.id) && !isProvisional(copy.id) ? copy.id : report.id;
   const isBeingSetAside = renameTo === keptName(volume.name, copy.id);
   const wantedName = isBeingSetAside ? keptName(volume.name, id) : renameTo;

@@ -1,4 +1,7 @@
-/** Which published ports answer on IPv6, and on which addresses the proxy listens for them. */
+/**
+ * The routing mesh forwards IPv4, so a proxy (`../ipv6-proxy.ts`) accepts IPv6 clients and connects them
+ * to the same port on IPv4. This file decides on which ports and addresses the proxy listens.
+ */
 import { canonicalAddress } from "../../../../shared/model/ip-address.js";
 import { type IngressPort, isIpv6 } from "../../../../shared/model/node-networks.js";
 
@@ -23,7 +26,7 @@ export interface HostAddress {
   readonly isLinkLocal: boolean;
 }
 
-/** Node.js has no sockets for SCTP. */
+/** Lists where a published port should answer on IPv6. SCTP is left out: Node.js has no sockets for it. */
 export function proxiedPorts({
   hostAddresses,
   protocol,
@@ -38,7 +41,7 @@ export function proxiedPorts({
 /**
  * The sockets that a host needs; none if it has no IPv6. UDP has a socket for each address, because
  * a socket on `::` may answer from another address than the client asked. Link-local addresses get
- * none, because the device of each container has one.
+ * no socket, because the host has such an address for the network device of every container.
  */
 export function listenersFor(
   ports: readonly ProxiedPort[],
