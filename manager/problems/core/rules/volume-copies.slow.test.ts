@@ -1,24 +1,29 @@
 import { Readable } from "node:stream";
 
-import { beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 
 import { OperationWorld } from "../../../../test/backups/operation-world.js";
 import { checkedCommands, runAdvice } from "../../../../test/setup/advice.js";
 import { findFailingServices } from "./services.js";
 import { findUndecidedCopies } from "./volume-copies.js";
 
+const WITH_BACKUPS = "skep.backup.data.keep=all";
+const WITHOUT_BACKUPS = "skep.volumes.stay=true";
+
 let world: OperationWorld;
 
 const skep = (line: string) => world.skep(line);
 const { succeed } = checkedCommands(skep);
 
-/** Both replicas have backups and have lost their hosts. Then a volume without a slot appears on n3. */
-beforeEach(async () => {
+/** Both replicas lose their hosts, and are scaled to 0 meanwhile. A volume without a slot appears on n3. */
+async function loseBothHosts(label: string): Promise<void> {
   world = await OperationWorld.startWithApi();
   await succeed(
-    "service create -d --no-resolve-image --update-monitor 1ms --name db --replicas 2 --replicas-max-per-node 1 --mount src=data,dst=/data --label skep.backup.data.keep=all db",
+    `service create -d --no-resolve-image --update-monitor 1ms --name db --replicas 2 --replicas-max-per-node 1 --mount src=data,dst=/data --label ${label} db`,
   );
-  await succeed("backup run data");
+  if (label === WITH_BACKUPS) await succeed("backup run data");
+  await world.pass(1);
+  await succeed("service scale -d db=0");
   for (const node of ["n1", "n2"]) {
     await world.setState(node, "down");
     await succeed(`node rm --force ${node}`);
@@ -26,9 +31,15 @@ beforeEach(async () => {
   expect(findUndecidedCopies(world)).toEqual([]);
   await world.ports.write("n3", { name: "data", slot: "", restoredAt: "" }, Readable.from([]));
   await world.pass(1);
-});
+  await succeed("service scale -d db=2");
+  await world.pass(1);
+}
 
-test("no replica starts on a copy that could belong to either, and the volume is the cause", () => {
+const runRemedy = (command: string, values?: Record<string, string>) =>
+  runAdvice(findUndecidedCopies(world)[0]!.remedy, command, skep, values);
+
+test("no replica starts on a copy that could belong to either, and the volume is the cause", async () => {
+  await loseBothHosts(WITH_BACKUPS);
   expect(world.running).toEqual([]);
   expect(findUndecidedCopies(world)).toMatchObject([{ subject: { Name: "data" } }]);
   const input = { view: world.view, nowMs: world.clock.wallMs(), absentManagers: new Map() };
@@ -39,7 +50,27 @@ test.each([
   ["volume revert", [expect.stringMatching(/ on n3$/)]],
   ["volume rm", []],
 ])("the advised %s ends the finding", async (command, running) => {
-  await runAdvice(findUndecidedCopies(world)[0]!.remedy, command, skep);
+  await loseBothHosts(WITH_BACKUPS);
+  await runRemedy(command);
   expect(findUndecidedCopies(world)).toEqual([]);
   expect(world.running).toEqual(running);
+});
+
+test("a replica without backups does not take the copy that is listed for the other one", async () => {
+  await loseBothHosts(WITHOUT_BACKUPS);
+  expect(world.running).toEqual([]);
+
+  await runRemedy("volume revert");
+  expect(findUndecidedCopies(world)).toEqual([]);
+  expect(world.running).toHaveLength(2);
+});
+
+test("the remedy first moves a member away that has started beside the copy", async () => {
+  await loseBothHosts("skep.volumes.replicated=true");
+  expect(world.running).toEqual([expect.stringMatching(/ on n3$/)]);
+
+  await runRemedy("volume move", { NODE: "n4" });
+  await runRemedy("volume revert");
+  expect(findUndecidedCopies(world)).toEqual([]);
+  expect(world.running).toHaveLength(2);
 });

@@ -6,6 +6,7 @@ import type { Task } from "../../../../shared/model/task.js";
 import { shortCopyId } from "../../../../shared/model/volumes/volume-words.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { moveBeforeRevert } from "../../../volumes/core/lookup/advice.js";
 import { allVolumes, blockingOperationOf } from "../../../volumes/core/lookup/read-volumes.js";
 import { usersOf, volumesOfUser } from "../../../volumes/core/lookup/volume-users.js";
 import { keptName } from "../../../volumes/core/model/copy-names.js";
@@ -44,13 +45,14 @@ function findingOf(view: StoreView, volume: Volume): Finding | undefined {
   // A host chooses the ids of its copies, and users paste remedies into a shell.
   const id = shortCopyId({ CopyID: first.id });
   const choice = `--copy ${/^\w+$/.test(id) ? id : shellWord(id)} ${key}`;
+  const move = moveBeforeRevert(view, volume, first);
   return {
     kind: "volume.copies",
     subject: { Type: "volume", Name: key },
     severity: "warning",
     cause: `Volume ${key} has no current copy on any node, and Skep cannot tell whether the copy on ${hosts.join(" or ")} has the data of ${slotName(user)}`,
     remedy:
-      `If the copy on ${first.hostname} has that data, run \`skep volume revert ${choice}\`. ` +
+      `If the copy on ${first.hostname} has that data, run ${move}\`skep volume revert ${choice}\`. ` +
       `If no service needs it, run \`skep volume rm ${choice}\`. ` +
       `\`skep volume ls\` shows all copies, and ${docsCommand("volumes a-copy-whose-owner-is-unknown")} says how to give one to another replica.`,
     stacks: [...new Set(stacks.filter((stack) => stack !== undefined))],

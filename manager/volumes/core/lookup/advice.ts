@@ -6,7 +6,7 @@ import { shortCopyId } from "../../../../shared/model/volumes/volume-words.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { currentCopy, nameOfKey } from "../model/volume-state.js";
-import { backupKeyOf, findVolume, volumesNamed } from "./read-volumes.js";
+import { backupKeyOf, findVolume, sameNameVolumes, volumesNamed } from "./read-volumes.js";
 import { tasksOfVolume } from "./volume-users.js";
 
 /** A service can have hundreds of replicas. */
@@ -31,6 +31,16 @@ export function moveCommand(view: StoreView, volume: Volume, target: string): st
   const from = home !== undefined && sharesName(view, volume) ? `--node ${home} ` : "";
   const stop = tasksOfVolume(view, volume).length > 0 ? "--stop " : "";
   return `\`skep volume move ${stop}${from}--to ${target} ${volume.key}\``;
+}
+
+/**
+ * A node has room for only one volume of a name, and another replica may have started beside the kept copy.
+ * @returns the words that precede the revert in an advice, which are empty if no volume is in the way
+ */
+export function moveBeforeRevert(view: StoreView, { name }: Volume, kept: VolumeCopy): string {
+  const other = sameNameVolumes(view, name).byNode.get(kept.nodeId);
+  if (other?.copy.role !== "current") return "";
+  return `${moveCommand(view, other.volume, "NODE")} and then `;
 }
 
 /** The kept copy that was replaced last. Copies on nodes that are ready come first. */

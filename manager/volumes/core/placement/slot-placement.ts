@@ -18,7 +18,7 @@ import { hasOneCopy, volumesStay } from "../../../../shared/model/volumes/local-
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { blockingOperationOf, sameNameVolumes } from "../lookup/read-volumes.js";
-import type { SameNameVolumes } from "../lookup/same-name-volumes.js";
+import type { NamedCopy, SameNameVolumes } from "../lookup/same-name-volumes.js";
 import { namesOfSlot } from "../lookup/volume-users.js";
 import { isNumbered, slotName, userOfSlot, type VolumeUser } from "../model/mounts.js";
 import { reportOf } from "../model/reports.js";
@@ -37,6 +37,7 @@ import {
   describeCopies,
   describeOutdated,
   describeUnconfirmed,
+  describeUndecided,
 } from "./volume-waits.js";
 
 export interface VolumePlace {
@@ -191,6 +192,8 @@ export class SlotPlacement {
 
   #waitOnNode(sameName: SameNameVolumes, node: Node | undefined): VolumePlace | undefined {
     const view = this.#view;
+    const undecided = this.#undecidedSpare(sameName, node);
+    if (undecided !== undefined) return waitFor("user", describeUndecided(undecided.copy));
     const present = node && sameName.byNode.get(node.id);
     if (
       present !== undefined &&
@@ -210,6 +213,23 @@ export class SlotPlacement {
     const wanted = this.#ownOf(sameName) ?? this.#wanted(sameName);
     if (wanted !== undefined) return waitFor("user", describeAbsent(view, wanted, node));
     return outdated && waitFor("user", describeOutdated(outdated.copy));
+  }
+
+  /**
+   * A copy without a slot that the task could mount, and that may replace the lost volume of another replica.
+   * The task would make it its own, although only a user knows whose data it is.
+   */
+  #undecidedSpare(sameName: SameNameVolumes, target: Node | undefined): NamedCopy | undefined {
+    const view = this.#view;
+    const { service, slot } = this.#user;
+    if (typeof slot !== "number") return undefined;
+    return sameName.spares.find(({ copy, volume }) => {
+      if (currentNode(view, volume) !== undefined || !this.#binds(volume)) return false;
+      const node = view.node(copy.nodeId);
+      const couldMount = target === undefined ? this.#matches(node) : target.id === copy.nodeId;
+      const isOfReplica = !sameName.foreignTo(service).includes(volume);
+      return couldMount && isOfReplica && reportOf(node, copy.name)?.slot === "";
+    });
   }
 
   /** A volume that the slot has never used, but that is probably meant. */

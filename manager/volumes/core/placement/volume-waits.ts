@@ -1,9 +1,10 @@
 /** Why a task cannot start on its volumes, with the commands by which a user chooses. */
+import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { isUnconfirmed, type Node, nodeHostname } from "../../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { lastKeptCopy, moveCommand, revertCommand } from "../lookup/advice.js";
-import { sameNameVolumes, volumesNamed } from "../lookup/read-volumes.js";
+import { lastKeptCopy, moveBeforeRevert, moveCommand, revertCommand } from "../lookup/advice.js";
+import { volumesNamed } from "../lookup/read-volumes.js";
 import { isNumbered } from "../model/mounts.js";
 import { reportOf } from "../model/reports.js";
 import {
@@ -45,12 +46,14 @@ export function describeAbsent(view: StoreView, volume: Volume, target?: Node): 
   return `volume "${name}" is missing${hasBackups(volume) ? ", and has backups" : ""}: ${choices.join(", ")}, or ${empty}`;
 }
 
-/** A node has room for only one volume of a name, and another replica may have started there. */
 function describeReturn(view: StoreView, volume: Volume, kept: VolumeCopy): string {
-  const other = sameNameVolumes(view, volume.name).byNode.get(kept.nodeId);
-  const move =
-    other?.copy.role === "current" ? `${moveCommand(view, other.volume, "NODE")} and then ` : "";
+  const move = moveBeforeRevert(view, volume, kept);
   return `return to a kept copy with ${move}${revertCommand(view, volume, kept)}`;
+}
+
+export function describeUndecided({ hostname, name }: VolumeCopy): string {
+  const page = docsCommand("volumes a-copy-whose-owner-is-unknown");
+  return `the copy of volume "${name}" on ${hostname} may have the data of another replica: see ${page}`;
 }
 
 export function describeUnconfirmed(name: string, hostname: string): string {
