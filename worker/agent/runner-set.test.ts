@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { TaskRefusedError } from "../../shared/errors/engine-errors.js";
+import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
 import type { TaskTemplate } from "../../shared/model/assignment.js";
 import type { ServiceId, TaskId } from "../../shared/model/ids.js";
 import type { Task } from "../../shared/model/task.js";
@@ -274,5 +274,25 @@ test("a container whose start is refused after it began to run is stopped", asyn
   await simulation.clock.advance(QUIET_MS);
   expect(simulation.reporter.current(taskId)?.state).toBe("failed");
   expect(engine.actualState(taskId).kind).toBe("exited");
+  await simulation.end();
+});
+
+test("a task whose preparation was interrupted is prepared to the end before it starts", async () => {
+  const simulation = new Simulation(1);
+  await simulation.heal();
+  const { engine } = simulation;
+  const prepare = engine.prepare.bind(engine);
+  const steps: string[] = [];
+  // An engine before Docker 25 connects a container to its further networks after creating it.
+  engine.prepare = async (run, signal) => {
+    const observation = await prepare(run, signal);
+    steps.push(steps.length === 0 ? "created" : "connected");
+    if (steps.length === 1) throw new EngineUnavailableError("the engine has restarted");
+    return observation;
+  };
+  simulation.order("web" as TaskId, "running");
+  await simulation.heal();
+  expect(engine.actualState("web" as TaskId).kind).toBe("running");
+  expect(steps).toEqual(["created", "connected"]);
   await simulation.end();
 });

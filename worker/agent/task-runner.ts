@@ -79,6 +79,7 @@ export class TaskRunner {
   /** Ends the delay of a retry. Undefined while the runner is idle. */
   #wakeup: Wakeup | undefined;
   #preparing: AbortController | undefined;
+  #isPrepared = false;
   #checks: TaskChecks | undefined;
 
   /** @param observed the known state of the container; undefined if it must be inspected first. */
@@ -214,6 +215,7 @@ export class TaskRunner {
       reportedError: error,
       observed,
       healthOutput: this.#healthOutput(observed),
+      isUnprepared: !this.#isPrepared,
       wasFoundExited: this.#firstObserved === "exited",
       readiness: this.#checks?.readiness(),
       role: this.#checks?.role(),
@@ -289,7 +291,9 @@ export class TaskRunner {
     using preparing = childController(signal);
     this.#preparing = preparing;
     try {
-      return await this.#ports.engine.prepare(this.#taskRun(), preparing.signal);
+      const observed = await this.#ports.engine.prepare(this.#taskRun(), preparing.signal);
+      this.#isPrepared = true;
+      return observed;
     } finally {
       this.#preparing = undefined;
     }

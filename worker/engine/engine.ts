@@ -76,7 +76,8 @@ export interface Engine {
   /** The host's description, with its resources. */
   describe(signal: AbortSignal): Promise<NodeDescription>;
   /**
-   * Pulls the image and creates the container, without starting it.
+   * Pulls the image and creates the container, without starting it. A repeated call completes what an
+   * interrupted call has left undone.
    * @throws TaskRefusedError, ImageUnavailableError
    */
   prepare(run: TaskRun, signal: AbortSignal): Promise<TaskObservation>;

@@ -35,7 +35,7 @@ export class ReadinessTracker {
   #reason: { readonly name: NotReady["reason"]; readonly sinceMs: number } | undefined;
   #reportedMs = -Infinity;
 
-  /** @param reported stays valid after a restart of the agent, until checks say otherwise */
+  /** The reported status stays valid after a restart of the agent, until checks say otherwise. */
   constructor(check: ReadinessCheck, { error = "", notReady, state }: TaskStatus) {
     this.#check = check;
     this.#isStarting = state !== "running";

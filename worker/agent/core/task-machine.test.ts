@@ -99,6 +99,17 @@ describe("one step", () => {
   });
 
   test.each([
+    ["running", "accepted", CREATED, "report preparing"],
+    ["running", "preparing", CREATED, "prepare"],
+    ["running", "ready", CREATED, "report starting"],
+    ["shutdown", "preparing", CREATED, "report shutdown"],
+  ] satisfies Row[])("after an interrupted preparation: desired %s, %s, %o: %s", (...row) => {
+    const [desired, reported, observed, expected] = row;
+    const input = { ...situation(desired, reported, observed), isUnprepared: true };
+    expect(say(nextStep(input))).toBe(expected);
+  });
+
+  test.each([
     ["running", "preparing", ABSENT, "wait"],
     ["running", "accepted", ABSENT, "wait"],
     ["running", "starting", CREATED, "wait"],

@@ -48,6 +48,11 @@ export interface TaskStepInput {
   /** The masked output of the check that has made the container unhealthy. */
   readonly healthOutput?: string | undefined;
   readonly observed: TaskObservation;
+  /**
+   * No preparation has ended since this process of the agent started. A container that exists may then lack
+   * what follows its creation, such as its further networks.
+   */
+  readonly isUnprepared?: boolean;
   /** The container had already exited when this process of the agent first inspected it. */
   readonly wasFoundExited?: boolean;
   /** Absent if the task has nothing to check. */
@@ -137,22 +142,26 @@ function stepTowardsRunning(input: TaskStepInput): Step {
   }
 }
 
-function whileAbsent({ reported, launches }: TaskStepInput): Step {
+function whileAbsent(input: TaskStepInput): Step {
+  if (observedRank(input.reported) < observedRank("ready")) return stepTowardsPrepared(input);
+  // The container existed before: it was removed outside the cluster, or the engine lost it.
+  const error = "task: container was removed outside the cluster";
+  return report({ state: "failed", message: "container is gone", error });
+}
+
+function stepTowardsPrepared({ reported, launches }: TaskStepInput): Step {
   if (observedRank(reported) < observedRank("accepted")) {
     return report({ state: "accepted", message: "accepted" });
-  }
-  // The container existed before: it was removed outside the cluster, or the engine lost it.
-  if (observedRank(reported) >= observedRank("ready")) {
-    const error = "task: container was removed outside the cluster";
-    return report({ state: "failed", message: "container is gone", error });
   }
   if (launches === "hold") return WAIT;
   if (reported === "accepted") return report({ state: "preparing", message: "preparing" });
   return { kind: "prepare" };
 }
 
-function whileCreated({ reported, desired, launches, observed }: TaskStepInput): Step {
+function whileCreated(input: TaskStepInput): Step {
+  const { desired, isUnprepared = false, launches, observed, reported } = input;
   if (observedRank(reported) < observedRank("ready")) {
+    if (isUnprepared) return stepTowardsPrepared(input);
     return report({ state: "ready", message: "prepared", ...containerOf(observed) });
   }
   if (launches === "hold" || (desired === "ready" && launches !== "resume")) return WAIT;
