@@ -111,3 +111,15 @@ test("the desired tasks of a global job are those not complete yet", async () =>
     { RunningTasks: 0, DesiredTasks: 1, CompletedTasks: 1 },
   ]);
 });
+
+test("a job's completed task still counts while its node is down", async () => {
+  await api.create("migrate", { Mode: { ReplicatedJob: {} } });
+  const nodeId = await api.addNode("lost");
+  const completed = { state: "complete", atMs: 0, message: "" } as const;
+  await api.addTask("migrate", { slot: 1, nodeId, desired: "complete", status: completed });
+  const status = { state: "down", message: "heartbeat failure", address: "" } as const;
+  await api.store.update((tx) => tx.apply({ kind: "observe-node", nodeId, status }));
+  const list = (await api.get(`${filtered("/services", { name: ["migrate"] })}&status=true`))
+    .json as Shown[];
+  expect(list[0]?.ServiceStatus).toMatchObject({ RunningTasks: 0, CompletedTasks: 1 });
+});

@@ -13,7 +13,10 @@ export function countTasks(view: StoreView, service: Service): ServiceStatus {
   if (service.schedule !== undefined) return countRunTasks(view, service.id, service.schedule);
   const { ReplicatedJob: job, Replicated: replicated } = service.frame.Mode ?? {};
   if (isJob(service.frame)) {
-    const tasks = view.tasksOfService(service.id).filter((task) => !isOnDownNode(view, task));
+    // A task that has completed stays complete, whatever becomes of its node.
+    const tasks = view
+      .tasksOfService(service.id)
+      .filter((task) => task.status.state === "complete" || !isOnDownNode(view, task));
     return countJobTasks(service, tasks, job?.MaxConcurrent);
   }
   const { running, desired } = view.countTasksOfService(service.id);
