@@ -224,7 +224,7 @@ export class VolumeContent {
         (State === "created" && isShutDown(taskId))
       );
     };
-    const user = containers.find((one) => !isIdle(one));
+    const user = containers.find((container) => !isIdle(container));
     if (user !== undefined) throw inUseError(name, user);
     return containers;
   }

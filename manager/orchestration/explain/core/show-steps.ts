@@ -51,7 +51,7 @@ export function showWaiting(view: StoreView, waiting: WaitingTasks): ShownWaitin
     Names: [...names],
     Reason: reason,
     Filters: placement.counts.map(({ filter, nodes }) => ({ Filter: filter, Nodes: nodes })),
-    Nearest: placement.refused.slice(0, NEAREST_SHOWN).map((one) => showRefusal(view, one)),
+    Nearest: placement.refused.slice(0, NEAREST_SHOWN).map((refusal) => showRefusal(view, refusal)),
     Others: Math.max(0, placement.refused.length - NEAREST_SHOWN),
   };
 }
