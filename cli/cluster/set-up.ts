@@ -42,8 +42,6 @@ import {
 const READY_LIMIT_MS = 2 * MINUTE_MS;
 /** Each join has a session on a manager, and sshd allows ten for a login. */
 const JOINS_AT_ONCE = 4;
-const JOIN_ATTEMPTS = 3;
-const JOIN_TIMED_OUT = /cannot join through \S+ no answer within/;
 
 /** Each step as the plan shows it, and as the progress does. */
 const WORDS: Readonly<Record<SetUpStep, readonly [string, string]>> = {
@@ -114,7 +112,6 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
   await fleet.forEach(pending, (planned) => prepare(fleet, planned, installer));
   if (found !== undefined) await removeAbandoned(fleet, found.managers, abandoned);
   const { managers, nodeIds } = await form(fleet, plan, found);
-  await removeAbandoned(fleet, managers, await leftByJoins(fleet, managers, pending));
   const joined = hosts.map(({ facts, nodeId = "", ssh }) => ({
     name: facts.hostname,
     nodeId: nodeIds.get(ssh.address) ?? nodeId,
@@ -171,17 +168,6 @@ function warningsOf(
       found?.cluster,
     );
   return added === 0 && wanted === undefined ? [] : managersWarning(count, wanted ?? count);
-}
-
-/** A manager may have created a node for an attempt to join that timed out. */
-async function leftByJoins(
-  fleet: Fleet,
-  managers: readonly Host[],
-  joined: readonly PlannedHost[],
-): Promise<string[]> {
-  return abandonedNodes(fleet.hosts, await fleet.readCluster(managers))
-    .filter(({ Status }) => joined.some(({ address }) => address === Status.Addr))
-    .map(({ ID }) => ID);
 }
 
 /** A node that has reported its name since the plan was made was only slow to join, so it stays. */
@@ -261,7 +247,7 @@ async function form(
       managers.push(host);
     } else {
       const body = { ...own, ...(await joinRequest(fleet, managers, step)) };
-      await join(fleet, host, body).catch(fail);
+      await client.request("POST /swarm/join", { body }).catch(fail);
     }
     const nodeId = (await get(client, "GET /info")).Swarm?.NodeID ?? "";
     nodeIds.set(host.ssh.address, nodeId);
@@ -275,19 +261,6 @@ async function form(
     joins.run(() => enter(planned, "join-as-worker"), fleet.context.interrupted),
   );
   return { managers, nodeIds };
-}
-
-/** The ports were tested, so a manager that does not answer is busy. The daemon waits longer each time. */
-async function join(fleet: Fleet, { ssh }: Host, body: SwarmJoinRequest): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      await ssh.client.request("POST /swarm/join", { body });
-      return;
-    } catch (error) {
-      if (attempt === JOIN_ATTEMPTS || !JOIN_TIMED_OUT.test(messageOf(error))) throw error;
-      fleet.show(ssh.label, "joining again, because no manager has answered in time");
-    }
-  }
 }
 
 /** The token goes from one daemon's API to the other's, and nowhere else. */

@@ -1,4 +1,5 @@
 /** Obtains this host's identity from the first manager that responds. */
+import type { Random } from "../../shared/ports/random.js";
 import { createCertificateRequest } from "../../manager/trust/ca/authority.js";
 import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
@@ -32,6 +33,7 @@ export async function joinThroughAny(
     readonly callTimeout: GrowingTimeout;
     readonly clock: Clock;
     readonly logger: Logger;
+    readonly random: Random;
   },
 ): Promise<NodeIdentity> {
   if (managers.length === 0) {

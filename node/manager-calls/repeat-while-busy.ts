@@ -1,4 +1,7 @@
 /** Repeats the calls of a join while the managers elect a leader, or are too busy to answer. */
+import type { Random } from "../../shared/ports/random.js";
+import type { BackOff } from "../../shared/core/back-off.js";
+import { retry } from "../../shared/async/retry.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { type ErrorCode, UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -8,29 +11,31 @@ import { RemoteError, SlowAnswerError } from "../../shared/rpc/rpc-error.js";
 /** Covers several elections, also in the largest clusters, where one takes up to 16 s. */
 const LIMIT_MS = MINUTE_MS;
 /** A manager waits for a leader before it answers, so the pause can be short. */
-const PAUSE_MS = 250;
+const PAUSE: BackOff = { firstMs: 250, limitMs: 500 };
 
 const ELECTION_ERRORS: readonly ErrorCode[] = ["no-leader", "outcome-unknown", "proposal-dropped"];
+
+interface RepeatOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly random: Random;
+}
 
 /**
  * @param call must be safe to repeat, because a manager may have executed it.
  * @throws any other error at once; after a minute, the last error of `call`; the signal's reason.
  */
-export async function repeatWhileBusy<Answer>(
+export function repeatWhileBusy<Answer>(
   call: () => Promise<Answer>,
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  { clock, logger, random }: RepeatOptions,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<Answer> {
   const endMs = clock.nowMs() + LIMIT_MS;
-  for (;;) {
-    try {
-      return await call();
-    } catch (error) {
-      if (!isManagerBusy(error) || clock.nowMs() >= endMs) throw error;
-      logger.warn({ error }, "the managers are busy or have no leader; trying again");
-    }
-    await clock.sleep(PAUSE_MS, signal);
-  }
+  const onFailure = (error: unknown): void => {
+    if (!isManagerBusy(error) || clock.nowMs() >= endMs) throw error;
+    logger.warn({ error }, "the managers are busy or have no leader; trying again");
+  };
+  return retry(call, { ...PAUSE, clock, random, onFailure }, signal);
 }
 
 /** Whether a manager was reached, and may answer later. A wrong address or token fails for good. */

@@ -39,20 +39,6 @@ export async function joinToken(
   return swarm.JoinTokens[role];
 }
 
-/** A busy machine may exceed the first timeouts of a join. The third is the longest, and must suffice. */
-export async function joinWithGrowingTimeout(
-  host: SkepdProcess,
-  flags: readonly string[],
-): Promise<void> {
-  const command = ["swarm", "join", ...flags];
-  for (let attempt = 1; attempt < 3; attempt++) {
-    const { code, stderr } = await host.skep.run(command);
-    if (code === 0) return;
-    if (!stderr.includes("no answer within")) throw new Error(`swarm join failed: ${stderr}`);
-  }
-  await host.skep.output(command);
-}
-
 /** @param flags of `swarm join` */
 export async function join(
   worker: SkepdProcess,
@@ -60,12 +46,12 @@ export async function join(
   ...flags: string[]
 ): Promise<void> {
   const token = ["--token", await joinToken(manager)];
-  await joinWithGrowingTimeout(worker, [...token, ...flags, await managerAddress(manager)]);
+  await worker.skep.output(["swarm", "join", ...token, ...flags, await managerAddress(manager)]);
 }
 
 export async function joinAsManager(joiner: SkepdProcess, manager: SkepdProcess): Promise<void> {
   const token = ["--token", await joinToken(manager, "Manager")];
-  await joinWithGrowingTimeout(joiner, [...token, await managerAddress(manager)]);
+  await joiner.skep.output(["swarm", "join", ...token, await managerAddress(manager)]);
 }
 
 /** Sorted lines in the words of `node ls`, such as `Leader host-a Ready` or `host-b Down`. */

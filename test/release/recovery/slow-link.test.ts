@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 
 import { eventuallyPasses } from "../../e2e/eventually.js";
-import { joinWithGrowingTimeout, managerAddress, nodesOf } from "../../e2e/nodes.js";
+import { managerAddress, nodesOf } from "../../e2e/nodes.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { taskCommands } from "../../e2e/task-processes.js";
 import { closedAddress } from "../../setup/closed-address.js";
@@ -55,7 +55,7 @@ test(
       [worker, "worker"],
     ] as const) {
       const token = await a.skep.output(["swarm", "join-token", "--quiet", role]);
-      await joinWithGrowingTimeout(host, ["--token", token, address]);
+      await host.skep.output(["swarm", "join", "--token", token, address]);
     }
     await eventuallyPasses(async () => {
       const raft = await b.skep.output(["swarm", "raft"]);

@@ -83,15 +83,16 @@ test("a failure names its host, and the same command does the rest", async () =>
   expect(contexts()).toEqual(["a: ssh://a ssh://b"]);
 });
 
-test("a join that times out is tried three times, and leaves no node behind", async () => {
+test("the next command removes the node that a failed join has left", async () => {
   const { changes, cluster, hosts } = await workplace();
   hosts.add("a");
-  hosts.add("b", { timedOutJoins: 2 });
+  hosts.add("b", { timedOutJoins: 1 });
+  expect((await cluster("up --managers 1 a b")).stderr).toContain("no answer within");
+  expect(hosts.namelessNodes.size).toBe(1);
+
   expect(await cluster("up --managers 1 a b")).toMatchObject(SUCCESS);
   expect(changes()).toMatchObject({ b: [...INSTALL, "join as a worker"] });
   expect(hosts.namelessNodes.size).toBe(0);
-  hosts.add("c", { timedOutJoins: 3 });
-  expect((await cluster("add c")).stderr).toContain("no answer within");
 });
 
 test("writes a package with the programs and the manual, for hosts without SSH", async () => {
