@@ -42,7 +42,7 @@ export async function runOneOff(context: CommandContext, oneOff: OneOff): Promis
     client: client.with({ signal: ended.signal }).withRetry({ waits: "always" }),
     interrupted: ended.signal,
   };
-  using _renewals = keepRenewing(context.clock, ONE_OFF_LEASE, () =>
+  using _renewals = keepRenewing(lasting, ONE_OFF_LEASE, () =>
     lasting.client.request("POST /skep/v1/one-offs/:id/renew", { id }),
   );
   let stays = false;

@@ -65,7 +65,7 @@ export class Lease implements AsyncDisposable {
     await this.#managers.request("POST /skep/v1/reboot", {
       body: { Holder: this.#holder, Action: "acquire", Version: version, Progress: this.progress },
     });
-    this.#renewals = keepRenewing(this.#context.clock, REBOOT_LEASE, () => this.#renew());
+    this.#renewals = keepRenewing(this.#context, REBOOT_LEASE, () => this.#renew());
   }
 
   /**

@@ -47,10 +47,10 @@ export class Lease {
     begin: DeploymentBegin,
     prepare: (release: Release) => Promise<DeploymentStart>,
   ): Promise<Release> {
-    const { client, clock } = this.#context;
+    const { client } = this.#context;
     try {
       const release = await this.#acquire({ ...begin, OnlyPrepares: true });
-      using _renewals = keepRenewing(clock, DEPLOYMENT_LEASE, () =>
+      using _renewals = keepRenewing(this.#context, DEPLOYMENT_LEASE, () =>
         client.request("POST /skep/v1/stacks/:id/deployments/:deployment/renew", this.#path),
       );
       const body = { ...(await prepare(release)), TimeoutMs: this.#timeoutMs };
