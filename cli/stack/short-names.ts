@@ -3,6 +3,7 @@
  * say which of its arguments and flags name an object. If an object outside the project has the
  * short name as its full name, that object takes precedence.
  */
+import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { confirm, shouldConfirm } from "../confirm.js";
@@ -201,6 +202,5 @@ async function isVolume(client: Client, reference: string): Promise<boolean> {
     ...copies.flatMap(({ Name, Key = Name }) => [Name, Key]),
     ...(backups?.Volumes ?? []).map(({ Name }) => Name),
   ];
-  const [wanted] = reference.split("@");
-  return names.some((name) => name.split("@")[0] === wanted);
+  return names.map(volumeNameOf).includes(volumeNameOf(reference));
 }

@@ -1,4 +1,5 @@
 /** What a cluster still lacks for production. These are hints: none of them is a problem. */
+import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 import type { BackupList } from "../../shared/docker-api/backups.js";
 import type { StackSummary } from "../../shared/docker-api/overview.js";
 import type { RouteList } from "../../shared/docker-api/routes.js";
@@ -62,11 +63,6 @@ function soleCopiesWithoutPolicy(copies: readonly ClusterVolume[], backups: Back
     .filter(({ Name, Tasks }) => Tasks.length > 0 && copyCounts.get(Name) === 1)
     .map(({ Name }) => Name)
     .filter((name) => !protectedNames.has(name));
-}
-
-/** A key is the volume's name, or the name with a suffix such as `@replicated`. */
-function volumeNameOf(key: string): string {
-  return key.replace(/@.*/, "");
 }
 
 function missingNotifications({ webhooks }: ClusterSetUp): MissingSafeguard | undefined {

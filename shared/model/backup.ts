@@ -8,9 +8,6 @@ import type { NodeId, ServiceId } from "./ids.js";
 /** Takes the place of a volume's name for the state of the cluster. No volume can have this name. */
 export const CLUSTER_BACKUP = "@cluster";
 
-/** Ends the key of the backups of replicated data, which belong to none of the members' volumes. */
-export const REPLICATED_SUFFIX = "@replicated";
-
 /** Begins the lineage of a backup of content that a restore has overwritten. */
 export const KEPT_LINEAGE = "kept-";
 

@@ -1,11 +1,7 @@
 /** Reads the list of backups, and follows an operation on volumes. */
-import type {
-  BackupList,
-  BackupStatus,
-  BegunOperation,
-  OperationStatus,
-} from "../../../shared/docker-api/backups.js";
-import { isBackupOperation, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
+import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
+import type { BackupList, BackupStatus, BegunOperation, OperationStatus } from "../../../shared/docker-api/backups.js";
+import { isBackupOperation } from "../../../shared/model/backup.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import { asOperation } from "../../../shared/model/volumes/volume-operation-view.js";
 import { printable } from "../../../shared/printable-text.js";

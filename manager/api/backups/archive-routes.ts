@@ -1,25 +1,17 @@
 /** `/skep/v1/backups/{id}/archive`: turns the archive of replicated data on or off, by a rotation of its secret. */
+import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
 import type { FastifyInstance } from "fastify";
 
 import { ArchiveRequest } from "../../../shared/docker-api/backups.js";
 import type { FileRotateResponse } from "../../../shared/docker-api/file-rotation.js";
-import { NO_REPOSITORY, REPLICATED_SUFFIX } from "../../../shared/model/backup.js";
+import { NO_REPOSITORY } from "../../../shared/model/backup.js";
 import { serviceName } from "../../../shared/model/service.js";
 import { SECRET } from "../../lookup/core/file-kind.js";
 import { fail } from "../../operations/core/step.js";
 import { rotate } from "../../secrets/rotate.js";
 import type { StoreView } from "../../store/core/view.js";
-import {
-  describeNoMember,
-  writingMembers,
-} from "../../volume-operations/core/nodes/distributed-access.js";
-import {
-  backupKeyOf,
-  type DistributedData,
-  findDistributed,
-  policyOf,
-  repositoryFacts,
-} from "../../volumes/core/lookup/read-volumes.js";
+import { describeNoMember, writingMembers } from "../../volume-operations/core/nodes/distributed-access.js";
+import { backupKeyOf, type DistributedData, findDistributed, policyOf, repositoryFacts } from "../../volumes/core/lookup/read-volumes.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";

@@ -2,9 +2,10 @@
  * A restore or a revert of replicated or shared data. No copy can take its place, so it is overwritten where
  * it is, after a backup of the present content. The operation stores that it has begun to overwrite before it does.
  */
+import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
-import { isKeptBackup, keptLineageOf, REPLICATED_SUFFIX } from "../../../../shared/model/backup.js";
+import { isKeptBackup, keptLineageOf } from "../../../../shared/model/backup.js";
 import { isJob, serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";

@@ -5,7 +5,7 @@
 import { shortCopyId } from "../../../../shared/model/volumes/volume-words.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { currentCopy, nameOfKey } from "../model/volume-state.js";
+import { currentCopy, recordNameOf } from "../model/volume-state.js";
 import { backupKeyOf, findVolume, sameNameVolumes, volumesNamed } from "./read-volumes.js";
 import { tasksOfVolume } from "./volume-users.js";
 
@@ -57,7 +57,7 @@ function sharesName(view: StoreView, { name }: Volume): boolean {
 
 /** Names the keys of the volumes with the same name. Undefined if there are none, or if the key exists. */
 export function describeOtherKeys(view: StoreView, key: string): string | undefined {
-  const name = nameOfKey(key);
+  const name = recordNameOf(key);
   const volumes = volumesNamed(view, name);
   if (volumes.length === 0 || findVolume(view, key) !== undefined) return undefined;
   const keys = volumes.slice(0, KEYS_SHOWN).map(describeKey);

@@ -24,7 +24,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { declaredSources, distributedPolicy } from "../model/distributed.js";
 import { hasPlaceholders, namesOfTask, parseSlot, sourcesOfName } from "../model/mounts.js";
 import { copyNamesOn, type Report, reportOf } from "../model/reports.js";
-import { hasBackups, nameOfKey } from "../model/volume-state.js";
+import { hasBackups, recordNameOf } from "../model/volume-state.js";
 import type { VolumeInput } from "../reconcile/draft.js";
 import { reconcileVolumes } from "../reconcile/reconcile-volumes.js";
 import { leftoversOf, takeOverEarlierRelease } from "../reconcile/take-over.js";
@@ -192,7 +192,7 @@ export class VolumeIndex implements StateIndex {
     return beforeAndAfter(event).flatMap((service) => [
       ...declaredSources(service).keys(),
       ...this.#namesOfRevisions(this.#view.revisions(service.id)),
-      ...this.#keysOfOwner.get(service.frame.Name ?? "").map(nameOfKey),
+      ...this.#keysOfOwner.get(service.frame.Name ?? "").map(recordNameOf),
     ]);
   }
 
@@ -200,7 +200,7 @@ export class VolumeIndex implements StateIndex {
   namesOn(node: Node): readonly string[] {
     const reported = [...copyNamesOn(node).keys()];
     const owners = reported.flatMap((name) => this.#recordsOfCopyName.get(name));
-    return [...reported, ...[...owners, ...this.#keysOfNode.get(node.id)].map(nameOfKey)];
+    return [...reported, ...[...owners, ...this.#keysOfNode.get(node.id)].map(recordNameOf)];
   }
 
   #namesOfRevisions(revisions: readonly Revision[]): readonly string[] {
@@ -323,5 +323,5 @@ function listingOf(record: StoredRecord | undefined): number | undefined {
 
 function namesInRecord({ facts, kind }: StoredRecord): readonly string[] {
   if (kind === "volume") return [facts.name, ...facts.copies.map(({ name }) => name)];
-  return kind === "volume-operation" ? facts.volumes.map(nameOfKey) : [];
+  return kind === "volume-operation" ? facts.volumes.map(recordNameOf) : [];
 }

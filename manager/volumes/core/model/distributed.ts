@@ -2,8 +2,9 @@
  * Distributed data is replicated by the tasks of a service, or is on shared storage. Its record has a policy
  * and backups but no current copy, so it binds no task to a node.
  */
+import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
-import { isBackupHelper, REPLICATED_SUFFIX } from "../../../../shared/model/backup.js";
+import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { backupPolicyOf, backupSettingsOf } from "../../../../shared/model/backup-policy.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { BOOLEAN } from "../../../../shared/model/settings/syntax.js";

@@ -1,5 +1,6 @@
 /** What a record says about the content of its volume. */
-import { CLUSTER_BACKUP, REPLICATED_SUFFIX } from "../../../../shared/model/backup.js";
+import { REPLICATED_SUFFIX, volumeNameOf } from "../../../../shared/model/volumes/volume-key.js";
+import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { volumesAreReplicated } from "../../../../shared/model/volumes/local-volumes.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
@@ -11,15 +12,17 @@ import { userOfSlot } from "./mounts.js";
 
 export const NO_BACKUPS: BackupLog = { snapshots: [], incomplete: [], history: [] };
 
-/** The record of replicated data does not share the name of its members' volumes, and no task can mount it. */
-export function nameOfKey(key: string): string {
-  if (key.endsWith(REPLICATED_SUFFIX)) return key;
-  return key.split("@", 1)[0] ?? key;
+/**
+ * The name under which the record is indexed. The record of replicated data does not share the name of its
+ * members' volumes, so that no task can mount it.
+ */
+export function recordNameOf(key: string): string {
+  return key.endsWith(REPLICATED_SUFFIX) ? key : volumeNameOf(key);
 }
 
 export function emptyVolume(view: StoreView, key: string): Volume {
   const facts = { slots: [], copies: [], options: { driver: {}, labels: {} }, backups: NO_BACKUPS };
-  return { key, name: nameOfKey(key), epoch: epochOf(view), ...facts };
+  return { key, name: recordNameOf(key), epoch: epochOf(view), ...facts };
 }
 
 /** Backups from before a volume became a member do not count, because the other members refill it. */
