@@ -280,7 +280,7 @@ export class Manager implements ApiManager {
     return raftReport(this.#consensus);
   }
 
-  get knowledge(): LeaderObservations {
+  get observations(): LeaderObservations {
     return this.#leader === "here"
       ? (this.#serviceLoops.tasks?.orchestrator.observations ?? NO_OBSERVATIONS)
       : NO_OBSERVATIONS;

@@ -51,7 +51,10 @@ export function explainMissingRoute(feature: keyof typeof REFUSALS): (error: unk
  * @param purpose what the command does, such as `inspect a volume`
  * @throws UsageError if the route is missing
  */
-export async function requireCopies<T>(purpose: string, answer: Promise<T>): Promise<T> {
+export async function explainMissingVolumeRoute<T>(
+  purpose: string,
+  answer: Promise<T>,
+): Promise<T> {
   try {
     return await answer;
   } catch (cause) {

@@ -136,7 +136,7 @@ async function until(
       throw new CommandLostError(`${status.Name} has failed: ${status.Message}`);
     report?.(status);
     await poller.wait();
-    poller.adjustInterval("same");
+    poller.backOff();
   }
 }
 

@@ -50,7 +50,7 @@ async function settledJobs(context: CommandContext, wait: RouteWait): Promise<Ro
     const list = routesOfServices(await listRoutes(client), wait.services);
     if (areAddressJobsSettled(list, clock.nowMs() - startMs)) return list;
     if (!isAnnounced) printLine(stdout, "Waiting for address jobs");
-    poller.adjustInterval("same");
+    poller.backOff();
     await poller.wait();
   }
 }

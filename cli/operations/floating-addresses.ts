@@ -61,7 +61,7 @@ async function settled(context: CommandContext, removed: readonly string[]): Pro
     if (now.left.length === 0 && (isSteady || states.every((state) => state === "unused")))
       return now;
     if (clock.nowMs() >= deadlineMs) return now;
-    poller.adjustInterval("same");
+    poller.backOff();
   }
 }
 

@@ -125,7 +125,7 @@ async function settledRoutes(context: CommandContext, wait: RouteWait): Promise<
     const list = routesOfServices(await listRoutes(client), wait.services);
     if (areRoutesSettled(list) || clock.nowMs() >= deadlineMs) return list;
     if (!isAnnounced) printLine(stdout, "Waiting for routers and certificates");
-    poller.adjustInterval("same");
+    poller.backOff();
     await poller.wait();
   }
 }

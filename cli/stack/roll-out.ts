@@ -105,7 +105,7 @@ class Rollout<T extends Dependent> {
 
   #show(rows: readonly ProgressRow[]): void {
     const changed = JSON.stringify(rows) !== JSON.stringify(this.#rows);
-    this.#poller.adjustInterval(changed ? "changed" : "same");
+    this.#poller.adjustInterval({ hasChanged: changed });
     this.#rows = rows;
     this.#display.show(rows);
   }

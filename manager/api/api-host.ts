@@ -184,7 +184,7 @@ export interface ApiManager {
   /** The Raft state as this manager sees it. */
   raftStatus(): RaftReport;
   /** State that the leader keeps in memory only. */
-  readonly knowledge: LeaderObservations;
+  readonly observations: LeaderObservations;
   /** What the leader has measured of an autoscaled service. */
   readonly loadOf: LoadOf;
   /** The reports of the routers. Only the leader has them. */

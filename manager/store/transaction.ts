@@ -1,4 +1,7 @@
-/** A transaction on the speculative head: all of its changes become one command, or none do. */
+/**
+ * A transaction on the speculative head, which is the committed state plus the proposed commands.
+ * All of its changes become one command, or none do.
+ */
 import { assert } from "../../shared/errors/assert.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { AuditEntry } from "../../shared/model/audit-entry.js";
@@ -50,9 +53,11 @@ export class HeadTransaction implements Transaction {
     assert(this.#open, "a transaction was used after its write function had returned");
     this.throwIfFailed();
     try {
-      const checked = Math.max(1, this.#writer.format);
+      // Every release reads format 1, and this command's format so far has been checked already.
+      const checkedFormat = Math.max(1, this.#writer.format);
       const added = this.#writer.add(fitToFormat(change, this.view));
-      if (this.#writer.format > checked) checkReadableByManagers(this.view, this.#writer.format);
+      if (this.#writer.format > checkedFormat)
+        checkReadableByManagers(this.view, this.#writer.format);
       // Only the proposer validates, because the schemas of releases differ.
       const problem = added.kind === "put-record" ? recordProblem(added.storedRecord) : undefined;
       if (problem !== undefined) throw new InvalidArgumentError(problem);

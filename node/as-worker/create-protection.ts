@@ -14,7 +14,8 @@ export function createProtection(
     ...protection,
     kernel: new KernelFiles(),
     isRoot: process.getuid?.() === 0,
-    promisePath: join(dataDir, "worker", "promised-memory.json"),
+    // Tasks may have reserved more memory than the node now offers. This file remembers how much.
+    promisedMemoryPath: join(dataDir, "worker", "promised-memory.json"),
     tasks: () => agent().tasks,
     onChange: () => agent().hostChanged(),
     clock,

@@ -26,6 +26,7 @@ export type WatchedHosts = Static<typeof WatchedHosts>;
 /** The state of an operation of the kind `watch`. */
 export const WatchState = Type.Object({
   number: Uint64,
+  /** Whether Skep rolls the release back if it fails. */
   undoes: Flag,
   services: Type.Array(WatchedService),
   hosts: WatchedHosts,

@@ -308,7 +308,7 @@ export class ApiFixture {
       followUnlockKey: () => Promise.resolve(),
       backup: () => ({ content: Readable.from([]), hasSecrets: false }),
       events: this.events,
-      knowledge: NO_OBSERVATIONS,
+      observations: NO_OBSERVATIONS,
       loadOf: (serviceId) => this.loadOf(serviceId),
       raftStatus: () => ({
         memberId: "1.0",

@@ -29,6 +29,7 @@ export interface NetworkAttachment {
   /** The existing bridge under all its names, one for each IPv4 subnet. */
   readonly bridges: readonly [string, ...string[]];
   readonly mtu: number;
+  /** `closed`: no access to networks outside the cluster (Docker's `--internal`). */
   readonly exit: "open" | "closed";
   /** Subnets that the task's addresses belong to. */
   readonly subnets: readonly { readonly cidr: string; readonly gateway: string }[];

@@ -150,7 +150,7 @@ async function startDaemon(): Promise<void> {
     cgroup: "auto",
     kernel: new HarmlessKernel(root),
     isRoot: true,
-    promisePath: join(root, "promise.json"),
+    promisedMemoryPath: join(root, "promise.json"),
     tasks: () => tasks,
     onChange: () => undefined,
     clock,

@@ -46,8 +46,8 @@ export interface ProtectionSettings {
 export interface HostProtectionOptions extends ProtectionSettings {
   readonly kernel: KernelFiles;
   readonly isRoot: boolean;
-  /** The file for the `PromisedMemory`. */
-  readonly promisePath: string;
+  /** The file that stores how much memory the node goes on offering beyond its usual offer. */
+  readonly promisedMemoryPath: string;
   readonly tasks: () => AssignedTasks;
   /** Called when `describe` has another result. */
   readonly onChange: () => void;
@@ -91,9 +91,9 @@ export class HostProtection implements Confiner {
   }
 
   async engineDescribed(info: Pick<EngineInfo, "CgroupDriver" | "SecurityOptions">): Promise<void> {
-    const { cgroup, isRoot, kernel, logger, promisePath } = this.#options;
+    const { cgroup, isRoot, kernel, logger, promisedMemoryPath } = this.#options;
     if (this.#located === undefined) {
-      const stored = await readReplaceableJson<PromisedMemory>(promisePath, logger);
+      const stored = await readReplaceableJson<PromisedMemory>(promisedMemoryPath, logger);
       this.#storedPromise = typeof stored?.bytes === "number" ? stored : NO_PROMISE;
       this.#promise = this.#storedPromise;
     }
@@ -242,7 +242,7 @@ export class HostProtection implements Confiner {
   async #storePromise(): Promise<void> {
     const promise = this.#promise;
     if (promise === this.#storedPromise) return;
-    await replaceFile(this.#options.promisePath, JSON.stringify(promise), "soon");
+    await replaceFile(this.#options.promisedMemoryPath, JSON.stringify(promise), "soon");
     this.#storedPromise = promise;
   }
 }

@@ -16,10 +16,14 @@ import { VolumeUsers } from "./volume-users.js";
 interface HostVolumesOptions extends Pick<VolumeContentOptions, "isShutDown" | "list" | "random"> {
   readonly client: EngineClient;
   readonly identity: EngineIdentity;
+  /** They keep tasks from starting on a volume during an operation. */
   readonly holds: VolumeHolds;
+  /** Saves the log of a task's container before the container is removed. */
   readonly keepLog?: KeepLog;
   readonly dataDir: string;
+  /** Stops a copy or a backup before the disk is full. */
   readonly guard: CopierOptions["guard"];
+  /** Keeps helper containers from taking what the host needs. */
   readonly confiner?: Confiner | undefined;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -91,7 +91,7 @@ async function untilRestored(
       return;
     }
     await poller.wait();
-    poller.adjustInterval("same");
+    poller.backOff();
   }
 }
 

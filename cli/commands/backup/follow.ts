@@ -81,7 +81,7 @@ export async function follow(
       await poller.wait();
       const status = await statusOf(client, volume, id);
       const step = "Step" in status ? status.Step : "";
-      poller.adjustInterval(step === lastStep ? "same" : "changed");
+      poller.adjustInterval({ hasChanged: step !== lastStep });
       kind = status.Operation;
       if ("Result" in status) next.verificationId = status.VerificationID;
       return { ...asOperation(status, Volumes), Version: step };

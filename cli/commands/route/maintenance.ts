@@ -132,7 +132,7 @@ async function waitForRouters(
     const routes = Routes.filter(({ URL }) => addresses.has(addressOf(URL)));
     const isPending = routes.some(({ Delivery }) => Delivery === "pending");
     if (!isPending || clock.nowMs() >= deadlineMs) return routes;
-    poller.adjustInterval("same");
+    poller.backOff();
     await poller.wait();
   }
 }

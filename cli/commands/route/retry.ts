@@ -63,7 +63,7 @@ async function waitForOrders(
     const outcomes = outcomesIn(await listRoutes(client), names);
     if (clock.nowMs() >= deadlineMs || !outcomes.some(({ isPending }) => isPending))
       return outcomes;
-    poller.adjustInterval("same");
+    poller.backOff();
     await poller.wait();
   }
 }

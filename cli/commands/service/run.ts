@@ -52,7 +52,7 @@ async function waitForEnd(
   try {
     for (;;) {
       await poller.wait();
-      poller.adjustInterval("same");
+      poller.backOff();
       const explained = await context.client.request("GET /skep/v1/services/:id/explain", { id });
       const run = explained.Schedule?.Runs.find((listed) => listed.Number === started.Number);
       if (run === undefined)

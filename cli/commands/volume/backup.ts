@@ -2,7 +2,7 @@
 import { checkedArchive } from "../../../shared/tar/volume-archive.js";
 import { defineCommand } from "../../command.js";
 import { printLine } from "../../context.js";
-import { requireCopies } from "../../earlier-releases/missing-routes.js";
+import { explainMissingVolumeRoute } from "../../earlier-releases/missing-routes.js";
 import { outputFile } from "../../file-streams.js";
 import { COPY_FLAG, NODE_FLAG, VOLUME_AND_FILE } from "./volume-arguments.js";
 
@@ -18,7 +18,7 @@ export const backupCommand = defineCommand({
   flags: { ...COPY_FLAG, ...NODE_FLAG },
   async run(context, { flags, args: [name = "", file = ""] }) {
     if (flags.copy !== undefined)
-      await requireCopies(
+      await explainMissingVolumeRoute(
         "read a copy by its id",
         context.client.request("GET /skep/v1/volumes/:id", { id: name }),
       );

@@ -1,7 +1,7 @@
 /** `skep volume cancel VOLUME`: ends the operation on a volume and its group. */
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
-import { requireCopies } from "../../earlier-releases/missing-routes.js";
+import { explainMissingVolumeRoute } from "../../earlier-releases/missing-routes.js";
 import { namesOf } from "../../flags/completion-sources.js";
 
 export const cancelCommand = defineCommand({
@@ -12,7 +12,7 @@ export const cancelCommand = defineCommand({
   completion: namesOf("volume"),
   flags: {},
   async run({ client, stdout }, { args: [name = ""] }) {
-    await requireCopies(
+    await explainMissingVolumeRoute(
       "cancel a move",
       client.request("POST /skep/v1/volumes/:id/cancel", { id: name }),
     );

@@ -1,6 +1,6 @@
 /** `skep volume inspect`: the record of a volume. */
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
-import { requireCopies } from "../../earlier-releases/missing-routes.js";
+import { explainMissingVolumeRoute } from "../../earlier-releases/missing-routes.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { INSPECT_FLAGS, printInspected } from "../../output/inspect.js";
 
@@ -15,7 +15,10 @@ export const inspectCommand = defineCommand({
     await printInspected(stdout, flags, {
       references: args,
       fetch: (id) =>
-        requireCopies("inspect a volume", client.requestText("GET /skep/v1/volumes/:id", { id })),
+        explainMissingVolumeRoute(
+          "inspect a volume",
+          client.requestText("GET /skep/v1/volumes/:id", { id }),
+        ),
       type: "any",
     });
   },

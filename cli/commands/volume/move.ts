@@ -1,7 +1,7 @@
 /** `skep volume move VOLUME --to NODE`. The cluster carries it out, also if the command ends. */
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
-import { requireCopies } from "../../earlier-releases/missing-routes.js";
+import { explainMissingVolumeRoute } from "../../earlier-releases/missing-routes.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { type FlagSet, text } from "../../flags/flag.js";
@@ -27,7 +27,7 @@ export const moveCommand = defineCommand({
   flags: FLAGS,
   async run(context, { flags: { detach, node, stop, to, ...flags }, args: [name = ""] }) {
     if (!to) throw new UsageError("--to is required: the node for the volume");
-    const begun = await requireCopies(
+    const begun = await explainMissingVolumeRoute(
       "move a volume",
       context.client.request("POST /skep/v1/volumes/:id/move", {
         id: name,

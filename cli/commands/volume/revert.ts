@@ -4,7 +4,7 @@ import { printable } from "../../../shared/printable-text.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { confirm, shouldConfirm, YES_FLAG } from "../../confirm.js";
 import type { CommandContext } from "../../context.js";
-import { requireCopies } from "../../earlier-releases/missing-routes.js";
+import { explainMissingVolumeRoute } from "../../earlier-releases/missing-routes.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import type { FlagValues } from "../../flags/flag.js";
 import { unless } from "../../optional-answer.js";
@@ -30,7 +30,7 @@ export const revertCommand = defineCommand({
       copy: plan?.Copy?.ID ?? plan?.Backup?.ID ?? flags.copy,
       node: plan?.Copy?.NodeID ?? flags.node,
     };
-    const begun = await requireCopies(
+    const begun = await explainMissingVolumeRoute(
       "revert a volume",
       context.client.request("POST /skep/v1/volumes/:id/revert", { id: name, query }),
     );

@@ -2,7 +2,7 @@
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { confirm, shouldConfirm, YES_FLAG } from "../../confirm.js";
 import { printLine } from "../../context.js";
-import { requireCopies } from "../../earlier-releases/missing-routes.js";
+import { explainMissingVolumeRoute } from "../../earlier-releases/missing-routes.js";
 import { UsageError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { forEachReference } from "../../operations/for-each.js";
@@ -36,7 +36,7 @@ export const removeCommand = defineCommand({
       const volume = { id: name, query: { node } };
       if (copy === undefined) await client.request("DELETE /skep/v1/volumes/:id", volume);
       else
-        await requireCopies(
+        await explainMissingVolumeRoute(
           "remove a copy by its id",
           client.request("DELETE /skep/v1/volumes/:id/copies/:copy", { ...volume, copy }),
         );

@@ -14,11 +14,14 @@ export class Poller {
   }
 
   /** Call once per observation that was displayed. */
-  adjustInterval(display: "changed" | "same"): void {
-    this.#intervalMs =
-      display === "changed"
-        ? INTERVAL_MIN_MS
-        : Math.min(INTERVAL_MAX_MS, this.#intervalMs * INTERVAL_GROWTH);
+  adjustInterval({ hasChanged }: { readonly hasChanged: boolean }): void {
+    if (hasChanged) this.#intervalMs = INTERVAL_MIN_MS;
+    else this.backOff();
+  }
+
+  /** Makes the next wait longer. */
+  backOff(): void {
+    this.#intervalMs = Math.min(INTERVAL_MAX_MS, this.#intervalMs * INTERVAL_GROWTH);
   }
 
   /** @param untilMs when the display changes next without a change in the cluster */

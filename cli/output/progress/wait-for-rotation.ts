@@ -23,7 +23,7 @@ export async function waitForRotation(
       display.show(rows);
       if (isDone) return "complete";
       const now = JSON.stringify(rows);
-      poller.adjustInterval(now === shown ? "same" : "changed");
+      poller.adjustInterval({ hasChanged: now !== shown });
       shown = now;
       await poller.wait();
     }

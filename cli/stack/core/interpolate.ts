@@ -29,7 +29,7 @@ export function variablesOf(env: Readonly<Record<string, string | undefined>>): 
 
 /**
  * Leaves top-level extensions (`x-…`) unchanged. They serve other tools, or hold anchors, which
- * have already been expanded.
+ * have already been expanded. Compose does interpolate them, so an error in one becomes a warning.
  */
 export function interpolateFile(
   file: YamlNode,

@@ -101,7 +101,7 @@ export class Lease {
         );
       if (other !== announced) printLine(stderr, `Waiting for ${other}`);
       announced = other;
-      poller.adjustInterval("same");
+      poller.backOff();
       await poller.wait();
     }
   }

@@ -34,7 +34,7 @@ import { Head } from "../../store/core/head.js";
 import type { Tables } from "../../store/core/tables.js";
 import type { StoreView } from "../../store/core/view.js";
 import { listVolumes } from "../../volume-operations/core/user-requests/list-volumes.js";
-import { describeAbsence } from "../../volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../volumes/core/placement/volume-node.js";
 import { judgeLoss } from "./judge-loss.js";
 import { lostAddresses } from "./lost-addresses.js";
 import { lostVolume, predictRecovery } from "./lost-volumes.js";
@@ -216,7 +216,7 @@ function predictTask(after: StoreView, task: Task, volumes: readonly LostVolume[
   const { To } = own[0]?.Recovery ?? {};
   if (To !== undefined && own.every(({ Recovery }) => Recovery !== undefined))
     return { ...shown, Outcome: "recovers", To };
-  const absence = describeAbsence(after, task);
+  const absence = whyTaskStaysOnDownNode(after, task);
   if (absence !== undefined) return { ...shown, Outcome: "stays", Reason: absence };
   return { ...shown, Outcome: "stops", Reason: "the managers cannot replace it without a quorum" };
 }

@@ -8,16 +8,16 @@ import type { ExplainContext } from "./core/explain-service.js";
 export interface DryRunSource {
   readonly store: StoreReader;
   /** The state that the leader keeps in memory only. */
-  readonly knowledge: LeaderObservations;
+  readonly observations: LeaderObservations;
 }
 
 export function dryRunInput(
   { clock }: { readonly clock: Clock },
-  { store, knowledge }: DryRunSource,
+  { store, observations }: DryRunSource,
 ): ExplainContext {
   return {
     copyState: () => store.fork(),
     time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },
-    observations: knowledge,
+    observations,
   };
 }

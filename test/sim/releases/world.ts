@@ -147,7 +147,7 @@ export class World {
         lastLines: (_taskId, _count, signal) => clock.sleep(SECOND_MS, signal).then(() => []),
       },
       tunnels: { open: (nodeId) => clock.deliver(openTunnel(this.context, nodeId)) },
-      get knowledge() {
+      get observations() {
         return taskLoops.orchestrator.observations;
       },
       get routers() {

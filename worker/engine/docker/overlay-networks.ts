@@ -163,8 +163,10 @@ export class OverlayNetworks {
     const wanted = this.plane.networkIds();
     const docker = dockerodeOf(this.#client, signal);
     const found = await docker.listNetworks({ filters: { label: [...ownLabels(this.#identity)] } });
+    // A network may have become wanted while the engine was listing them.
+    const wantedNow = this.plane.networkIds();
     for (const id of this.#present)
-      if (!wanted.has(id) && !this.plane.networkIds().has(id)) this.#present.delete(id);
+      if (!wanted.has(id) && !wantedNow.has(id)) this.#present.delete(id);
     const foundIds = found.map(({ Labels }) => networkOf(Labels)).filter((id) => id !== undefined);
     for (const id of foundIds) this.#present.add(id);
     this.#hasListed = true;
@@ -286,8 +288,8 @@ function networkConfig(
       "com.docker.network.bridge.inhibit_ipv4": "true",
       // Engines from 28.0 would announce the MAC address that we replace for attached containers.
       "com.docker.network.advertise_addr_nmsgs": "0",
-      // Otherwise the engine drops published ports, with nftables beyond remedy. Our own rules
-      // isolate the network.
+      // Otherwise the engine drops the packets for the ports that Skep publishes, and with its nftables
+      // backend no other rule can undo that. Skep's own rules isolate the network.
       ...(api.minor >= UNPROTECTED_SINCE_MINOR &&
         attachment.exit === "open" && {
           "com.docker.network.bridge.gateway_mode_ipv4": "nat-unprotected",

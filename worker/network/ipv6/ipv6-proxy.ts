@@ -33,7 +33,10 @@ export interface Ipv6ProxyOptions extends TcpOptions, UdpOptions {
 
 type Limits = Omit<Ipv6ProxyOptions, "clock" | "report" | "target">;
 
-/** An eighth of the process's file descriptors always remains for the DNS server. */
+/**
+ * Divides the process's file descriptors into eighths: four for listeners, two for TCP connections,
+ * which have a socket on each side, and one for UDP flows. The last one remains for the DNS server.
+ */
 export function proxyLimits(): Limits {
   const [, files] = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8")) ?? [];
   const eighth = Math.floor(Number(files) / 8);
@@ -95,8 +98,9 @@ export class Ipv6Proxy {
       // Other errors concern a single client.
       if (syscall !== "listen" && syscall !== "bind") return;
       if (this.#listeners.get(name) === listener) this.#close(name);
-      if (backOffMs(CHECKS, this.#checks) === CHECKS.limitMs)
-        this.#options.report(`cannot listen on ${name}: ${code}`);
+      // During the first checks, the previous process may still hold the port.
+      const isLasting = backOffMs(CHECKS, this.#checks) === CHECKS.limitMs;
+      if (isLasting) this.#options.report(`cannot listen on ${name}: ${code}`);
     });
   }
 

@@ -10,7 +10,10 @@ const OWN_SOURCE = /^\/dev\/shm\/skep\.docker\.|\/network\/tasks\/\w+\/resolv\.c
 /** The mode of `--volumes-from` has at most one word for the access, and one for SELinux. */
 const MODE = /^(?:r[ow](?:,[zZ])?|[zZ](?:,r[ow])?)?$/;
 
-/** @param container as inspected or listed; returned itself if it has none */
+/**
+ * @param container the engine's description of a container, from `inspect` or from a list
+ * @returns the same object if the container has no mounts of Skep
+ */
 export function withoutOwnMounts(container: Fields): Fields {
   if (!mountsOf(container).some(isOwn)) return container;
   const host = fieldsOf(container["HostConfig"]);
@@ -31,7 +34,7 @@ export function volumesFrom(body: Fields): readonly string[] {
 /**
  * Replaces an entry of `--volumes-from` by the user's mounts of that container.
  * @param source the inspected container
- * @returns `body` itself if the container has no other mounts
+ * @returns `body` itself if the container has no mounts of Skep, so that the engine handles the entry
  * @throws MalformedRequestError the entry has a mode that the engine would refuse
  */
 export function withVolumesOf(body: Fields, entry: string, source: Fields): Fields {

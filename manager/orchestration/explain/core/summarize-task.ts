@@ -5,7 +5,7 @@ import { roleOf } from "../../../../shared/model/primary.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { describeAbsence } from "../../../volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../volumes/core/placement/volume-node.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
 import { waitsForNetwork } from "../../orchestrator/core/node-eligibility.js";
 import { orphanedAfterMs } from "../../orchestrator/core/orchestration-settings.js";
@@ -34,7 +34,7 @@ export function summarizeTask(
   }
   const move = describeMove(task, context);
   if (move !== undefined && node.status.state === "ready") return `${state}; ${move}`;
-  const absence = describeAbsence(context.view, task) ?? describeStop(context.view, task);
+  const absence = whyTaskStaysOnDownNode(context.view, task) ?? describeStop(context.view, task);
   if (absence !== undefined) return `last reported ${state}; ${absence}`;
   if (node.status.state !== "ready")
     return `last reported ${state}; ${nodeHostname(node)} is ${node.status.state}${statusMessage(node)}`;

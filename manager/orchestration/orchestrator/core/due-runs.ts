@@ -27,6 +27,7 @@ export function currentState(
   { schedule: stored, updatedAtMs }: Pick<Service, "schedule" | "updatedAtMs">,
   { cron, isSuspended }: Schedule,
 ): ScheduleState {
+  // The basis is the expression from which the next time was computed.
   const basis = isSuspended ? "" : cronText(cron);
   if (stored?.basis === basis) return stored;
   const hasTimes = !isSuspended && cronProblem(cron) === undefined;
@@ -95,7 +96,9 @@ function withSkip(runs: readonly Run[], dueAtMs: number, atMs: number, message: 
 function withoutOldest(runs: readonly Run[]): Run[] {
   const skipped = runs.filter(({ state }) => state === "skipped");
   const ended = runs.filter(({ state }) => state === "completed" || state === "failed");
-  const oldest = [...skipped.slice(0, -SKIPS_KEPT), ...ended.slice(0, 1 - RUNS_KEPT)];
+  // One place stays free for the newest run, which ends without another call of this function.
+  const endedKept = RUNS_KEPT - 1;
+  const oldest = [...skipped.slice(0, -SKIPS_KEPT), ...ended.slice(0, -endedKept)];
   return runs.filter((run) => !oldest.includes(run));
 }
 

@@ -17,7 +17,7 @@ import { findRecord } from "../../../records/core/read-records.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { runningWatch } from "../../../releases/watch/core/watched-services.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { describeAbsence } from "../../../volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../volumes/core/placement/volume-node.js";
 import { DAMPING_MS } from "../damping.js";
 import { type Finding, findingKey } from "../finding.js";
 import {
@@ -130,7 +130,7 @@ export function describeFault(view: StoreView, { kind, task }: SlotFault): strin
     case "not-ready":
       return `${placed} is ${task.status.error ?? "not ready"}`;
     case "on-down-node":
-      return `${name} waits: ${describeAbsence(view, task) ?? "its host is down"}`;
+      return `${name} waits: ${whyTaskStaysOnDownNode(view, task) ?? "its host is down"}`;
     case "not-placed":
       return `${name} cannot be placed${because}`;
     case "starting":

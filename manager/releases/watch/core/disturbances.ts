@@ -32,7 +32,7 @@ export function absentNodes(view: StoreView): Node[] {
  * because even a host without a task of the stack may have a router.
  * @returns undefined if the stored hosts are up to date
  */
-export function planHosts(
+export function planAbsentHosts(
   view: StoreView,
   stored: WatchedHosts,
   related: readonly Service[],

@@ -18,7 +18,7 @@ import { epochOf } from "../../../store/core/epoch.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { releaseRecords } from "../../core/read-releases.js";
 import { servicesOf, stackContent } from "../../core/stack-content.js";
-import { planHosts } from "./disturbances.js";
+import { planAbsentHosts } from "./disturbances.js";
 import { type Judgement, judgeServices } from "./judge-services.js";
 import { relatedServices } from "./watched-services.js";
 
@@ -26,6 +26,7 @@ export interface Failure {
   readonly message: string;
   /** The full names of the failing services. */
   readonly services: string[];
+  /** Whether Skep rolls the release back because of this failure. */
   readonly undoes: boolean;
 }
 
@@ -67,7 +68,7 @@ export function planWatch(input: WatchInput, facts: RunningWatch): WatchStep {
   const { release } = newest;
   if (release.Number !== watch.number) return stop(`release ${release.Number} has replaced it`);
   const related = relatedServices(view, stack);
-  const hosts = planHosts(view, watch.hosts, related, input.atMs);
+  const hosts = planAbsentHosts(view, watch.hosts, related, input.atMs);
   if (hosts !== undefined) return { kind: "change", write: "hosts", hosts };
   // The watch waits for a running deployment, which may turn out to change nothing.
   if (findRecord(view, "deployment", stack) !== undefined) return WAIT;
@@ -140,7 +141,8 @@ function canaryFailure(
   watch: WatchState,
 ): Failure | undefined {
   for (const { frame, update } of servicesWithCanaries(view, release)) {
-    if (update === undefined || update.canaryFrom !== undefined) continue;
+    const awaitsPromotion = update?.canaryFrom !== undefined;
+    if (update === undefined || awaitsPromotion) continue;
     const hasFailed = isRollback(update) ? !wasRequestedByUser(update) : isUpdatePaused(update);
     const name = serviceName(frame);
     if (hasFailed)

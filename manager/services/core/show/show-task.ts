@@ -17,7 +17,7 @@ import { describeBackOff } from "../../../orchestration/orchestrator/core/restar
 import { describeStop } from "../../../orchestration/orchestrator/core/stop-slot.js";
 import { shownSlot, taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { describeAbsence } from "../../../volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../volumes/core/placement/volume-node.js";
 
 /** The docker CLI reads `Spec.ContainerSpec.Image` without checking that it exists. */
 const NO_TEMPLATE = { ContainerSpec: { Image: "" } };
@@ -71,7 +71,7 @@ function withWait(view: StoreView, task: Task, template: TaskSpec = {}): TaskSta
   const policy = template.RestartPolicy ?? {};
   const error =
     describeBackOff(task, policy, backOffSettings(view)) ??
-    describeAbsence(view, task) ??
+    whyTaskStaysOnDownNode(view, task) ??
     describeStop(view, task) ??
     status.error ??
     (isOnDownNode(view, task) ? "its node is down" : undefined);

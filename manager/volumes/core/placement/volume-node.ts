@@ -69,8 +69,8 @@ export function staysOnNode(view: StoreView, task: Task, revision = task.revisio
   return task.nodeId === volumePlace(view, user.service, user.slot, revision).nodeId;
 }
 
-/** Why the task is not replaced while its node is down; undefined for others. */
-export function describeAbsence(view: StoreView, task: Task): string | undefined {
+/** Names the volumes that keep a task on a node that is down. Returns undefined for any other task. */
+export function whyTaskStaysOnDownNode(view: StoreView, task: Task): string | undefined {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (node?.status.state !== "down" || !shouldRun(task.desired)) return undefined;
   const service = view.service(task.serviceId);

@@ -122,7 +122,10 @@ function volumeReplacedBy({ node }: Report, lost: readonly DraftVolume[]): Draft
   return ofSameHost ?? onlyOne(lost) ?? onlyOne(lost.filter(hasBackups));
 }
 
-/** The one volume that a user means by the name alone. Undefined where replicas have equal volumes. */
+/**
+ * The "only volume in use" of rule 2f, which a user means by the name alone. It is the only volume of any replica,
+ * or else the only one of a service with a single replica, or else the only unused one with backups.
+ */
 function mainVolume(draft: Draft): DraftVolume | undefined {
   const ofNumberedSlots = new Set<DraftVolume>();
   const ofSingleReplicas = new Set<DraftVolume>();

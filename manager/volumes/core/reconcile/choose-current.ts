@@ -67,7 +67,7 @@ function chooseAmongCandidates(draft: Draft, volume: DraftVolume): void {
   if (chosen !== undefined) promote(draft, volume, chosen);
 }
 
-/** Rule 3f. Clients of earlier releases also end a move in this way. */
+/** Rule 3f. It also ends a move by the client of an earlier release, which makes a copy and removes the original. */
 function chooseLastSpare(draft: Draft, volume: DraftVolume): void {
   const { name, removedCopies } = volume;
   if (currentCopy(volume) !== undefined || !removedCopies.some((copy) => copy.name === name))
@@ -76,7 +76,7 @@ function chooseLastSpare(draft: Draft, volume: DraftVolume): void {
   const report = spare && reportOf(draft.view.node(spare.nodeId), name);
   if (spare === undefined || report === undefined) return;
 
-  // Such a move has given the copy the label of its original.
+  // Such a move gives the copy the label `skep.slot` of its original, so the copy continues that lineage.
   const original = removedCopies.find(({ role }) => role === "current");
   if (original !== undefined && report.slot !== "") {
     spare.lineage = original.lineage;

@@ -1,7 +1,7 @@
 /** What distinguishes a cluster from one in which everything runs and nothing is left over. */
 import { allHelpers } from "../../../../manager/backups/operation-helpers.js";
 import { allOperations, allVolumes } from "../../../../manager/volumes/core/lookup/read-volumes.js";
-import { describeAbsence } from "../../../../manager/volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../../manager/volumes/core/placement/volume-node.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
 import { type Task, waitsForHold } from "../../../../shared/model/task.js";
@@ -21,7 +21,9 @@ export function servicesThatWait(world: World): readonly string[] {
       .filter((task) => !(waitsForHold(task) && isLeftBehind(task)))
       .flatMap((task) => {
         const { error, state } = task.status;
-        return state === "running" ? (describeAbsence(world.view, task) ?? []) : (error ?? state);
+        return state === "running"
+          ? (whyTaskStaysOnDownNode(world.view, task) ?? [])
+          : (error ?? state);
       });
     if (waiting.length === 0 && hasItsContainers(world, service)) return [];
     if (waiting.length === 0) return `${service.id}: it has another number of containers`;
