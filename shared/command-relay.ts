@@ -38,7 +38,11 @@ export class CommandRelay {
   readonly #options: CommandRelayOptions;
   readonly #output = new PassThrough();
   readonly #outputEnded = new AbortController();
-  /** `overrun`: reading ahead has reached its limit, so Docker may have discarded output. */
+  /**
+   * - `paced`: the relay reads from the engine only as fast as the client reads.
+   * - `ahead`: the command may have ended, so the relay buffers what the client has not read.
+   * - `overrun`: reading ahead has reached its limit, so Docker may have discarded output.
+   */
   #mode: "paced" | "ahead" | "overrun" = "paced";
   #hasInput = false;
 
@@ -63,7 +67,10 @@ export class CommandRelay {
     this.#output.end();
   }
 
-  /** Discards what the engine does not take. A failure of `write` would destroy the socket with its unread output. */
+  /**
+   * Passes the client's input on, and discards what the engine does not take. It calls `_write`, because a failure
+   * of `write` would destroy the socket with its unread output.
+   */
   #input(): Writable {
     const { client, engine } = this.#options;
     const input = new Writable({

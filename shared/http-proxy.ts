@@ -173,7 +173,8 @@ export class HttpProxy {
         socket.once("close", () => engineRequest.destroy());
         engineRequest.on("upgrade", (answer, engineSocket, engineHead) => {
           engineSocket.unshift(engineHead);
-          // The first proxy on the way back marks the end: that of the host, unless its release is too old.
+          // The first proxy on the way back marks the end of the output. That is the proxy on the container's host,
+          // unless its release is too old.
           const marks =
             MARKED_END_HEADER in request.headers && !(MARKED_END_HEADER in answer.headers);
           socket.write(headOf(answer, marks ? [`${MARKED_END_HEADER}: 1`] : []));

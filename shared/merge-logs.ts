@@ -11,6 +11,7 @@ export interface MergedLog<Group> {
   readonly groups: AsyncIterable<Group>;
 }
 
+/** The place up to which one log has been merged. */
 interface Head<Group> {
   readonly iterator: AsyncIterator<Group>;
   /** The time of the next line. */

@@ -19,7 +19,8 @@ export function pipeInBatches(from: Readable, to: Writable): void {
     if (!to.write(batch) && isBehind) from.pause();
   };
   from.on("data", (chunk: Buffer) => {
-    if (chunks.push(chunk) === 1) setImmediate(flush);
+    if (chunks.length === 0) setImmediate(flush);
+    chunks.push(chunk);
     bytes += chunk.length;
     if (bytes >= BATCH_BYTES) flush();
   });

@@ -10,6 +10,7 @@ const OPEN_NODES_MAX = 400;
 export function isNestedTooDeeply(text: string): boolean {
   const parser = new Parser();
   for (const lexeme of new Lexer().lex(text)) {
+    // `next` is a generator, so it parses only while it is iterated.
     for (const _document of parser.next(lexeme));
     if (parser.stack.length > OPEN_NODES_MAX) return true;
   }

@@ -232,7 +232,7 @@ export class ApiFrontend {
     else taskContainers?.upgrade(request, client, taskRequest, upgradeHere);
   }
 
-  /** `refused`: a plain answer says why. */
+  /** Returns `refused` instead of throwing. The caller then serves a plain request, whose answer has the error. */
   #admittedTaskRequest(
     request: IncomingMessage,
     target: VersionedPath,
@@ -301,12 +301,9 @@ const HEADERS_TOO_LARGE = "HPE_HEADER_OVERFLOW";
  */
 function refuseMalformed(error: NodeJS.ErrnoException, socket: Duplex): void {
   if (error.code === "ECONNRESET" || socket.destroyed) return;
-  const status =
-    error.code === TIMED_OUT
-      ? "408 Request Timeout"
-      : error.code === HEADERS_TOO_LARGE
-        ? "431 Request Header Fields Too Large"
-        : "400 Bad Request";
+  let status = "400 Bad Request";
+  if (error.code === TIMED_OUT) status = "408 Request Timeout";
+  if (error.code === HEADERS_TOO_LARGE) status = "431 Request Header Fields Too Large";
   const body = `${JSON.stringify({ message: status.slice(status.indexOf(" ") + 1) })}\n`;
   if (socket.writable) {
     socket.write(

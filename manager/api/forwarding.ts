@@ -77,9 +77,9 @@ export async function forward(
   tried: { readonly failure?: unknown } = {},
 ): Promise<HttpAnswer> {
   const { text = "" } = (request.body ?? {}) as Partial<RawBody>;
-  const headers = Object.entries(request.headers).flatMap(([name, value]) =>
-    typeof value === "string" && !CONNECTION_HEADERS.includes(name) ? [[name, value] as const] : [],
-  );
+  const headers = new Map<string, string>();
+  for (const [name, value] of Object.entries(request.headers))
+    if (typeof value === "string" && !CONNECTION_HEADERS.includes(name)) headers.set(name, value);
   const { method, url } = request;
   const forwarded = { method, url, headers: Object.fromEntries(headers), body: text };
   const nowMs = context.clock.nowMs();
@@ -89,6 +89,7 @@ export async function forward(
   try {
     return await manager.forward(forwarded, Math.max(MIN_TIMEOUT_MS, leftMs));
   } catch (error) {
+    // This manager's own attempt may have been committed, so the client must not conclude that nothing has changed.
     const wasUnknown = codeOf(tried.failure) === "outcome-unknown";
     if (!wasUnknown || !(error instanceof NoLeaderError)) throw error;
     throw new OutcomeUnknownError(error.message);

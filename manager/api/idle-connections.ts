@@ -7,12 +7,12 @@ import type { Duplex } from "node:stream";
 
 import { SharedLimit } from "../../shared/shared-limit.js";
 
-/** Clients keep a few each. Half of all connections, so that the other half is left for requests. */
+/** Each client keeps a few idle connections. This is half of the server's limit, so the other half is left for requests. */
 const IDLE_CONNECTIONS_MAX = 4_096;
 
 interface Connection {
   readonly end: () => void;
-  /** Clients may send several before the first response. */
+  /** The number of unanswered requests. A client may send several before the first response. */
   requests: number;
 }
 

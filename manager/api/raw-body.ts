@@ -26,8 +26,8 @@ const BODY_LIMIT_BYTES = 4 * 1024 * 1024;
 const BODY_TIMEOUT_MS = 10_000;
 
 /**
- * Together, of all requests that are not complete yet: sixty of the largest. Large ones arrive within
- * milliseconds.
+ * The limit for all incomplete bodies together. It has room for some sixty bodies of the largest size,
+ * each of which arrives within milliseconds.
  */
 const INCOMPLETE_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -70,7 +70,7 @@ function decodeBody(bytes: Buffer): string {
   }
 }
 
-/** UTF-16 has a byte-order mark; without one it is no valid JSON in UTF-8. */
+/** UTF-16 is recognized by its byte-order mark. Without the mark it is read as UTF-8, and is then no valid JSON. */
 function encodingOf(bytes: Buffer): "utf-8" | "utf-16le" | "utf-16be" {
   const mark = bytes.subarray(0, 2).toString("hex");
   if (mark === "fffe") return "utf-16le";

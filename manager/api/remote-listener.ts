@@ -39,7 +39,7 @@ export interface RemoteListenerOptions {
   readonly logger: Logger;
 }
 
-/** Attached streams included. */
+/** The limit includes the connections of attached streams. */
 const CONNECTIONS_MAX = 1_024;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** A revoked certificate loses its open connections within this time. */
@@ -68,6 +68,7 @@ export class RemoteListener {
   /** What the present certificate was issued for. */
   #issuedFor = "";
   #renewAtMs = 0;
+  /** Why the last certificate could not be issued. The same reason is logged only once. */
   #failure = "";
 
   /** @throws UnavailableError the address is in use, or not one of this host */

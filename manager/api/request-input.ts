@@ -137,7 +137,7 @@ function checkContentType(contentType: string): void {
 /** Deeper than any spec. Much deeper values would overflow the stack of recursive functions. */
 const JSON_DEPTH_MAX = 200;
 
-/** Real specs have a few hundred. The leader does nothing else while it checks them. */
+/** Real specs have a few hundred values. The leader does nothing else while it checks them. */
 const JSON_VALUES_MAX = 50_000;
 
 function parseJson(text: string): unknown {

@@ -7,20 +7,20 @@ import type { ServerResponse } from "node:http";
 import type { Clock } from "../../shared/ports/clock.js";
 import { SharedLimit } from "../../shared/shared-limit.js";
 
-/** The kernel takes smaller ones, whether they are read or not. */
+/** A smaller response fits into the kernel's buffer, whether the client reads it or not. */
 const SMALL_BYTES = 128 * 1024;
-/** Together: the list of 5,000 services with 5 KB each, for ten slow clients. */
+/** This is enough for ten slow clients that each list 5,000 services of 5 KB. */
 const UNREAD_BYTES_MAX = 256 * 1024 * 1024;
-/** Clients that read have taken most of a response by then, and do not count. */
+/** A response counts towards the limit only after this time, in which a client that reads takes most of it. */
 const GRACE_MS = 1_000;
-/** A client that pauses, and one at the end of a slow line. */
+/** A client gets this time for pauses, plus the time that its response takes at the slowest rate. */
 const READ_MS = 30_000;
 const SLOWEST_BYTES_PER_MS = 64;
 
 /** This limit covers all clients: whole responses, and what event streams have buffered. */
 export const UNREAD = new SharedLimit(UNREAD_BYTES_MAX);
 
-/** Large texts as bytes: a text would be in memory three times while it is sent. */
+/** Converts a large text to bytes, because a text would be in memory three times while it is sent. */
 export function asBytes(payload: unknown): unknown {
   return typeof payload === "string" && payload.length >= SMALL_BYTES
     ? Buffer.from(payload)

@@ -37,6 +37,7 @@ export async function updateInBatches<Item>(
   const failures: unknown[] = [];
   const progress = { next: 0, threw: false };
   const writeBatch = (tx: Transaction): void => {
+    // `update` runs this at once, but reports an error only later. The flag stops the loop below in time.
     progress.threw = true;
     while (progress.next < items.length && hasRoom(tx)) write(tx, items[progress.next++] as Item);
     progress.threw = false;

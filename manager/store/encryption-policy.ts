@@ -51,9 +51,10 @@ function formatOfSnapshot(start: Uint8Array): number {
 /** Advances to the value of the field, wherever it is. @returns whether the field is present. */
 function findField(reader: protobuf.Reader, end: number, field: number): boolean {
   while (reader.pos < end) {
+    // The lowest three bits of a tag are the wire type, and the others are the field's number.
     const tag = reader.uint32();
     if (tag >>> 3 === field) return true;
-    reader.skipType(tag & 7);
+    reader.skipType(tag & 0b111);
   }
   return false;
 }

@@ -107,12 +107,11 @@ export class Proposals {
       await this.#newest;
       return value;
     }
-    const markApplied = await this.#propose(log, head, tx, options?.requestId);
-    if (markApplied.kind === "applied") return value;
-    if (markApplied.kind === "refused")
-      throw new RefusedError(markApplied.refusal, markApplied.cause);
+    const result = await this.#propose(log, head, tx, options?.requestId);
+    if (result.kind === "applied") return value;
+    if (result.kind === "refused") throw new RefusedError(result.refusal, result.cause);
     assert(options !== undefined, "only a command with a request id can be a repeated one");
-    return replayOutcome(markApplied.outcome, options);
+    return replayOutcome(result.outcome, options);
   }
 
   /**
@@ -200,9 +199,9 @@ export class Proposals {
     return outcome;
   }
 
-  async #awaitCommit(takeCommitted: Promise<unknown>, proposal: Proposal): Promise<ApplyResult> {
+  async #awaitCommit(commit: Promise<unknown>, proposal: Proposal): Promise<ApplyResult> {
     try {
-      await takeCommitted;
+      await commit;
     } catch (error) {
       this.#dropped(proposal);
       throw error;

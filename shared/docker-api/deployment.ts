@@ -76,7 +76,7 @@ export function changedFiles({ Configs, Secrets }: StackPlan): FileName[] {
   return [...changed("secret", Secrets), ...changed("config", Configs)];
 }
 
-/** `default` does not undo the failure of a service that pauses, or that the release has not changed. */
+/** With `default`, a release is not undone if the failed service has `failure_action: pause`, or was not changed by it. */
 export const UndoPolicy = choice("always", "default", "never");
 export type UndoPolicy = Static<typeof UndoPolicy>;
 

@@ -127,7 +127,7 @@ export const Loss = reply(
     /** A hostname, or a label such as `zone=east`. */
     Name: Text,
     Nodes: TextList,
-    /** The exit status is 0. `Verdict` may still be `returns` or `unchecked`. */
+    /** `skep drill` exits with 0 for this loss. `Verdict` may still be `returns` or `unchecked`. */
     Survives: Flag,
     Managers: Quorum,
     /** The services of `Tasks`, each with the number of its tasks on intact nodes. */

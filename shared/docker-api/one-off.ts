@@ -5,7 +5,7 @@ import { choice, Int64, reply, struct, Text } from "./schema.js";
 import { TaskSpec } from "./task-spec.js";
 
 export const OneOffRequest = struct({
-  /** The name of the service whose volumes and registry login it gets. That need not exist. */
+  /** The name of the service whose volumes and registry login the task gets. The service need not exist. */
   Service: Text,
   Stack: Text,
   /** The name of the temporary service. The default is `SERVICE-run-RANDOM`. */

@@ -57,7 +57,7 @@ export const NodeRefusal = reply(
     Node: Text,
     /** All filters that reject the node. */
     Filters: TextList,
-    /** Continues the node's name: "lacks 120 MiB of memory". */
+    /** A phrase that follows the node's name: "lacks 120 MiB of memory". */
     Words: Text,
   },
   {},

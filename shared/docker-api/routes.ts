@@ -33,7 +33,7 @@ export const RouteStatus = reply(
     Certificate: RouteCertificate,
     /** `pending` ends by itself. `failing` usually needs a user, and may have an older version served. */
     State: choice("ready", "pending", "failing"),
-    /** Why it is not ready. Those of a ready route are warnings. */
+    /** These say why the route is not ready. If it is ready, they are warnings. */
     Problems: TextList,
   },
   {

@@ -22,6 +22,7 @@ export interface LogFrame {
   readonly text: Buffer;
 }
 
+/** The streams by their number in a header. Number 0 is standard input, which is shown as output. */
 const STREAMS = ["stdout", "stdout", "stderr", "error"] as const;
 
 /** @param onCut called if the stream ends within a frame */

@@ -24,7 +24,7 @@ export const ClusterVolume = reply(
   {
     /** None of `Tasks` should run any more. */
     Stopping: Type.Boolean(),
-    /** Names of the tasks that can run on this node only, because of it; also those that wait. */
+    /** The names of the tasks that this copy keeps on its node, including tasks that wait. */
     Bound: TextList,
     /** When it was restored to replace all earlier copies. */
     RestoredAt: Timestamp,

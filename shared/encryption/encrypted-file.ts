@@ -28,6 +28,7 @@ import { type EncryptionKey, randomBytes } from "./encryption-key.js";
 export const KEY_REFERENCE_BYTES = 24;
 const KEY_ID_BYTES = 8;
 const ALGORITHM = "aes-256-gcm";
+const FILE_KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
@@ -60,7 +61,7 @@ export function openEncryptedFile(
   random: Random,
 ): FileCipher {
   const salt = file.reference.subarray(KEY_ID_BYTES, KEY_REFERENCE_BYTES);
-  const fileKey = new Uint8Array(hkdfSync("sha256", key.secret, salt, file.header, 32));
+  const fileKey = new Uint8Array(hkdfSync("sha256", key.secret, salt, file.header, FILE_KEY_BYTES));
   return new AesGcmCipher(fileKey, random);
 }
 

@@ -27,7 +27,7 @@ import {
 import type { EncryptionKey } from "./encryption-key.js";
 import { SALT_BYTES, type ScryptParameters } from "./passphrase-key.js";
 
-const LETTERS = Buffer.from("skep-enc");
+const MAGIC = Buffer.from("skep-enc");
 /** Every change that this release could not read needs a new format number. */
 const FORMAT = { keyFile: 1, passphrase: 2 } as const;
 const HEADER_BYTES = 12;
@@ -60,7 +60,7 @@ export async function* encryptStream(
 
 /** @param start at least the first eight bytes of a file. */
 export function isEncryptedStream(start: Uint8Array): boolean {
-  return LETTERS.equals(start.subarray(0, LETTERS.length));
+  return MAGIC.equals(start.subarray(0, MAGIC.length));
 }
 
 export interface StreamKey {
@@ -76,7 +76,7 @@ export interface StreamKey {
  */
 export function keyOfStream(start: Uint8Array): StreamKey | undefined {
   if (start.length < STREAM_START_BYTES || !isEncryptedStream(start)) return undefined;
-  const format = Buffer.from(start).readUInt32LE(LETTERS.length);
+  const format = Buffer.from(start).readUInt32LE(MAGIC.length);
   if (format > FORMAT.passphrase) {
     throw new UnimplementedError(
       `the file was written by a later release (format ${format}); this release reads up to ${FORMAT.passphrase}`,
@@ -91,8 +91,8 @@ export function keyOfStream(start: Uint8Array): StreamKey | undefined {
 
 function encodeHeader(scrypt: ScryptParameters | undefined): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
-  LETTERS.copy(header);
-  header.writeUInt32LE(scrypt === undefined ? FORMAT.keyFile : FORMAT.passphrase, LETTERS.length);
+  MAGIC.copy(header);
+  header.writeUInt32LE(scrypt === undefined ? FORMAT.keyFile : FORMAT.passphrase, MAGIC.length);
   if (scrypt === undefined) return header;
   const { blockSize, logCost, parallelization, salt } = scrypt;
   return Buffer.concat([header, Uint8Array.of(logCost, blockSize, parallelization, 0), salt]);
@@ -100,7 +100,7 @@ function encodeHeader(scrypt: ScryptParameters | undefined): Buffer {
 
 /** @param start at least `HEADER_BYTES` of a file. */
 function headerBytesOf(start: Uint8Array): number {
-  const isPassphrase = start[LETTERS.length] === FORMAT.passphrase;
+  const isPassphrase = start[MAGIC.length] === FORMAT.passphrase;
   return HEADER_BYTES + (isPassphrase ? SCRYPT_BYTES : 0);
 }
 

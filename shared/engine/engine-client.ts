@@ -217,7 +217,7 @@ export class EngineClient {
   async #send(prefix: string, request: EngineRequest, signal: AbortSignal): Promise<EngineReply> {
     signal.throwIfAborted();
     // A creation is never aborted once sent: the engine would complete it after the caller has cleaned up.
-    // A signal of its own for each, because Node warns of more than ten listeners.
+    // Each gets a new signal instead of `NEVER`, because Node warns of more than ten listeners.
     const until = CREATIONS.includes(request.path) ? new AbortController().signal : signal;
     const deadline = this.#withDeadline(until, request.limitMs);
     try {

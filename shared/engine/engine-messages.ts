@@ -19,7 +19,7 @@ export interface EngineRequest {
   readonly limitMs?: number;
 }
 
-/** Node's `text` creates an iterator and a decoder for each response. */
+/** This is cheaper than Node's `text`, which creates an iterator and a decoder for each response. */
 export function readText(response: IncomingMessage): Promise<string> {
   return new Promise((resolve, reject) => {
     if (response.destroyed) reject(response.errored ?? new Error("the response has ended"));

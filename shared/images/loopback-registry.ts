@@ -98,7 +98,9 @@ export function relayTo(
       });
     Promise.resolve(open(relayed(request))).then((sent) => {
       sent.on("response", (answer) => relayAnswer(answer, response)).on("error", fail);
-      response.on("close", () => response.writableFinished || sent.destroy());
+      response.on("close", () => {
+        if (!response.writableFinished) sent.destroy();
+      });
       if (response.destroyed) sent.destroy();
       else pipeInBatches(request, sent);
     }, fail);

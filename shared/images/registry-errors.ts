@@ -6,7 +6,7 @@ import { RegistryError } from "../errors/registry-error.js";
 import { STATUS_OF } from "../errors/status-codes.js";
 import { sendJson } from "../http-proxy.js";
 
-/** Engines repeat a request after any other code, which is right for the other errors. */
+/** The errors that a retry cannot cure. Engines give up at these codes, and repeat the request after any other. */
 const FINAL: Partial<Record<ErrorCode, readonly [status: number, code: string]>> = {
   "invalid-argument": [400, "DENIED"],
   "failed-precondition": [403, "DENIED"],
@@ -29,7 +29,7 @@ export function sendRegistryError(
     error instanceof RegistryError
       ? [error.httpStatus, error.registryCode]
       : (FINAL[kind] ?? [STATUS_OF[kind].http, "UNAVAILABLE"]);
-  // Clients of Docker's API read the second form.
+  // Engines read `errors`, and clients of Docker's API read `message`.
   const send = (): void => sendJson(response, status, { errors: [{ code, message }], message });
   if (response.headersSent) response.destroy();
   else if (request.complete) send();

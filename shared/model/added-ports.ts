@@ -21,8 +21,10 @@ export function addedPorts(
     const former = earlier.get(publishedPortKey(port));
     if (former === undefined || former.PublishMode !== port.PublishMode) return true;
     const addresses = boundBefore(former);
+    // A port that answered on every address cannot gain one.
+    if (addresses === undefined) return false;
     const known = new Set(addresses);
-    return addresses !== undefined && bound(port)?.every((binding) => known.has(binding)) !== true;
+    return bound(port)?.every((binding) => known.has(binding)) !== true;
   };
   const added = (frame.EndpointSpec?.Ports ?? []).filter(isFixed).filter(isAdded);
   return new Map(added.map((port) => [publishedPortKey(port), port]));

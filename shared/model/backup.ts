@@ -125,7 +125,7 @@ export interface BackupRequest {
   /** `recovery`: a restore that the policy began, because the volume's node is lost. */
   readonly by: "user" | "schedule" | "recovery";
   readonly startedAtMs: number;
-  /** A backup that an operator began. It displaces only others of its kind. */
+  /** A backup that an operator began. Such backups are counted apart, so they displace no scheduled backup. */
   readonly isByOperator?: true;
   /** Where a restore puts the volume. */
   readonly nodeId?: NodeId;

@@ -21,12 +21,18 @@ export type BoundPorts = (port: EndpointPortConfig) => readonly string[] | undef
 /** Invalid entries have no effect. Only a leader of an earlier release stores them. */
 export function boundPorts({ EndpointSpec, Labels }: ServiceFrame): BoundPorts {
   const addresses = new Map<string, string[]>();
-  for (const { key, address } of entriesOf(Labels))
-    if (addresses.get(key)?.push(address) === undefined) addresses.set(key, [address]);
+  for (const { key, address } of entriesOf(Labels)) {
+    const known = addresses.get(key);
+    if (known === undefined) addresses.set(key, [address]);
+    else known.push(address);
+  }
   if (addresses.size === 0) return () => undefined;
   const specified = new Set(EndpointSpec?.Ports?.map(keyOf));
-  return (port) =>
-    addresses.get(keyOf(specified.has(keyOf(port)) ? port : { ...port, PublishedPort: 0 }));
+  return (port) => {
+    // If the cluster has chosen the port's number, the label names the port by its target.
+    const asSpecified = specified.has(keyOf(port)) ? port : { ...port, PublishedPort: 0 };
+    return addresses.get(keyOf(asSpecified));
+  };
 }
 
 /** An entry for a port that is not published is invalid: the port that was meant would be open. */

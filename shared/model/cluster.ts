@@ -23,7 +23,7 @@ export interface Cluster {
   readonly networkKeys?: readonly NetworkKey[];
   /** Locks the files of all managers (`shared/encryption/unlock-key.ts`). Absent without autolock. */
   readonly unlockKey?: string;
-  /** No client has fetched the unlock key yet, so what opened a manager before still opens it. */
+  /** No client has fetched the unlock key yet, so a manager still opens with the former key, or without one. */
   readonly unlockKeyUnseen?: boolean;
   /**
    * Set with the first router. It raises the format of the state, because an earlier release would cut

@@ -53,6 +53,7 @@ export function nextTimeMs(cron: Cron, afterMs: number): number | undefined {
  */
 function withOpenDays(expression: string): string {
   const fields = expression.split(/\s+/);
+  // The last three fields are the day of the month, the month, and the weekday.
   const days = [fields.length - 3, fields.length - 1];
   return fields
     .map((field, at) => (days.includes(at) && UNRESTRICTED.test(field) ? `*,${field}` : field))

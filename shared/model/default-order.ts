@@ -26,7 +26,7 @@ const SYSTEM_FILES = [
 ];
 
 /**
- * @param spec is without the API's defaults
+ * @param spec as the user wrote it, without the API's defaults
  * @returns `spec` itself if it gets no default
  */
 export function withDefaultOrder(spec: ServiceSpec): ServiceSpec {

@@ -13,6 +13,7 @@ export interface SpecChange {
 }
 
 interface HandOver {
+  /** The name of the volume, or the path on the host. */
   readonly what: string;
   readonly from: ServiceSpec;
   readonly to: ServiceSpec;

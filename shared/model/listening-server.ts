@@ -3,7 +3,11 @@
  * initialize an empty volume with a temporary server, which has a Unix socket and no TCP port.
  */
 
-/** Defines `has_port` and `has_socket`, which succeed if a process of the container listens on one. */
+/**
+ * Defines `has_port` and `has_socket`, which succeed if a process of the container listens on one. In the kernel's
+ * tables, `0A` is the TCP state LISTEN, `00010000` the flag of a listening Unix socket, and `0001` and `0005` are
+ * the types stream and seqpacket.
+ */
 export const LISTENER_TESTS = `has_port() { grep -qs ':0000 0A ' /proc/net/tcp /proc/net/tcp6; }
 has_socket() { grep -qs ' 00010000 000[15] 01 ' /proc/net/unix; }`;
 

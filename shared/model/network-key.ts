@@ -25,7 +25,10 @@ export function rotateKeys(
   return [...keys, ...createKeys(keys, count, atMs, newSecret)].slice(-KEYS_KEPT);
 }
 
-/** Two keys that no host has seen. @param former determine the numbers only */
+/**
+ * Creates two keys that no host has seen.
+ * @param former the present keys, whose numbers the new ones continue
+ */
 export function replaceKeys(
   former: readonly NetworkKey[],
   atMs: number,

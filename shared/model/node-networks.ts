@@ -35,7 +35,7 @@ export interface OverlayNetwork {
   readonly exit: "open" | "closed";
   /** Packets between hosts are encrypted with IPsec ESP; absent: not encrypted. */
   readonly encryption?: "esp";
-  /** This is only shown, as the labels are: the managers decide who may attach. */
+  /** The node only shows this and the labels in `network inspect`. The managers decide who may attach. */
   readonly access?: "attachable";
   readonly labels?: Readonly<Record<string, string>>;
   readonly subnets: readonly Subnet[];
@@ -79,7 +79,7 @@ export interface Endpoint {
   readonly addresses: readonly string[];
   /** DNS names of the task itself: task name, container id and host name. */
   readonly names: readonly string[];
-  /** `silent`: not running or not healthy. It has at most its host name, unless another has that. */
+  /** `silent`: not running or not healthy. Only its host name can resolve to it, and only if no other endpoint has that name. */
   readonly state: "serving" | "silent";
   /** Set if the task's node is down. Connections to the task are then reset. */
   readonly node?: "down";

@@ -22,7 +22,10 @@ export function reservedPrefixOf(secretName = ""): ReservedPrefix | undefined {
   return PREFIXES.find((prefix) => secretName.toLowerCase().startsWith(prefix));
 }
 
-/** @param own the prefix whose secrets the caller manages @throws InvalidArgumentError */
+/**
+ * @param own the prefix whose secrets the caller manages
+ * @throws InvalidArgumentError
+ */
 export function checkNotReserved(secretName: string | undefined, own?: ReservedPrefix): void {
   const prefix = reservedPrefixOf(secretName);
   if (prefix === undefined || prefix === own) return;

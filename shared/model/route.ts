@@ -55,6 +55,7 @@ const LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
 const HOST = new RegExp(`^(?:\\*\\.)?(?:${LABEL}\\.)*${LABEL}$`);
 const HOST_LENGTH_MAX = 253;
 const PATH = /^(?:\/(?!\.{1,2}(?:\/|$))[\w.~@+=-]+)*$/;
+/** The port may stand before the path (`early`) or after it (`late`). */
 const ADDRESS = /^(?<host>[^/:]*)(?::(?<early>[^/]*))?(?<path>\/[^:]*)?(?::(?<late>.*))?$/s;
 const REDIRECT = new RegExp(`^https?://(?:${LABEL}\\.)*${LABEL}(?::\\d{1,5})?(?:/[\\w.~@+=%-]+)*$`);
 const FILE_NAME = /^[a-zA-Z0-9][\w.-]*$/;

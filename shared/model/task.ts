@@ -53,7 +53,7 @@ export interface Task {
   readonly holdId?: string;
   /** `NAME=VALUE`, in addition to the variables of its revision. Only the tasks of address jobs have any. */
   readonly environment?: readonly string[];
-  /** What the version before answered. The task becomes ready only once it answers these routes too. */
+  /** The routes' answers from the previous version. The task becomes ready only once it answers these routes too. */
   readonly expectedAnswers?: readonly RouteAnswer[];
   /** The anonymous volumes of its slot, which it takes over if it is placed on their node. */
   readonly inheritedVolumes?: readonly string[];

@@ -97,9 +97,9 @@ export const RepositoryFacts = Type.Object({
       keep: Text,
     }),
   ),
-  /** The last epoch of the cluster in which the whole repository was listed, or that was tried. */
+  /** The last epoch of the cluster in which the leader tried to list the whole repository. */
   listedEpoch: Type.Optional(Type.Number()),
-  /** The last epoch in which that succeeded. In a later one, volumes may have backups that their records lack. */
+  /** The last epoch in which the listing succeeded. In a later one, volumes may have backups that their records lack. */
   knownEpoch: Type.Optional(Type.Number()),
   /** Backups up to this time may have passed a check that a restored state does not know. */
   checksLostMs: Type.Optional(Type.Number()),

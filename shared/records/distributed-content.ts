@@ -7,8 +7,8 @@ export const DistributedContent = Type.Object({
   /** The lineage of the content's backups. */
   lineage: Text,
   /**
-   * The members' copies that have had it, or nodes that could mount the share. If there are none,
-   * the content may have started empty.
+   * The lineages of the members' copies that have had the content, or the ids of nodes that could mount the
+   * share. If none of them is present any more, the content may have started empty.
    */
   holders: TextList,
   /** The identity that its archive has reported. Members with that identity have the content. */

@@ -6,7 +6,7 @@ import { Flag, Text, Uint64 } from "../docker-api/schema.js";
 import { BaselineFacts } from "./watch.js";
 
 export const RELEASE_KINDS = {
-  /** The lease of the running deployment. Its key is the stack's name. `digest` is that of the stack before. */
+  /** The lease of the running deployment. Its key is the stack's name. `digest` identifies the stack's content before it. */
   deployment: Type.Object({
     id: Text,
     release: Release,
@@ -15,13 +15,13 @@ export const RELEASE_KINDS = {
     onlyPrepares: Type.Optional(Flag),
   }),
   /**
-   * What the running deployment needs beside its operation, and what never changes. Its key is `STACK/PART`,
+   * An input of the running deployment that never changes, such as an uploaded file. Its key is `STACK/PART`,
    * and its private part has the content. It is removed with the lease.
    */
   "deployment-part": Type.Object({ stack: Text, hasSecrets: Flag }),
   /**
    * Its key is `STACK/NUMBER`, and its private part has the specs of the services as compressed JSON.
-   * `id` is that of its deployment, and `formerDigest` that of the stack when the deployment began.
+   * `id` names its deployment, and `formerDigest` identifies the stack's content when the deployment began.
    */
   release: Type.Object({
     id: Type.Optional(Text),

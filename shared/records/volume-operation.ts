@@ -22,7 +22,7 @@ const REQUEST = {
     "restore-beside",
     "verify-archive",
   ),
-  /** `recovery`: a restore that the policy began, because the volumes' node is lost, or its revert. */
+  /** `recovery`: the policy began a restore because the volumes' node is lost, or the revert of such a restore. */
   by: choice("user", "schedule", "recovery"),
   startedAtMs: Type.Number(),
 };
@@ -32,9 +32,12 @@ export const EndedOperation = Type.Object({
   endedAtMs: Type.Number(),
   result: choice("completed", "failed"),
   message: Text,
-  /** Why it has failed, if that is one of these. `check`: a verification has found the backup unusable. */
+  /** The cause of a failure, if it is one of these three. `check`: a verification has found the backup unusable. */
   reason: Type.Optional(choice("cancelled", "check", "repository")),
-  /** Present after an earlier failure of this kind. The failure of an attempt from this time on needs a person. */
+  /**
+   * Present if an earlier operation of this kind has failed. If this operation began at or after this time and
+   * failed too, the failure counts as lasting.
+   */
   lastingFromMs: Type.Optional(Type.Number()),
   /** A restore or a revert has failed before it changed any data. */
   changedNothing: Type.Optional(Type.Boolean()),
@@ -45,7 +48,7 @@ export type EndedOperation = Static<typeof EndedOperation>;
 
 /** A copy that an operation builds, or returns to. */
 export const Part = Type.Object({
-  /** That of its volume. */
+  /** The key of the copy's volume. */
   key: Text,
   copyId: Text,
   /** Where its content comes from. */
@@ -70,11 +73,11 @@ export const VolumeOperation = Type.Object({
   progress: Type.Optional(Type.Object({ bytes: Type.Number(), totalBytes: Type.Number() })),
   /** The tasks that mount the current copies of these volumes are stopped. Their nodes have the hold already. */
   stop: Type.Optional(Type.Object({ holdId: Text, volumes: TextList })),
-  /** Precedes `stop`: the tasks on these volumes no longer count towards the minimums of their services. */
+  /** This is stored before `stop`. The tasks on these volumes no longer count towards the minimums of their services. */
   claimed: Type.Optional(TextList),
-  /** Its stop does not wait for these minimums. */
+  /** The operation stops tasks even if their services fall below their minimums. */
   ignoresMinimum: Type.Optional(Type.Boolean()),
-  /** Those of `volumes` that a user or their own schedule asked for. The others belong to their group. */
+  /** The keys in `volumes` that a user or their own schedule asked for. The others belong to their group. */
   named: Type.Optional(TextList),
   /** The beginning of the id of the snapshot to read. */
   snapshotId: Type.Optional(Text),
@@ -86,7 +89,7 @@ export const VolumeOperation = Type.Object({
   copy: Type.Optional(Text),
   /** A move may stop tasks. */
   mayStop: Type.Optional(Type.Boolean()),
-  /** A backup that an operator began. It displaces only others of its kind. */
+  /** An operator began this backup. Such backups are counted apart, so they displace no scheduled backup. */
   isByOperator: Type.Optional(Type.Boolean()),
   /** A verification of the first backup of a policy. It ends without a result if another operation needs its volumes. */
   isAutomatic: Type.Optional(Type.Boolean()),
@@ -108,7 +111,7 @@ export const VolumeOperation = Type.Object({
   discardsCurrent: Type.Optional(Type.Boolean()),
   /** Stored before such data is overwritten. `keptId` names the backup of the former content, and `done` is the result. */
   overwrite: Type.Optional(Type.Object({ keptId: Type.Optional(Text), done: Type.Optional(Text) })),
-  /** What the volume's record said before the overwrite. It returns if that changes nothing. */
+  /** What the volume's record said before the overwrite. It is stored again if the overwrite has changed nothing. */
   formerContent: Type.Optional(DistributedContent),
   /** The time of a backup's snapshots. */
   momentMs: Type.Optional(Type.Number()),

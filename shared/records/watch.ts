@@ -25,6 +25,7 @@ export type WatchedHosts = Static<typeof WatchedHosts>;
 
 /** The state of an operation of the kind `watch`. */
 export const WatchState = Type.Object({
+  /** The number of the watched release. */
   number: Uint64,
   /** Whether Skep rolls the release back if it fails. */
   undoes: Flag,

@@ -248,6 +248,7 @@ function managerMessageFromWire(
 }
 
 function assignmentsFromWire(wire: Decoded<"skep.dispatcher.v1.AssignmentSet">): AssignmentSet {
+  // This throws if the set has no fence.
   fenceFromWire(wire.fence);
   return assignmentSetConverter.fromMessage(wire);
 }

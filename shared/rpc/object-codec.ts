@@ -68,7 +68,10 @@ export interface ObjectCodec<T> {
   decode(bytes: Uint8Array): T;
 }
 
-/** Names that many objects share: one copy of each is kept in memory. */
+/**
+ * Matches the fields whose values many objects share, so that one copy of each value is kept in memory.
+ * These include the ids, except for `taskId` and `networkId`.
+ */
 const SHARED_TEXTS = /(^(message|error|relieves|kind)|[^k]Id)$/;
 
 export function objectCodec<T extends object>(

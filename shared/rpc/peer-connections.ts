@@ -39,7 +39,7 @@ export const DEFAULT_LIMITS: ConnectionLimits = {
 
 interface Connection {
   readonly socket: Socket;
-  /** Ends the limits of an unidentified peer. */
+  /** Exempts the connection from the limits for unidentified peers. */
   readonly accept: () => void;
   nodeId?: NodeId;
 }

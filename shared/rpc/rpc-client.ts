@@ -171,11 +171,10 @@ export class RpcClient {
       (bytes: Buffer) => method.response.decode(bytes),
     );
     const stream = new ClientDuplexStreamAdapter<Up, Down>(call, this.address, this.#resets);
-    onAbort(
-      stream.ended,
-      onAbort(signal, () => stream.cancel()),
-    );
-    onAbort(stream.ended, connection.begin());
+    const unlisten = onAbort(signal, () => stream.cancel());
+    onAbort(stream.ended, unlisten);
+    const ended = connection.begin();
+    onAbort(stream.ended, ended);
     return stream;
   }
 

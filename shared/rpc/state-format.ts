@@ -160,7 +160,7 @@ export const STATE_FORMAT = FORMATS.length;
 export function formatOfField(message: string, { number }: { readonly number: number }): number {
   if (!message.startsWith(PACKAGE)) return 1;
   const name = message.slice(PACKAGE.length);
-  const index = FORMATS.findIndex((last) => number <= (last[name] ?? 0));
+  const index = FORMATS.findIndex((lastFields) => number <= (lastFields[name] ?? 0));
   return index === -1 ? FORMATS.length + 1 : index + 1;
 }
 

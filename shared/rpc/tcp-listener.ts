@@ -17,7 +17,9 @@ const BACKLOG = 4_096;
  * If a connection arrives in this many turns of the event loop in a row, connections are queueing.
  */
 const QUEUEING_TURNS = 16;
+/** With the original descriptor, the process then accepts 64 connections in each turn. */
 const COPIES = 63;
+/** The command of `fcntl` that copies a descriptor, as Linux numbers it. */
 const F_DUPFD_CLOEXEC = 1_030;
 
 export class TcpListener {

@@ -14,9 +14,9 @@ import type { ConnectAgentRequest } from "./stream-target.js";
 
 export interface NewVolume {
   readonly name: string;
-  /** What the volume belongs to, `db.1`; empty: nothing. */
+  /** The slot that the volume belongs to, such as `db.1`. It is empty if there is none. */
   readonly slot: string;
-  /** See `VOLUME_RESTORED_LABEL`; empty: none. */
+  /** The value of `VOLUME_RESTORED_LABEL`. It is empty if the volume gets no such label. */
   readonly restoredAt: string;
 }
 
@@ -44,7 +44,7 @@ export interface SendOrder {
   readonly holdId?: string;
 }
 
-/** The target's half. */
+/** The target's half of a `CopyOrder` between two nodes. */
 export interface ReceiveOrder {
   readonly kind: "receive";
   readonly copy: CopyName;
@@ -53,7 +53,7 @@ export interface ReceiveOrder {
   readonly isLast: boolean;
 }
 
-/** A `copy` is within the node here. */
+/** Here the kind `copy` has its source and its target on the same node. */
 export type DiskOrder = Exclude<NodeOrder, HoldOrder> | ReceiveOrder | SendOrder;
 
 export type VolumeOrder =

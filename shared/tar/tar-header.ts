@@ -122,6 +122,7 @@ function hasValidChecksum(block: Buffer): boolean {
 
 /** @returns undefined for devices, pipes and unknown types */
 export function kindOf(type: string): EntryKind | undefined {
+  // Type 7 is a contiguous file, which POSIX lets readers treat as a regular one.
   if (type === "7") return "file";
   return (Object.keys(TYPES) as EntryKind[]).find((kind) => TYPES[kind] === type);
 }

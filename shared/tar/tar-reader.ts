@@ -27,7 +27,7 @@ export interface TarHandler {
 /** The limit for names and extended attributes of one entry; Linux limits the latter to 64 KiB each. */
 const EXTENSION_LIMIT_BYTES = 4 * 2 ** 20;
 
-/** Headers that describe the next entry. */
+/** Headers that describe the next entry: pax records, and GNU's long name and long link target. */
 const EXTENSIONS = ["x", "L", "K"];
 const GLOBAL_HEADER = "g";
 /** Links, devices, folders and pipes. The engine reads no content after them, whatever size they state. */

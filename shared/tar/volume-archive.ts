@@ -13,7 +13,7 @@ export const VOLUME_FOLDER = "volume";
 const PATH_LENGTH_MAX = 8_192;
 
 /**
- * Passes the archive on and fails before its end if it is none of a volume, or incomplete: the
+ * Passes the archive on and fails before its end if it is incomplete or not a volume's archive: the
  * engine would accept both, and leave out files.
  * @param trailer `cut`: of the blocks of zeros at the end, only the first is passed on
  * @throws InvalidArgumentError, and what `content` throws

@@ -29,7 +29,7 @@ export function unknownClient({ socket }: IncomingMessage): ApiClient {
   return { name: "unknown", role: "viewer", address: socket.remoteAddress ?? "" };
 }
 
-/** Most requests are of the same client as the one before, and each asks for it several times. */
+/** A cache of one entry. Most requests have the same client as the request before, and read it several times. */
 let last: { readonly client: ApiClient; readonly header: string } | undefined;
 
 export function setClient(request: IncomingMessage, client: ApiClient): void {

@@ -38,7 +38,7 @@ export class RequestAudit {
     const client = auditedClient(request);
     if (status === UNAUTHORIZED || status === FORBIDDEN) {
       const isUnknown = status === UNAUTHORIZED && !isLocalClient(clientOf(request));
-      // One entry for all that a stranger tries.
+      // All attempts of an unauthenticated client share one entry.
       const tried = isUnknown ? { method: "connect", path: "" } : { method, path };
       this.#recorder.add(refusedRequest(client, tried.method, tried.path));
       return;

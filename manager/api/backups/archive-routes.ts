@@ -1,17 +1,26 @@
 /** `/skep/v1/backups/{id}/archive`: turns the archive of replicated data on or off, by a rotation of its secret. */
-import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
 import type { FastifyInstance } from "fastify";
 
 import { ArchiveRequest } from "../../../shared/docker-api/backups.js";
 import type { FileRotateResponse } from "../../../shared/docker-api/file-rotation.js";
 import { NO_REPOSITORY } from "../../../shared/model/backup.js";
 import { serviceName } from "../../../shared/model/service.js";
+import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
 import { SECRET } from "../../lookup/core/file-kind.js";
 import { fail } from "../../operations/core/step.js";
 import { rotate } from "../../secrets/rotate.js";
 import type { StoreView } from "../../store/core/view.js";
-import { describeNoMember, writingMembers } from "../../volume-operations/core/nodes/distributed-access.js";
-import { backupKeyOf, type DistributedData, findDistributed, policyOf, repositoryFacts } from "../../volumes/core/lookup/read-volumes.js";
+import {
+  describeNoMember,
+  writingMembers,
+} from "../../volume-operations/core/nodes/distributed-access.js";
+import {
+  backupKeyOf,
+  type DistributedData,
+  findDistributed,
+  policyOf,
+  repositoryFacts,
+} from "../../volumes/core/lookup/read-volumes.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -35,7 +44,8 @@ export function serveArchives(app: FastifyInstance, context: ApiContext): void {
     const { key, primary, secretName } = await readCommitted(context, (view) => {
       const { data, secretName } = findArchived(view, pathId(request));
       if (repositoryFacts(view).settings === undefined) fail(NO_REPOSITORY);
-      const [primary = fail(describeNoMember(view, data))] = writingMembers(view, data);
+      const [primary] = writingMembers(view, data);
+      if (primary === undefined) fail(describeNoMember(view, data));
       return { key: data.volume.key, primary, secretName };
     });
     const accepted = acceptArchive(sent, key.replace(REPLICATED_SUFFIX, ""), context.random);

@@ -57,6 +57,7 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
           checkBackupTasks(tx.view, keys, operation, clientOf(request));
         check(wanted.volumes);
         const begun = begin(tx, wanted, random);
+        // The operation also takes the other volumes of their groups.
         check(begun.Volumes);
         return begun;
       });

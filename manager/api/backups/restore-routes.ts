@@ -34,7 +34,7 @@ export function serveRestore(app: FastifyInstance, context: ApiContext): void {
     return await restore(request, context, request.body as Readable);
   });
 
-  // It goes on if the client disconnects, because images can take longer than a connection lasts.
+  // The restore goes on if the client disconnects, because images can take longer than a connection lasts.
   serve(app, "POST /skep/v1/swarm/restore/repository", async (request) => {
     await using source = await openSource(context, readJson(request, RepositoryRestoreRequest));
     const restored = await restore(request, context, source.state(), source);
@@ -73,7 +73,10 @@ async function restore(
   return { NodeID, MissingImages };
 }
 
-/** A host outside a cluster has not loaded this code. @throws InvalidArgumentError */
+/**
+ * The imports are late, because a host outside a cluster does not load the code of backups.
+ * @throws InvalidArgumentError
+ */
 async function openSource(
   context: ApiContext,
   sent: RepositoryRestoreRequest,

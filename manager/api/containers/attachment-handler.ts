@@ -41,14 +41,14 @@ export class AttachmentHandler {
   readonly #passThrough: PassThrough;
   readonly #engineNetworks: EngineNetworks;
   readonly #connecting: ConnectHandler;
-  readonly #views: InspectHandler;
+  readonly #inspecting: InspectHandler;
 
   constructor(context: ApiContext, passThrough: PassThrough) {
     this.#context = context;
     this.#passThrough = passThrough;
     this.#engineNetworks = new EngineNetworks(context.engine);
     this.#connecting = new ConnectHandler(context.engine, this.#engineNetworks, passThrough);
-    this.#views = new InspectHandler(context.host, this.#engineNetworks, passThrough);
+    this.#inspecting = new InspectHandler(context.host, this.#engineNetworks, passThrough);
   }
 
   /** Whether the request may refer to a cluster network or to containers of services. */
@@ -71,7 +71,7 @@ export class AttachmentHandler {
   }
 
   async #answer(request: IncomingMessage, target: VersionedPath): Promise<EngineResponse> {
-    if (isListOrInspect(target.path)) return await this.#views.handle(request, target);
+    if (isListOrInspect(target.path)) return await this.#inspecting.handle(request, target);
     const { text } = await readRawBody(request, this.#context.clock);
     const networks = this.#networks;
     if (isConnectOrDisconnect(target.path))
@@ -125,10 +125,10 @@ export class AttachmentHandler {
       const format = await this.#engineNetworks.endpointFormat(target);
       const endpoints = endpointsByTarget(clusterNetworks, placed);
       const rewritten = rewriteRequest(body, endpoints, placed.labels, format);
-      const handle = await this.#passThrough.send(request, target, JSON.stringify(rewritten.body));
-      return handle.status === 201
-        ? await this.#connectRemaining(handle, rewritten.remaining)
-        : handle;
+      const created = await this.#passThrough.send(request, target, JSON.stringify(rewritten.body));
+      return created.status === 201
+        ? await this.#connectRemaining(created, rewritten.remaining)
+        : created;
     } finally {
       networks.creationEnded(id);
     }
@@ -136,19 +136,19 @@ export class AttachmentHandler {
 
   /** Connects the container to the networks that an older engine does not accept at create. */
   async #connectRemaining(
-    handle: EngineResponse,
+    created: EngineResponse,
     remaining: readonly EngineEndpoint[],
   ): Promise<EngineResponse> {
     const format = await this.#engineNetworks.endpointFormat({ version: undefined });
-    const { Id: Container } = JSON.parse(handle.body.toString("utf8")) as { Id: string };
+    const { Id: Container } = JSON.parse(created.body.toString("utf8")) as { Id: string };
     for (const endpoint of remaining) {
       const { status, body } = await requestEngine(this.#context.engine, {
         method: "POST",
         path: `/networks/${endpoint.engineName}/connect`,
         body: { Container, EndpointConfig: endpointConfig(endpoint, format) },
       });
-      if (status >= 400) return { ...handle, status, body: Buffer.from(JSON.stringify(body)) };
+      if (status >= 400) return { ...created, status, body: Buffer.from(JSON.stringify(body)) };
     }
-    return handle;
+    return created;
   }
 }

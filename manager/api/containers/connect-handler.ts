@@ -83,12 +83,11 @@ export class ConnectHandler {
       body: parseFields(text),
     };
     const container = await this.#container(parsed.body);
+    if (container === undefined) return await this.#passThrough.send(request, target, text);
     const answer =
-      container === undefined
-        ? undefined
-        : verb === "connect"
-          ? await this.#connect(parsed, container, networks)
-          : await this.#disconnect(parsed, container, networks);
+      verb === "connect"
+        ? await this.#connect(parsed, container, networks)
+        : await this.#disconnect(parsed, container, networks);
     return answer ?? (await this.#passThrough.send(request, target, text));
   }
 
@@ -141,9 +140,9 @@ export class ConnectHandler {
       const clusterNetwork = await this.#engineNetworks.findClusterNetwork(engineName);
       if (clusterNetwork?.id !== parsed.network && clusterNetwork?.name !== parsed.network)
         continue;
-      const handle = await this.#send(parsed, engineName, parsed.body);
+      const answer = await this.#send(parsed, engineName, parsed.body);
       networks.trigger();
-      return handle;
+      return answer;
     }
     return undefined;
   }

@@ -13,7 +13,7 @@ type Values = readonly string[];
 export interface ContainerListRequest {
   /** The path for the engine. */
   readonly path: string;
-  /** Applies what the engine cannot to its response. */
+  /** Applies the filters that the engine cannot apply to the engine's response. */
   readonly select: (containers: readonly Fields[]) => readonly Fields[];
 }
 
@@ -47,7 +47,10 @@ export function translateList(path: string, networks: ClusterNetworkNames): Cont
 const TRUE: readonly string[] = ["1", "true"];
 const FALSE: readonly string[] = ["0", "false"];
 
-/** The engine would count tasks, too. With a limit it lists stopped containers as well. */
+/**
+ * Removes the limit from the query, because the engine would count tasks towards it. A limit implies stopped
+ * containers, so the query then asks for all.
+ */
 function takeLimit(parameters: URLSearchParams): number | undefined {
   const limit = Number(parameters.get("limit") ?? 0);
   if (!(limit > 0)) return undefined;

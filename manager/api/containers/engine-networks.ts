@@ -33,13 +33,12 @@ export class EngineNetworks {
    * Those of `named` that are cluster networks. As in Docker, a network of the engine itself takes
    * precedence over a cluster network of the same name.
    */
-  async filterClusterNetworks(
-    findClusterNetwork: readonly NamedNetwork[],
-  ): Promise<readonly NamedNetwork[]> {
+  async filterClusterNetworks(named: readonly NamedNetwork[]): Promise<readonly NamedNetwork[]> {
     const found: NamedNetwork[] = [];
-    for (const network of findClusterNetwork) {
+    for (const network of named) {
       const labels = await this.#labels(network.target);
-      if (labels?.[ENGINE_NETWORK_LABEL] !== undefined || labels === undefined) found.push(network);
+      // A network that the engine lacks can only be one of the cluster.
+      if (labels === undefined || labels[ENGINE_NETWORK_LABEL] !== undefined) found.push(network);
     }
     return found;
   }
@@ -49,12 +48,12 @@ export class EngineNetworks {
     const filters = { label: [ENGINE_NETWORK_LABEL] };
     const docker = await dockerOf(this.#engine);
     const found = await docker.listNetworks({ filters }).catch(undefinedIfRefused);
-    return new Map(
-      found?.flatMap(({ Name, Labels }) => {
-        const network = clusterNetworkOf(Labels);
-        return network === undefined ? [] : [[Name, network] as const];
-      }),
-    );
+    const networks = new Map<string, ClusterNetworkName>();
+    for (const { Name, Labels } of found ?? []) {
+      const network = clusterNetworkOf(Labels);
+      if (network !== undefined) networks.set(Name, network);
+    }
+    return networks;
   }
 
   /** The cluster network behind the engine's name; undefined for a network of the engine itself. */
@@ -98,7 +97,7 @@ function clusterNetworkOf(labels: Labels | null | undefined): ClusterNetworkName
 }
 
 /**
- * Requests the container's addresses from the managers. The caller must call `networks.made`
+ * Requests the container's addresses from the managers. The caller must call `networks.creationEnded`
  * afterwards.
  * @throws ClusterError with Docker's wording
  */
@@ -125,17 +124,16 @@ export function endpointsByTarget(
   clusterNetworks: readonly NamedNetwork[],
   { networks }: AttachedContainer,
 ): ReadonlyMap<string, EngineEndpoint> {
-  return new Map(
-    clusterNetworks.flatMap(({ aliases, target }): [string, EngineEndpoint][] => {
-      const found =
-        networks.find(({ networkId }) => networkId === target) ??
-        networks.find(({ name }) => name === target);
-      if (found === undefined) return [];
-      return [
-        [target, { ...found, aliases, gateways: found.subnets.map(({ gateway }) => gateway) }],
-      ];
-    }),
-  );
+  const endpoints = new Map<string, EngineEndpoint>();
+  for (const { aliases, target } of clusterNetworks) {
+    const found =
+      networks.find(({ networkId }) => networkId === target) ??
+      networks.find(({ name }) => name === target);
+    if (found === undefined) continue;
+    const gateways = found.subnets.map(({ gateway }) => gateway);
+    endpoints.set(target, { ...found, aliases, gateways });
+  }
+  return endpoints;
 }
 
 /** Names of gRPC status codes. Errors with other codes are not refusals and pass unchanged. */

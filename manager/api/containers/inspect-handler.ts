@@ -13,7 +13,7 @@ import type { PassThrough } from "../engine/pass-through.js";
 import { translateList } from "./container-list.js";
 import type { Fields } from "./core/container-request.js";
 import { containerFor, imageForViewer } from "./core/hide-environment.js";
-import { mayDiffer, showContainer } from "./core/show-container.js";
+import { mayNeedRewriting, showContainer } from "./core/show-container.js";
 import type { EngineNetworks } from "./engine-networks.js";
 
 const LIST = /^\/containers\/json(?=\?|$)/;
@@ -40,7 +40,8 @@ export class InspectHandler {
   async handle(request: IncomingMessage, target: VersionedPath): Promise<EngineResponse> {
     if (FILTERED_LIST.test(target.path)) return await this.#filteredList(request, target);
     const answer = await this.#readForRole(request, target);
-    if (answer.status !== 200 || IMAGE.test(target.path) || !mayDiffer(answer.body)) return answer;
+    if (answer.status !== 200 || IMAGE.test(target.path) || !mayNeedRewriting(answer.body))
+      return answer;
     const names = await this.#engineNetworks.clusterNetworks();
     const shown = JSON.parse(answer.body.toString("utf8")) as Fields | readonly Fields[];
     return withBody(

@@ -9,7 +9,7 @@ import type { ApiContext } from "../api-context.js";
 import { pathId } from "../request-input.js";
 import { RawResponse, type RouteReply, serve } from "../route-handler.js";
 
-/** Seen from the bundled `skepd`. */
+/** These paths are relative to the bundled `skepd`. */
 const FOLDER = new URL("../dashboard/", import.meta.url);
 const MANUAL = new URL("../manual.json", import.meta.url);
 const FILE_NAME = /^[\w-]+\.\w+$/;
@@ -28,6 +28,7 @@ const HEADERS = {
 
 export function serveDashboard(app: FastifyInstance, { host }: ApiContext): void {
   serve(app, "GET /dashboard", async (_request, reply) => {
+    // This throws on a host that is not a manager.
     host.manager();
     return await sendFile(reply, "index.html", "no-store");
   });

@@ -68,7 +68,7 @@ export function serveDrill(app: FastifyInstance, context: ApiContext): void {
 
 /**
  * @returns an error if the node is certainly not isolated
- * @throws UnavailableError it may be
+ * @throws UnavailableError the node has not answered, so it may be isolated
  */
 async function askAgent(
   { tunnels }: ApiManager,

@@ -14,7 +14,7 @@ import { SerializedJson } from "../route-handler.js";
 
 /** A survey is kept for this many times as long as it took, however many dashboards are open. */
 const REST_FACTOR = 20;
-/** Backups age, and engines get images, without a change of the state. */
+/** The survey of an unchanged state expires too, because backups age and engines get images meanwhile. */
 const UNCHANGED_MS = MINUTE_MS;
 
 type Selection = Pick<DrillRequest, "label" | "nodes">;
@@ -28,7 +28,7 @@ interface KeptSurvey {
 
 export class Predictor {
   readonly #context: ApiContext;
-  /** Each prediction has its own indexes of the state. */
+  /** Predictions run one at a time, because each builds its own indexes of the state. */
   readonly #oneAtATime = new Limiter(1);
   #kept: KeptSurvey | undefined;
 

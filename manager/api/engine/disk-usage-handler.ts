@@ -10,6 +10,7 @@ import { currentDiskUsage, type EarlierDiskUsage } from "./core/disk-usage.js";
 import type { PassThrough } from "./pass-through.js";
 import { ENGINE_TIMEOUT_MS } from "./request-engine.js";
 
+/** The first API version whose answer has these fields. */
 const CURRENT_SINCE = "1.52";
 
 export class DiskUsageHandler {

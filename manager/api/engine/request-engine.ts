@@ -13,7 +13,7 @@ export const PING_TIMEOUT_MS = 1_500;
 
 const NEVER = new AbortController().signal;
 
-/** The API asks the engine its own questions with this. `requestEngine` passes on a client's. */
+/** Returns the client for the API's own requests to the engine. `requestEngine` passes on the request of a user. */
 export async function dockerOf(engine: EngineClient, limitMs = ENGINE_TIMEOUT_MS): Promise<Docker> {
   const { dockerodeOf } = await import("../../../shared/engine/dockerode-modem.js");
   return dockerodeOf(engine, new AbortController().signal, limitMs);

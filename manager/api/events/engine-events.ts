@@ -20,7 +20,7 @@ export interface EngineEventsOptions {
   readonly engine: EngineClient;
   /** The API version of the client: newer versions omit fields that it may need. */
   readonly apiVersion: string | undefined;
-  /** JSON. */
+  /** The filters as JSON. */
   readonly filters: string;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -38,7 +38,7 @@ const TIME = /"timeNano":(?<ns>\d+)/;
 
 export class EngineEvents {
   readonly #options: EngineEventsOptions;
-  /** Logged once, not at every attempt. */
+  /** An unavailable engine is logged once, and not at every attempt. */
   #isUnavailable = false;
 
   constructor(options: EngineEventsOptions) {

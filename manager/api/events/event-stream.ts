@@ -118,9 +118,7 @@ export class EventStream {
 
 /** Events at the same time keep their order. */
 function inOrder(events: readonly EngineEvent[]): readonly string[] {
-  return events
-    .toSorted((a, b) => (a.atNs < b.atNs ? -1 : a.atNs > b.atNs ? 1 : 0))
-    .map(({ text }) => text);
+  return events.toSorted((a, b) => Number(a.atNs - b.atNs)).map(({ text }) => text);
 }
 
 function msUntil(untilNs: bigint, nowNs: bigint): number {

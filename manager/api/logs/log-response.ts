@@ -7,7 +7,7 @@ import type { Clock } from "../../../shared/ports/clock.js";
 import type { LogOrigin, LogOutput } from "../../node-access/logs/node-log-reader.js";
 import { formatError, formatLines, type LogFormat } from "./log-format.js";
 
-/** A pattern that is too slow fails for each of thousands of tasks. */
+/** The list of reasons is cut, because a pattern that is too slow fails for each of thousands of tasks. */
 const REASONS_SHOWN = 10;
 
 export interface LogResponseOptions {
@@ -37,7 +37,7 @@ export class LogResponse implements LogOutput {
   }
 
   /**
-   * Docker's client stops at an error, so errors come last. A follower would never see them, and gets
+   * Docker's client stops at an error, so errors come last. With `--follow` it would never see them, and gets
    * a line on standard error instead.
    */
   async reportMissing(origin: LogOrigin, reason: string): Promise<void> {

@@ -100,7 +100,7 @@ async function answer(
   response.writeHead(200, headers).flushHeaders();
   const disconnected = (): void => closed.abort(new Error("the client has disconnected"));
   response.once("close", disconnected);
-  // Half-open connections are allowed, but one who follows and has ended its side is gone, as for Docker.
+  // Half-open connections are allowed. But as in Docker, a client with `follow` that closes its side counts as gone.
   const { socket } = request.raw;
   if (options.follow) socket.once("end", disconnected);
   if (options.follow && socket.readableEnded) disconnected();

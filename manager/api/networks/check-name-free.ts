@@ -13,7 +13,10 @@ import { dockerOf } from "../engine/request-engine.js";
 /** An engine that hangs must not hold up the networks of the cluster for long. */
 const ENGINE_LIMIT_MS = 5_000;
 
-/** Needs no leader. A worker knows only the networks that it serves. @throws NameConflictError */
+/**
+ * The check needs no leader. A worker knows only the networks that it serves.
+ * @throws NameConflictError
+ */
 export function checkFreeInCluster({ host }: ApiContext, name: string): void {
   let isTaken: boolean;
   try {

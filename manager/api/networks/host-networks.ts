@@ -50,18 +50,18 @@ export async function inspectServed(
  * that, and keeps a network that shows one.
  * @param own ids of the attached containers that the state has for this host
  */
-export async function withoutRemoved(
+export async function withoutRemovedContainers(
   context: ApiContext,
   containers: Containers,
   own: readonly string[],
 ): Promise<Containers> {
-  const id = own.filter((containerId) => Object.hasOwn(containers, containerId));
-  if (id.length === 0) return containers;
+  const ids = own.filter((containerId) => Object.hasOwn(containers, containerId));
+  if (ids.length === 0) return containers;
   const docker = await dockerOf(context.engine);
   const present = await docker
-    .listContainers({ all: true, filters: { id } })
+    .listContainers({ all: true, filters: { id: ids } })
     .catch(() => undefined);
-  const removed = id.filter((containerId) => present?.every(({ Id }) => Id !== containerId));
+  const removed = ids.filter((containerId) => present?.every(({ Id }) => Id !== containerId));
   return Object.fromEntries(Object.entries(containers).filter(([key]) => !removed.includes(key)));
 }
 

@@ -34,7 +34,7 @@ import { isForwarded } from "../forwarding.js";
 import { idempotent, pathId, queryText, readJson } from "../request-input.js";
 import { RawResponse, serve } from "../route-handler.js";
 import { checkFreeInCluster, checkFreeInEngine } from "./check-name-free.js";
-import { inspectServed, withoutRemoved } from "./host-networks.js";
+import { inspectServed, withoutRemovedContainers } from "./host-networks.js";
 import { clusterNetworks, engineNetworks, predefinedNetworks } from "./list-networks.js";
 import { serveNetworkPrune } from "./prune-route.js";
 import { checkNetworkFilters, NETWORK_FILTERS } from "./select-networks.js";
@@ -115,7 +115,10 @@ function serveNetworkInspect(app: FastifyInstance, context: ApiContext): void {
           },
         };
       });
-      return { ...shown, Containers: await withoutRemoved(context, shown.Containers, own) };
+      return {
+        ...shown,
+        Containers: await withoutRemovedContainers(context, shown.Containers, own),
+      };
     } catch (error) {
       const served =
         error instanceof NotAManagerError ? await inspectServed(context, name) : undefined;

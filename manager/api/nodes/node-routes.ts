@@ -119,7 +119,7 @@ function showNodeOf(view: StoreView, manager: ApiManager, node: Node): ShownNode
   const status = manager.managerStatus(node.id);
   return showNode(node, {
     status,
-    obstacle: manager.whyNotReplacing(node),
+    whyNotReplacing: manager.whyNotReplacing(node),
     drainWaits: drainWaits(view, node),
   });
 }

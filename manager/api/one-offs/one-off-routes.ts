@@ -67,7 +67,7 @@ function serveCreation(app: FastifyInstance, context: ApiContext): void {
         const { atMs, view } = tx;
         checkReadableByManagers(view, ONE_OFF_FORMAT);
         const source = sourceSlot(view, name);
-        // Its registry login is only for those who may change the service.
+        // The task gets the service's registry login, so the client must be allowed to change that service.
         if (source !== undefined) checkService(view, source.service, clientOf(request));
         const spec = acceptSpec(oneOffSpec(view, id, sent, source), context);
         tx.apply(createChange(view, id, spec, { atMs, by: userAgentOf(request) }));

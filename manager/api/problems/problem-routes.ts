@@ -52,7 +52,7 @@ export function serveProblems(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-/** During an upgrade, an empty list could only mean that no manager looks for problems. */
+/** During an upgrade, no manager may be looking for problems. An empty list would then wrongly say that all is well. */
 function checkLeaderKeepsProblems(view: StoreView, managers: ManagerStatuses): void {
   const leader = view.nodes().find(({ id }) => managers.managerStatus(id)?.leader === true);
   if (leader?.description !== undefined && readableFormat(leader) < PROBLEMS_FORMAT)

@@ -17,6 +17,7 @@ export function serveStackPlan(app: FastifyInstance, context: ApiContext): void 
     const sent = readJson(request, StackPlanRequest);
     const plan = (input: ExplainContext): Steps<StackPlan> =>
       planStackChanges({ ...input, random: context.random, client: clientOf(request) }, sent);
-    return await runDry(plan, Object.values(sent).flat().length, disconnection(reply));
+    const objectCount = Object.values(sent).flat().length;
+    return await runDry(plan, objectCount, disconnection(reply));
   });
 }

@@ -7,7 +7,7 @@ import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js
 import { serializeServices } from "../../services/core/show/serialize-services.js";
 import type { StoreView } from "../../store/core/view.js";
 
-/** Smaller ones need less than a millisecond. */
+/** A smaller answer is not kept, because building it takes less than a millisecond. */
 const KEPT_LENGTH_MIN = 128 * 1024;
 
 interface KeptList {

@@ -61,14 +61,14 @@ export function readServiceUpdate(
   context: ApiContext,
 ): ServiceRequest {
   const expectedVersion = queryVersion(request, "service");
-  const rollback = rollbackOf(request);
+  const rollback = isRollbackRequest(request);
   const sent = readJson(request, ServiceSpec);
   const credential = credentialOf(request);
   const id = pathId(request);
   const by = userAgentOf(request);
   if (rollback) {
     return {
-      changeOf: withOverride(request, (view, atMs) => {
+      changeOf: withMinimumOverride(request, (view, atMs) => {
         const service = findService(view, id);
         const change = planServiceRollback(view, service, { expectedVersion, atMs, by });
         if (!allowsOutdatedVolumes(request))
@@ -81,7 +81,7 @@ export function readServiceUpdate(
   }
   const spec = acceptSpec(sent, context);
   const ignoresMinimum = queryFlag(request, "ignoreMinAvailable");
-  // Every stored spec has this default, and no Compose file can set it.
+  // Every stored spec has a `Runtime`, and no Compose file can set it. So a spec with one is an edit of the stored spec.
   const editsSpec = Boolean(sent.TaskTemplate?.Runtime);
   // The autoscaler changes no version, so only the client knows that its number is merely what it has read.
   const keepsReplicas = queryFlag(request, "keepReplicas");
@@ -89,7 +89,7 @@ export function readServiceUpdate(
   return {
     replacesSpec: !editsSpec,
     askedReplicas,
-    changeOf: withOverride(request, (view, atMs) =>
+    changeOf: withMinimumOverride(request, (view, atMs) =>
       updateChange(view, findService(view, id), spec, {
         expectedVersion,
         atMs,
@@ -100,13 +100,14 @@ export function readServiceUpdate(
     ),
     credentialChanges: (view) => {
       const service = findService(view, id);
+      // This throws if the service has no previous spec.
       if (credential === "previous") previousOf(service);
       return planServiceCredential(view, service.id, credential);
     },
   };
 }
 
-function rollbackOf(request: FastifyRequest): boolean {
+function isRollbackRequest(request: FastifyRequest): boolean {
   const rollback = queryText(request, "rollback") ?? "";
   if (rollback === "" || rollback === "none") return false;
   if (rollback === "previous") return true;
@@ -134,7 +135,7 @@ export function readServiceRollback(request: RequestWithId): ServiceRequest["cha
   }
   const expectedVersion = queryVersion(request, "service");
   const by = userAgentOf(request);
-  return withOverride(request, (view, atMs) => {
+  return withMinimumOverride(request, (view, atMs) => {
     const service = findService(view, pathId(request));
     const revision = Number(to);
     const change = planRollbackToRevision(view, service, revision, { expectedVersion, atMs, by });
@@ -148,7 +149,7 @@ function allowsOutdatedVolumes(request: FastifyRequest): boolean {
   return queryFlag(request, "allowOutdatedVolumes");
 }
 
-function withOverride(
+function withMinimumOverride(
   request: RequestWithId,
   changeOf: ServiceRequest["changeOf"],
 ): ServiceRequest["changeOf"] {

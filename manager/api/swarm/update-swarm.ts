@@ -74,8 +74,8 @@ export async function updateSwarm(
 }
 
 /**
- * With `?operation=ID`, a change of the routers' images is an operation. A released client does not ask for
- * one: it undoes a failed change itself, and would take the leader's undo for a success.
+ * With `?operation=ID`, a change of the routers' images is an operation. A client of an earlier release does not
+ * ask for one: it undoes a failed change itself, and would take the leader's undo for a success.
  */
 function operationIdOf(request: FastifyRequest): string | undefined {
   const id = queryText(request, "operation");

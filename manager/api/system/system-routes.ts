@@ -68,19 +68,16 @@ function swarmState({ host }: ApiContext): SwarmState {
   const view = manager.store.committed;
   const cluster = view.cluster();
   const nodes = view.nodes();
+  const problems = cluster?.unlockKeyUnseen === true ? [UNSEEN_KEY] : [];
+  for (const node of nodes) {
+    const reason = manager.whyNotReplacing(node);
+    if (reason !== undefined) problems.push(`${nodeHostname(node)} ${reason}`);
+  }
   return {
     status,
     nodes: nodes.length,
     managers: nodes.filter((node) => nodeRole(node) === "manager").length,
-    problems: [
-      ...(manager.store.committed.cluster()?.unlockKeyUnseen === true ? [UNSEEN_KEY] : []),
-      ...nodes.flatMap((node) => {
-        const reason = manager.whyNotReplacing(node);
-        return reason === undefined ? [] : [`${nodeHostname(node)} ${reason}`];
-      }),
-      ...ignoredLabels(view),
-      ...routerImageWarnings(view),
-    ],
+    problems: [...problems, ...ignoredLabels(view), ...routerImageWarnings(view)],
     ...(cluster && { cluster: showCluster(cluster, manager.issuer.tlsInfo(cluster)) }),
   };
 }

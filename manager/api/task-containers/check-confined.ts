@@ -20,7 +20,8 @@ export function checkConfined(view: StoreView, task: Task): void {
 }
 
 /**
- * The request to create a command, as the engine will read it: it ignores the case of names.
+ * Checks the request to create a command, and returns the body for the engine. Like the engine, the check ignores
+ * the case of names.
  * @throws PermissionDeniedError the command would have the host's devices and all capabilities
  */
 export function unprivilegedExec(text: string): string {
@@ -43,7 +44,7 @@ function parseObject(text: string): object {
   throw new MalformedRequestError("invalid JSON: expected an object");
 }
 
-/** A command is started within milliseconds; later only its terminal's size changes. */
+/** The number of ids that are kept. A command is started within milliseconds, and later only its terminal's size changes. */
 const KEPT = 1_000;
 
 /**

@@ -33,7 +33,7 @@ import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import type { Fields } from "../containers/core/container-request.js";
 import { containerFor } from "../containers/core/hide-environment.js";
-import { mayDiffer, showContainer } from "../containers/core/show-container.js";
+import { mayNeedRewriting, showContainer } from "../containers/core/show-container.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
 import { readRawBody } from "../raw-body.js";
@@ -195,8 +195,8 @@ export class TaskContainerHandler {
   }
 
   /**
-   * As for containers of this host. By the id of a task it also has the task's fields: `docker inspect`
-   * looks no further once it has a container, and `docker exec` needs one.
+   * Shows the container as those of this host are shown. If the request names a task's id, the answer also has the
+   * task's fields: `docker inspect` looks no further once it has a container, and `docker exec` needs one.
    */
   async #inspect(
     request: IncomingMessage,
@@ -206,16 +206,15 @@ export class TaskContainerHandler {
     const answer = await proxy.send(request, target, "");
     const named = task?.id.startsWith(route.id) === true ? task : undefined;
     const { role } = clientOf(request);
-    const isUnchanged = role === "admin" && named === undefined && !mayDiffer(answer.body);
+    const isUnchanged = role === "admin" && named === undefined && !mayNeedRewriting(answer.body);
     if (answer.status !== 200 || isUnchanged) return answer;
     const view = manager.store.committed;
-    const names = new Map(
-      [...answer.body.toString("utf8").matchAll(ENGINE_NETWORK)].flatMap(([engineName, id]) => {
-        const network = view.network(id as NetworkId);
-        if (network === undefined) return [];
-        return [[engineName, { id: network.id, name: networkName(network.spec) }] as const];
-      }),
-    );
+    const names = new Map<string, { readonly id: string; readonly name: string }>();
+    for (const [engineName, id] of answer.body.toString("utf8").matchAll(ENGINE_NETWORK)) {
+      const network = view.network(id as NetworkId);
+      if (network !== undefined)
+        names.set(engineName, { id: network.id, name: networkName(network.spec) });
+    }
     const container = showContainer(containerFor(role, parse(answer), view), names);
     if (named === undefined) return withBody(answer, container);
     // For these fields the CLI applies a template to the JSON, where a missing one is an error.
@@ -233,14 +232,14 @@ export class TaskContainerHandler {
     const action = accessAction(request.method, route);
     if (action === undefined || task === undefined) return;
     const parameters = new URLSearchParams(route.query);
-    const details = ["path", "signal"].flatMap((name) => {
+    const details: Record<string, string> = {};
+    for (const name of ["path", "signal"]) {
       const value = parameters.get(name);
-      return value === null || value === "" ? [] : [[name, value] as const];
-    });
+      if (value !== null && value !== "") details[name] = value;
+    }
     const by = request.headers["user-agent"] ?? "unknown";
     response.on("finish", () => {
-      if (response.statusCode < 400)
-        manager.events.taskAccessed(task, action, { by, ...Object.fromEntries(details) });
+      if (response.statusCode < 400) manager.events.taskAccessed(task, action, { by, ...details });
     });
   }
 

@@ -9,7 +9,7 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import type { ApiContext } from "../api-context.js";
 import { UsageHistory } from "./core/usage-history.js";
 
-/** Doubled up to the period, so that a plot begins soon. */
+/** The first wait is short, so that a plot begins soon. It doubles until it reaches the period. */
 const FIRST_PERIOD_MS = 1_000;
 /** The period is shorter than the time for which agents keep an idle connection for tunnels. */
 const PERIOD_MS = 20_000;
@@ -61,6 +61,7 @@ export class UsageRecorder {
       .filter(({ status }) => status.state === "ready")
       .values();
     const reports = new Map<NodeId, NodeReport>();
+    // The loops share the iterator `ready`, so each node is asked once.
     const askNext = async (): Promise<void> => {
       for (const { id } of ready) {
         try {

@@ -47,7 +47,7 @@ export function originalOfMove(
   return source && id !== undefined ? { nodeId: source.id, name, id } : undefined;
 }
 
-/** @throws FailedPreconditionError upon which the client keeps the original */
+/** @throws FailedPreconditionError the copy is incomplete. The client then keeps the original. */
 export async function addAttributes(
   { host }: ApiContext,
   from: CopyOrder["from"],

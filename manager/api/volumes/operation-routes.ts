@@ -111,7 +111,10 @@ export async function writeOnce(
   return await writer.update(write, idempotent(request, `begin-${subject.operation}`, replay));
 }
 
-/** The outcome names only the first object that was created. If that is another one, the newest such operation is meant. */
+/**
+ * Finds the operation that a repeated request has begun. The outcome names only the first object that the request
+ * created. If that object is not the operation, the volume's newest operation of this kind is taken.
+ */
 function begunBy(
   view: StoreView,
   { objectId = "" }: RequestOutcome,

@@ -107,7 +107,7 @@ function serveContent(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-/** The move of an earlier release names the labels of its original. Everything else is a restore. */
+/** A client of an earlier release that moves a volume sends the labels of the original. Any other upload is a restore. */
 async function newVolume(
   context: ApiContext,
   request: RequestWithId,

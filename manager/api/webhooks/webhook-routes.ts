@@ -25,7 +25,7 @@ import { type RequestWithId, serve } from "../route-handler.js";
 import { beginTest, resultOfTest } from "./receiver-test.js";
 import { type NewWebhook, readWebhook } from "./webhook-request.js";
 
-/** Each has a queue in the leader's memory, and a write to the state for each request. */
+/** Each webhook costs a queue in the leader's memory, and a write to the state for each of its requests. */
 const WEBHOOKS_MAX = 20;
 /** A manager that does not read this format would let an operator mount the secret. */
 const WEBHOOKS_FORMAT = 7;

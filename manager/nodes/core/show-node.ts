@@ -12,16 +12,16 @@ export interface ManagerRaftStatus {
   readonly locked?: boolean;
 }
 
-/** @param seen.obstacle why a node that is ready has not replaced another one yet. */
+/** @param seen.whyNotReplacing why a node that is ready has not replaced another one yet. */
 export function showNode(
   node: Node,
   seen: {
     readonly status: ManagerRaftStatus | undefined;
-    readonly obstacle: string | undefined;
+    readonly whyNotReplacing: string | undefined;
     readonly drainWaits?: string[];
   },
 ): ShownNode {
-  const message = node.status.message || seen.obstacle;
+  const message = node.status.message || seen.whyNotReplacing;
   return {
     ID: node.id,
     Version: { Index: node.version },

@@ -16,29 +16,29 @@ export class Head extends State {
   /**
    * Number of the command being written, or of the next one, counted from the creation of the head.
    */
-  #writer = 0;
+  #currentCommand = 0;
 
   constructor(tables: Tables) {
-    const writer = (): number => this.#writer;
+    const currentCommand = (): number => this.#currentCommand;
     const { parts } = tables;
     const layers = {
-      cluster: new LayerKeyValues(parts.cluster, writer),
-      nodes: new LayerTable(parts.nodes, writer),
-      networks: new LayerTable(parts.networks, writer),
-      networkNames: new LayerKeyValues(parts.networkNames, writer),
-      services: new LayerTable(parts.services, writer),
-      serviceNames: new LayerKeyValues(parts.serviceNames, writer),
-      revisions: new LayerKeyValues(parts.revisions, writer),
-      tasks: new LayerTaskTable(parts.tasks, writer),
-      attachments: new LayerTable(parts.attachments, writer),
-      secrets: new LayerTable(parts.secrets, writer),
-      secretNames: new LayerKeyValues(parts.secretNames, writer),
-      configs: new LayerTable(parts.configs, writer),
-      configNames: new LayerKeyValues(parts.configNames, writer),
-      registryCredentials: new LayerTable(parts.registryCredentials, writer),
-      images: new LayerTable(parts.images, writer),
-      backups: new LayerTable(parts.backups, writer),
-      records: new LayerTable(parts.records, writer),
+      cluster: new LayerKeyValues(parts.cluster, currentCommand),
+      nodes: new LayerTable(parts.nodes, currentCommand),
+      networks: new LayerTable(parts.networks, currentCommand),
+      networkNames: new LayerKeyValues(parts.networkNames, currentCommand),
+      services: new LayerTable(parts.services, currentCommand),
+      serviceNames: new LayerKeyValues(parts.serviceNames, currentCommand),
+      revisions: new LayerKeyValues(parts.revisions, currentCommand),
+      tasks: new LayerTaskTable(parts.tasks, currentCommand),
+      attachments: new LayerTable(parts.attachments, currentCommand),
+      secrets: new LayerTable(parts.secrets, currentCommand),
+      secretNames: new LayerKeyValues(parts.secretNames, currentCommand),
+      configs: new LayerTable(parts.configs, currentCommand),
+      configNames: new LayerKeyValues(parts.configNames, currentCommand),
+      registryCredentials: new LayerTable(parts.registryCredentials, currentCommand),
+      images: new LayerTable(parts.images, currentCommand),
+      backups: new LayerTable(parts.backups, currentCommand),
+      records: new LayerTable(parts.records, currentCommand),
     };
     super(layers);
     this.#tables = tables;
@@ -55,7 +55,7 @@ export class Head extends State {
 
   /** Marks the changes since the last call as one proposed command. */
   proposed(): void {
-    this.#writer++;
+    this.#currentCommand++;
     this.#inFlight++;
   }
 
@@ -63,19 +63,19 @@ export class Head extends State {
    * Must be called right after the oldest command in flight was applied to the committed tables.
    */
   committed(): void {
-    const oldest = this.#writer - this.#inFlight;
+    const oldest = this.#currentCommand - this.#inFlight;
     for (const layer of this.#layers) layer.commit(oldest);
     this.#inFlight--;
   }
 
   override rollback(events: readonly StoreEvent[]): void {
-    for (const layer of this.#layers) layer.rollback(this.#writer);
+    for (const layer of this.#layers) layer.rollback(this.#currentCommand);
     for (const { after, before, type } of events.toReversed())
       this.updateIndexes(type, after, before);
   }
 }
 
 interface AnyLayer {
-  commit(writer: number): void;
-  rollback(writer: number): void;
+  commit(command: number): void;
+  rollback(command: number): void;
 }

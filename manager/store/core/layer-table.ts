@@ -11,16 +11,16 @@ import { nodeOf, serviceOf, stateOf, type TaskRows, type TaskTable } from "./tas
 export class LayerTable<Id extends string, T extends Identified<Id>> implements Rows<Id, T> {
   readonly layer: Layer<Id, T>;
   readonly #base: Rows<Id, T>;
-  readonly #writer: () => number;
+  readonly #currentCommand: () => number;
   #sizeChange = 0;
 
   constructor(
     base: Rows<Id, T>,
-    writer: () => number,
+    currentCommand: () => number,
     onChain?: (id: Id, before: Version<T> | undefined, after: Version<T> | undefined) => void,
   ) {
     this.#base = base;
-    this.#writer = writer;
+    this.#currentCommand = currentCommand;
     this.layer = new Layer((id, before, after) => {
       this.#sizeChange += countChange(after) - countChange(before);
       onChain?.(id, before, after);
@@ -43,7 +43,7 @@ export class LayerTable<Id extends string, T extends Identified<Id>> implements 
   }
 
   put(id: Id, before: T | undefined, after: T | undefined): void {
-    this.layer.write(id, before, after, this.#writer());
+    this.layer.write(id, before, after, this.#currentCommand());
   }
 }
 
@@ -68,9 +68,9 @@ export class LayerTaskTable implements TaskRows {
   readonly #byState: LayerIndex<TaskId, Task>;
   readonly #bySlot: LayerIndex<TaskId, Task>;
 
-  constructor(base: TaskTable, writer: () => number) {
+  constructor(base: TaskTable, currentCommand: () => number) {
     this.#base = base;
-    this.#rows = new LayerTable<TaskId, Task>(base, writer, (id, before, after) => {
+    this.#rows = new LayerTable<TaskId, Task>(base, currentCommand, (id, before, after) => {
       for (const group of this.#groups) group.chainChanged(id, before, after);
     });
     const { chains } = this.#rows.layer;

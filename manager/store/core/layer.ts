@@ -27,7 +27,7 @@ export class Layer<Key extends string, T> {
   readonly chains = new Map<Key, Version<T>>();
   readonly #onChain: ChainListener<Key, T> | undefined;
   /** The keys written by each command in flight, oldest command first. */
-  readonly #written: { readonly writer: number; readonly keys: Key[] }[] = [];
+  readonly #written: { readonly command: number; readonly keys: Key[] }[] = [];
 
   constructor(onChain?: ChainListener<Key, T>) {
     this.#onChain = onChain;
@@ -42,8 +42,8 @@ export class Layer<Key extends string, T> {
   }
 
   /** Reverts the writes of the newest command. */
-  rollback(writer: number): void {
-    if (this.#written.at(-1)?.writer !== writer) return;
+  rollback(command: number): void {
+    if (this.#written.at(-1)?.command !== command) return;
     for (const key of this.#written.pop()?.keys ?? []) {
       const prior = this.chains.get(key)?.prior;
       this.#setChain(key, prior?.command === COMMITTED ? undefined : prior);
@@ -51,20 +51,20 @@ export class Layer<Key extends string, T> {
   }
 
   /** The oldest command was committed: its last writes are now in the committed table. */
-  commit(writer: number): void {
-    if (this.#written[0]?.writer !== writer) return;
+  commit(command: number): void {
+    if (this.#written[0]?.command !== command) return;
     for (const key of this.#written.shift()?.keys ?? []) {
       const top = this.chains.get(key);
       if (top === undefined) continue;
-      this.#setChain(key, top.command === writer ? undefined : committedUpTo(writer, top));
+      this.#setChain(key, top.command === command ? undefined : committedUpTo(command, top));
     }
   }
 
-  #keysOf(writer: number): Key[] {
+  #keysOf(command: number): Key[] {
     const newest = this.#written.at(-1);
-    if (newest?.writer === writer) return newest.keys;
+    if (newest?.command === command) return newest.keys;
     const keys: Key[] = [];
-    this.#written.push({ writer, keys });
+    this.#written.push({ command, keys });
     return keys;
   }
 
@@ -76,22 +76,22 @@ export class Layer<Key extends string, T> {
   }
 }
 
-/** Cuts the chain at the version of `writer`, which becomes the committed one. */
-function committedUpTo<T>(writer: number, version: Version<T>): Version<T> {
-  if (version.command === writer)
+/** Cuts the chain at the version of `command`, which becomes the committed one. */
+function committedUpTo<T>(command: number, version: Version<T>): Version<T> {
+  if (version.command === command)
     return { value: version.value, command: COMMITTED, prior: undefined };
   if (version.prior === undefined) return version;
-  return { ...version, prior: committedUpTo(writer, version.prior) };
+  return { ...version, prior: committedUpTo(command, version.prior) };
 }
 
 export class LayerKeyValues<Key extends string, T> implements KeyValues<Key, T> {
   readonly layer = new Layer<Key, T>();
   readonly #base: KeyValues<Key, T>;
-  readonly #writer: () => number;
+  readonly #currentCommand: () => number;
 
-  constructor(base: KeyValues<Key, T>, writer: () => number) {
+  constructor(base: KeyValues<Key, T>, currentCommand: () => number) {
     this.#base = base;
-    this.#writer = writer;
+    this.#currentCommand = currentCommand;
   }
 
   get(key: Key): T | undefined {
@@ -100,7 +100,7 @@ export class LayerKeyValues<Key extends string, T> implements KeyValues<Key, T> 
   }
 
   set(key: Key, value: T | undefined): void {
-    this.layer.write(key, this.get(key), value, this.#writer());
+    this.layer.write(key, this.get(key), value, this.#currentCommand());
   }
 
   *keys(): Iterable<Key> {

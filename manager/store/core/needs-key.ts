@@ -9,6 +9,7 @@ import type { StoreView } from "./view.js";
 /** The first format that a state can have without any act of a user. */
 const AUTOMATIC_FORMAT = 9;
 
+/** The kinds of records that never make a key necessary. */
 const AUTOMATIC_KINDS: readonly string[] = [
   "absent-tasks",
   "deployment",

@@ -11,9 +11,13 @@ import { isReadableByManagers } from "./manager-formats.js";
 const FORMAT = 9;
 const UNOBSERVED_END_FORMAT = 10;
 
-/** Leaves these fields out unless the state already has their format, and every manager reads it. */
+/**
+ * Leaves out the optional fields of a change that a manager cannot read. The fields that must not raise the format
+ * are also left out until the state has that format.
+ */
 export function fitToFormat(change: Change, head: Head): Change {
-  // These fields may raise the format, but a report or a new task must not be refused because of them.
+  // The answers of routes, readiness and roles may raise the format. But a report or a new task must not be
+  // refused because of them.
   if (
     change.kind === "observe-task" &&
     change.status.answers &&
@@ -38,7 +42,7 @@ export function fitToFormat(change: Change, head: Head): Change {
     const { notReady: _inError, role: _unknown, ...status } = change.status;
     return { ...change, status };
   }
-  // A reboot alone must not raise the format. Every deployment does, with its operation.
+  // The reboot of a host must not raise the format. Any deployment raises it, by storing its operation.
   if (
     change.kind === "observe-task" &&
     change.status.endedUnobserved &&

@@ -39,8 +39,10 @@ export function serviceSubset(
     #review(id: ServiceId | undefined): void {
       if (id === undefined) return;
       const service = this.#view.service(id);
-      if (service !== undefined && includes(service, this.#view)) this.#ids.add(id);
-      else if (!this.#ids.delete(id)) return;
+      const isIncluded = service !== undefined && includes(service, this.#view);
+      if (!isIncluded && !this.#ids.has(id)) return;
+      if (isIncluded) this.#ids.add(id);
+      else this.#ids.delete(id);
       this.#listing.invalidate(id);
     }
   }

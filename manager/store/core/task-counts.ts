@@ -30,7 +30,10 @@ export class TaskCounts {
   /** @param change 1 adds the task, -1 takes it away */
   count({ desired, serviceId, status }: Task, change: 1 | -1): void {
     let count = this.#counts.get(serviceId);
-    if (count === undefined) this.#counts.set(serviceId, (count = { ...NONE }));
+    if (count === undefined) {
+      count = { ...NONE };
+      this.#counts.set(serviceId, count);
+    }
     count.all += change;
     if (status.notReady !== undefined) count.notReady += change;
     else if (status.state === "running") count.running += change;

@@ -12,8 +12,8 @@ export function taskName(view: StoreView, task: Task): string {
 }
 
 /**
- * Slots of jobs are counted from 0, as in Docker. @returns undefined for a task of a global
- * service.
+ * Slots of jobs are counted from 0, as in Docker.
+ * @returns undefined for a task of a global service
  */
 export function shownSlot(view: StoreView, task: Task): number | undefined {
   if (task.slot === NO_SLOT) return undefined;

@@ -15,9 +15,9 @@ const USER_PAGE = /^docs\/(?!design\/)/;
 export function pathsNamed(name: string, paths: readonly string[]): string[] {
   const exact = paths.filter((path) => path === name || fullName(path) === name);
   if (exact.length > 0) return exact;
-  const alike = paths.filter((path) => shortName(path) === name.toLowerCase());
-  const forUsers = alike.filter((path) => USER_PAGE.test(path));
-  return forUsers.length > 0 ? forUsers : alike;
+  const withShortName = paths.filter((path) => shortName(path) === name.toLowerCase());
+  const forUsers = withShortName.filter((path) => USER_PAGE.test(path));
+  return forUsers.length > 0 ? forUsers : withShortName;
 }
 
 export function topicOf(path: string, paths: readonly string[]): string {

@@ -28,7 +28,7 @@ export function labelsProblem(place: LabelPlace, labels: Labels = {}): string | 
     const group = groupOf(label);
     if (group?.place !== place) continue;
     const setting = settingOf(label);
-    // The prefix alone may be a mark.
+    // The prefix alone may be a label that Skep sets itself, such as `skep.backup`.
     const isBelowPrefix = !group.labelPrefix.startsWith(label);
     if (setting === undefined && group.unknown === "refused" && isBelowPrefix)
       return `unknown label ${shortened(label)}: ${advice(place, label)}`;

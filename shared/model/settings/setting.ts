@@ -66,7 +66,7 @@ interface Heading {
   /** The row that switches the others on. Its label and its flag are the prefixes alone. */
   readonly main?: string;
   /**
-   * A group without a main row may name a row whose flag removes all its settings with the value 0.
+   * A group without a main row may name a row here. The value 0 for that row's flag removes all settings of the group.
    */
   readonly switch?: string;
   /** What happens to other labels with the prefix. */

@@ -69,6 +69,7 @@ export function checkConvergence(
   const { service } = observation;
   const unready = unreadyTasks(observation);
   const earlierUnready = new Set(
+    // At the first observation, all unready tasks count. Later the set only shrinks.
     unready.map(({ ID }) => ID).filter((id) => last.earlierUnready?.has(id) ?? true),
   );
   const replicas = service.Spec.Mode?.Replicated?.Replicas;
@@ -96,10 +97,10 @@ export function checkConvergence(
   );
   const shownRows = [...updateRows(status), ...rows, ...waitRows(service)];
   const message = status?.Message ?? "";
-  const hasHadTime = ({ ID, Spec, Status }: Task): boolean =>
+  const isRepairTimeOver = ({ ID, Spec, Status }: Task): boolean =>
     !earlierUnready.has(ID) ||
     nowMs - before.repairSinceMs >= repairTimeMs(Spec, Status.NotReady?.Reason);
-  const overdue = overdueMessage(service, unready.filter(hasHadTime));
+  const overdue = overdueMessage(service, unready.filter(isRepairTimeOver));
   if (overdue !== undefined) return failed(overdue, shownRows, before);
   if (state === "paused") return failed(`service update paused: ${message}`, shownRows, before);
   if (state === "rollback_paused")
@@ -173,7 +174,10 @@ function overdueMessage(
   return `a task is ${task.Status.Err ?? "not ready"}. If it only needs more time, set x-ready.deadline in its Compose file, or --ready-deadline of the service`;
 }
 
-/** A hold never completes, so nothing else ends the wait for a task that has no successor. */
+/**
+ * Whether a canary has ended and is not restarted. An update that holds at its canaries never completes, so
+ * nothing else would end the wait for that slot.
+ */
 function hasEndedSlot({ service, tasks: all }: Observation): boolean {
   // An earlier attempt with the same template may have left failed tasks.
   const startMs = Date.parse(service.UpdateStatus?.StartedAt ?? "");

@@ -148,10 +148,11 @@ function countReplicatedJob(
 /** A job is finished when every slot had a task and none will be retried. */
 function finalFailureOf(
   run: readonly Task[],
-  places: number,
-  filled: number,
+  slotsWanted: number,
+  slotsFilled: number,
 ): Pick<TaskProgress, "failedTask"> {
-  const isFinished = filled >= places && run.every((task) => isComplete(task) || isSettled(task));
+  const isFinished =
+    slotsFilled >= slotsWanted && run.every((task) => isComplete(task) || isSettled(task));
   const failedTask = isFinished ? run.find((task) => !isComplete(task)) : undefined;
   return failedTask === undefined ? {} : { failedTask };
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 
 import type { Service } from "../../docker-api/service-spec.js";
 import type { Task } from "../../docker-api/task.js";
-import { justDeployed, observed, type ServiceState, withoutCrashing } from "./rollout.js";
+import { failCrashingServices, justDeployed, observed, type ServiceState } from "./rollout.js";
 
 function taskOf(state: string, second = 1): Task {
   const CreatedAt = `2026-01-01T00:00:0${second}Z`;
@@ -57,7 +57,7 @@ describe("a service whose tasks end by themselves", () => {
       { service, tasks, liveNodes: new Set() },
       0,
     );
-    expect(withoutCrashing(new Map([["seed", state]])).get("seed")).toMatchObject(expected);
+    expect(failCrashingServices(new Map([["seed", state]])).get("seed")).toMatchObject(expected);
   });
 
   test("fails with the whole error", () => {

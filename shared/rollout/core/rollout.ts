@@ -92,7 +92,7 @@ export function observedAll(
       next.set(name, { kind: "failed", reason: "the service was removed" });
     else next.set(name, observed(state, observation, nowMs, daemonTimeMs));
   }
-  return withoutCrashing(awaitingRepairs(next));
+  return failCrashingServices(postponeRepairTimes(next));
 }
 
 /** @param daemonTimeMs the wall clock of the manager */
@@ -103,7 +103,7 @@ export function observed(
   daemonTimeMs?: number,
 ): ServiceState {
   if (state.kind === "converged") {
-    // Others may wait for its completion.
+    // Other services may still wait for this one to complete.
     const met = [...new Set([...state.met, ...metConditions(observation)])];
     return { ...state, met };
   }
@@ -112,7 +112,7 @@ export function observed(
   if (scheduled !== undefined)
     return { kind: "converged", met: ALL_CONDITIONS, progress: scheduled, runningMax: 0 };
   const isUnchanged = observation.service.Version.Index === state.formerVersion;
-  const reduced = isUnchanged ? withoutSpareTasks(observation) : undefined;
+  const reduced = isUnchanged ? withoutWaitingSlots(observation) : undefined;
   const stableMs = isUnchanged ? stableTimeMs(observation, daemonTimeMs) : 0;
   const { verdict, next } = checkConvergence(
     reduced ?? observation,
@@ -126,7 +126,7 @@ export function observed(
   if (verdict.kind !== "failed" && hasFinalResult(observation, "complete"))
     return { kind: "converged", met, progress: "completed", runningMax };
   const repeated = state.isLongRunning ? repeatedTasks(observation) : [];
-  // A task that is not ready is on its way, and others may crash until it is.
+  // A task that is not ready is on its way, and other services may crash until it is.
   const others = observation.tasks.filter(({ Status }) => Status.NotReady === undefined);
   const error = errorOf({ ...observation, tasks: others }) ?? rollbackCause(observation);
   const isRepeating = error === undefined && (repeated.length > 0 || state.isRepeating);
@@ -197,7 +197,7 @@ function countCrashes(
  * Gives up on services that only crash. One may crash until another is ready, such as its database,
  * so the count begins again while any other is on its way.
  */
-export function withoutCrashing(states: ServiceStates): ServiceStates {
+export function failCrashingServices(states: ServiceStates): ServiceStates {
   const open = [...states.values()].filter((state) => state.kind === "deployed");
   const isOtherStarting = open.some(({ lastError }) => lastError === "");
   return new Map(
@@ -218,7 +218,7 @@ export function withoutCrashing(states: ServiceStates): ServiceStates {
  * Tasks that were not ready before the deployment may need another service, so the time for their
  * repair begins once that service is up.
  */
-function awaitingRepairs(states: ServiceStates): ServiceStates {
+function postponeRepairTimes(states: ServiceStates): ServiceStates {
   const isOtherStarting = [...states.values()].some(
     (state) =>
       state.kind === "deployed" &&
@@ -247,14 +247,14 @@ function hasFinalResult(observation: Observation, result: "complete" | "failed")
   if (service.UpdateStatus?.State === "updating") return false;
   const { Condition = "any", MaxAttempts = 0, Window = 0 } = policyOf(observation);
   const isOver = Condition === "none" || (Condition === "on-failure" && result === "complete");
-  const hasNoAttempt = (last: Task): boolean =>
+  const hasNoAttemptLeft = (last: Task): boolean =>
     result === "failed" &&
     MaxAttempts > 0 &&
     Window === 0 &&
     tasks.filter((task) => placeOf(task) === placeOf(last) && hasFailed(task)).length > MaxAttempts;
   const oldestFirst = tasks.toSorted((a, b) => (a.CreatedAt < b.CreatedAt ? -1 : 1));
   const last = [...new Map(oldestFirst.map((task) => [placeOf(task), task])).values()];
-  if (!isOver && !last.every(hasNoAttempt)) return false;
+  if (!isOver && !last.every(hasNoAttemptLeft)) return false;
   return haveReached({ ...observation, tasks: last }, result === "failed" ? FAILURES : [result]);
 }
 
@@ -329,7 +329,7 @@ function errorOf({ tasks }: Observation): string | undefined {
  * its application from being deployed or rolled back.
  * @returns undefined if no slot waits, or if the service has no minimum or would fall below it
  */
-function withoutSpareTasks(observation: Observation): Observation | undefined {
+function withoutWaitingSlots(observation: Observation): Observation | undefined {
   const { service, tasks } = observation;
   const waiting = tasks.filter(
     ({ DesiredState, Status }) =>

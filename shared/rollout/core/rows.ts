@@ -30,7 +30,9 @@ export function reasonText(reason: string): string {
 export function reasonRows(reasons: readonly string[]): ProgressRow[] {
   const counts = new Map<string, number>();
   for (const reason of reasons) counts.set(reason, (counts.get(reason) ?? 0) + 1);
-  const frequent = [...counts].toSorted(([a, m], [b, n]) => n - m || (a < b ? -1 : 1));
+  const frequent = [...counts].toSorted(
+    ([reasonA, countA], [reasonB, countB]) => countB - countA || (reasonA < reasonB ? -1 : 1),
+  );
   return frequent.slice(0, REASONS_MAX).map(([reason, count], index) => ({
     id: index === 0 ? "waiting" : `waiting (${index + 1})`,
     text: `${reasonText(reason)} (${count} ${count === 1 ? "task" : "tasks"})`,

@@ -4,7 +4,7 @@
  */
 import { TemplateError } from "./syntax.js";
 
-/** Some 100 ms. The largest config, 1 MB, may pass through ten functions. */
+/** This takes some 100 ms. The largest config, 1 MB, may pass through ten functions. */
 const CHARACTERS_MAX = 64 * 1024 * 1024;
 
 /** The cost of each step, in characters that are copied in the same time. */
@@ -15,7 +15,7 @@ const FUNCTION_COST = 4;
 export class TemplateBudget {
   #left: number;
 
-  /** @param characters that are read and written */
+  /** @param characters the number of characters that may be read and written */
   constructor(characters = CHARACTERS_MAX) {
     this.#left = characters;
   }

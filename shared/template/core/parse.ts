@@ -33,7 +33,7 @@ interface Block {
 
 class TemplateParser {
   readonly definitions = new Map<string, readonly TemplateNode[]>();
-  /** The next one is the last: taking the first of a long list copies the rest. */
+  /** The pieces are in reverse order, because taking the first of a long list would copy the rest. */
   readonly #pieces: Piece[];
   #depth = 0;
 
@@ -159,7 +159,7 @@ function parsePipe(tokens: readonly Token[]): Pipe {
 }
 
 class PipeReader {
-  /** The next one is the last. */
+  /** The tokens are in reverse order, so `pop` takes the next one. */
   readonly #tokens: Token[];
   #depth = 0;
 

@@ -30,7 +30,7 @@ export interface PlaceholderValues {
   readonly budget?: TemplateBudget;
 }
 
-/** Expanded again for each task of a service, and small: their results are parts of names. */
+/** The budget is small, because placeholders are expanded again for each task, and their results are parts of names. */
 const PLACEHOLDER_CHARACTERS_MAX = 4 * 1024 * 1024;
 
 /** The task whose values are used; `slot` is 0 for a service with one task per node. */
@@ -58,7 +58,7 @@ export function placeholderValues(
   };
 }
 
-/** Docker has no others here; its `join` takes the separator first. */
+/** In placeholders, Docker adds only `join` to Go's functions. This `join` takes the separator first. */
 const BUILT_INS: Readonly<Record<string, TemplateFunction>> = {
   ...GO_FUNCTIONS,
   join: ([separator, ...texts]) => texts.map(formatValue).join(formatValue(separator)),

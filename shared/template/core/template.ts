@@ -184,24 +184,25 @@ class Evaluation {
   }
 
   #pipe(pipe: Pipe, dot: unknown): unknown {
-    let before: readonly unknown[] = [];
-    for (const stage of pipe) before = [this.#stage(stage, dot, before)];
-    return before[0];
+    // The result of a stage is the last argument of the next one. The first stage has none.
+    let piped: readonly unknown[] = [];
+    for (const stage of pipe) piped = [this.#stage(stage, dot, piped)];
+    return piped[0];
   }
 
-  #stage([head, ...args]: Stage, dot: unknown, before: readonly unknown[]): unknown {
+  #stage([head, ...args]: Stage, dot: unknown, piped: readonly unknown[]): unknown {
     if (head.kind !== "function") {
       const value = this.#operand(head, dot);
-      if (args.length + before.length === 0) return value;
+      if (args.length + piped.length === 0) return value;
       if (typeof value === "function") {
-        return (value as GoMethod)(...args.map((arg) => this.#operand(arg, dot)), ...before);
+        return (value as GoMethod)(...args.map((arg) => this.#operand(arg, dot)), ...piped);
       }
       throw new TemplateError("can't give argument to non-function");
     }
     if (head.name === "and" || head.name === "or") {
-      return this.#shortCircuit(head.name === "or", args, dot, before);
+      return this.#shortCircuit(head.name === "or", args, dot, piped);
     }
-    return this.#call(head.name, [...args.map((arg) => this.#operand(arg, dot)), ...before]);
+    return this.#call(head.name, [...args.map((arg) => this.#operand(arg, dot)), ...piped]);
   }
 
   /**
@@ -212,14 +213,14 @@ class Evaluation {
     deciding: boolean,
     args: readonly Operand[],
     dot: unknown,
-    before: readonly unknown[],
+    piped: readonly unknown[],
   ): unknown {
     let value: unknown;
     for (const arg of args) {
       value = this.#operand(arg, dot);
       if (isTrue(value, this.#model) === deciding) return value;
     }
-    return before.length === 0 ? value : before[0];
+    return piped.length === 0 ? value : piped[0];
   }
 
   #call(name: string, args: readonly unknown[]): unknown {

@@ -11,7 +11,10 @@ const HARMLESS = new RegExp(
   `^(?:|-[Ae](?:f|F|Lf)?|-?[afuwx]+|(?:-[Ae]?|ax)o ${COLUMN}(?:,${COLUMN})*)$`,
 );
 
-/** Engines differ in how they split a query, so it may have no other parameter. @param path without version */
+/**
+ * Any parameter other than `ps_args` counts as an unknown option, because engines differ in how they split a query.
+ * @param path without version
+ */
 export function isTopWithUnknownOptions(path: string): boolean {
   const [, query = ""] = /^\/containers\/[^/?]+\/top\?(.*)/s.exec(path) ?? [];
   const options = query

@@ -157,12 +157,12 @@ const ROUTE_ROLES: RouteRoles = {
   "GET /exec/:id/json": "task-operator",
   "POST /exec/:id/resize": "task-operator",
   "POST /exec/:id/start": "task-operator",
-  // It becomes the request above.
+  // This route sends `POST /exec/:id/start` as the same client, and that request is checked again.
   "GET /skep/v1/exec/:id/ws": "operator",
 
   "GET /distribution/*name/json": "viewer",
   "GET /images/json": "viewer",
-  // It has the variables of the image and the arguments of its build.
+  // The history has the variables of the image and the arguments of its build.
   "GET /images/*name/history": "operator",
   "GET /images/*name/json": "viewer",
   "GET /system/df": "viewer",
@@ -173,7 +173,7 @@ const PATTERNS = Object.entries(ROUTE_ROLES)
   .filter(([route]) => !EXACT.has(route))
   .map(([route, role]) => ({ role, pattern: patternOf(route) }));
 
-/** What the engine or the API's router may read as another path than this table. */
+/** Matches the paths that the engine or the API's router may read differently than this table does. */
 const AMBIGUOUS = /%(2e|2f|5c)|\/\.{0,2}(\/|$)|[\\#;]/i;
 
 /** @param path without version */

@@ -47,7 +47,8 @@ export function showBackups(view: StoreView, atMs: number): BackupList {
 
 function isListed(view: StoreView, key: string): boolean {
   const { history, snapshots } = backupLogOf(view, key);
-  const operations = [runningOn(view, key) ?? [], history].flat();
+  const running = runningOn(view, key);
+  const operations = running === undefined ? history : [running, ...history];
   return (
     snapshots.length > 0 ||
     operations.some(({ operation }) => isBackupOperation(operation)) ||
@@ -70,7 +71,7 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
   const running = runningOn(view, key);
   const data = running ? undefined : findDistributed(view, key);
   const copy = findRestoredCopy(view, key);
-  const doubt = data && uncertainContentReason(view, data);
+  const uncertainty = data && uncertainContentReason(view, data);
   return {
     Name: key,
     ...(key !== CLUSTER_BACKUP && { Group: groupOf(view, key).map((member) => member.key) }),
@@ -84,8 +85,10 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
     Problems: [
       ...(policy && !hasRepository ? [NO_REPOSITORY] : []),
       ...(Overdue ? ["the backup is overdue"] : []),
-      ...(doubt === undefined ? [] : [doubt]),
-      ...failuresOf(log).filter((failure) => doubt === undefined || !failure.endsWith(doubt)),
+      ...(uncertainty === undefined ? [] : [uncertainty]),
+      ...failuresOf(log).filter(
+        (failure) => uncertainty === undefined || !failure.endsWith(uncertainty),
+      ),
       ...(log.archive?.problem === undefined ? [] : [`the archive fails: ${log.archive.problem}`]),
       ...(recovery?.kind === "waits" ? [`a recovery cannot begin: ${recovery.reason}`] : []),
     ],
@@ -113,10 +116,12 @@ function showCopy({ service, source, task }: RestoredCopy): Required<BackupStatu
 }
 
 function failuresOf(log: BackupLog): string[] {
-  return (["backup", "verify", "verify-archive", "restore"] as const).flatMap((operation) => {
+  const failures: string[] = [];
+  for (const operation of ["backup", "verify", "verify-archive", "restore"] as const) {
     const last = lastFailure(log, operation);
     // A failed restore has lost nothing, and matters only until something else has worked.
     const matters = last !== undefined && (operation !== "restore" || last === log.history[0]);
-    return matters ? `the last ${operationNoun(operation)} failed: ${last.message}` : [];
-  });
+    if (matters) failures.push(`the last ${operationNoun(operation)} failed: ${last.message}`);
+  }
+  return failures;
 }

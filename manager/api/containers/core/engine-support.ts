@@ -52,10 +52,9 @@ function featuresOf(body: Fields): readonly EngineFeature[] {
 /** Older engines take one MAC address, for the container's network mode. */
 function withContainerMac(body: Fields, engineMinor: number): Fields {
   const endpoints = endpointsOf(body);
-  const withMac = Object.entries(endpoints).flatMap(([network, endpoint]) => {
-    const mac = textOf(fieldsOf(endpoint)["MacAddress"]);
-    return mac === "" ? [] : [{ network, mac }];
-  });
+  const withMac = Object.entries(endpoints)
+    .map(([network, endpoint]) => ({ network, mac: textOf(fieldsOf(endpoint)["MacAddress"]) }))
+    .filter(({ mac }) => mac !== "");
   const [first] = withMac;
   if (first === undefined) return body;
   const mode = textOf(fieldsOf(body["HostConfig"])["NetworkMode"]);

@@ -1,6 +1,7 @@
 /**
- * Hides the values of those variables that a role cannot read otherwise. A viewer reads the specs of tasks.
- * An operator can also run any image. The host's own containers are an administrator's.
+ * Hides the values of those variables that a role cannot read otherwise. A viewer sees the variables of a task's
+ * spec. An operator also sees those of its image, because an operator can run any image. Only an administrator
+ * sees the variables of a container that is no task.
  */
 import type { ClientRole } from "../../../../shared/docker-api/client-certificate.js";
 import type { TaskId } from "../../../../shared/model/ids.js";

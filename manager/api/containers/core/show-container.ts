@@ -15,7 +15,7 @@ export interface ClusterNetworkName {
 export type ClusterNetworkNames = ReadonlyMap<string, ClusterNetworkName>;
 
 /** False for a response without a cluster network and without a mount of Skep: it needs no changes. */
-export function mayDiffer(response: { includes(text: string): boolean }): boolean {
+export function mayNeedRewriting(response: { includes(text: string): boolean }): boolean {
   return response.includes("skep-") || response.includes("/skep.docker.");
 }
 

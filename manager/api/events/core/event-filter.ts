@@ -24,23 +24,24 @@ export function selects(filters: Filters, event: ClusterEvent): boolean {
   const { type, action, id, attributes, related = {} } = event;
   const names = [id, attributes["name"] ?? ""];
   const others: Readonly<Record<string, readonly string[]>> = related;
-  // Clients that follow an object get its own events, and each change only once.
+  // An audit event repeats a change, so a client that filters by an object gets it only by asking for its type.
   const isFollowed = [...OBJECT_KEYS, "label"].some((key) => filters.has(key));
   if (type === "audit" && isFollowed && !filters.has("type")) return false;
   return (
     passes(filters, "type", (value) => value === type) &&
     passes(filters, "event", (value) => value === action) &&
     passes(filters, "scope", (value) => value === "swarm") &&
+    // No event of the cluster is about an image.
     passes(filters, "image", () => false) &&
     passesLabels(filters, "label", attributes) &&
-    passes(filters, "task", (value) => type === "task" && startsOne(names, value)) &&
+    passes(filters, "task", (value) => type === "task" && anyStartsWith(names, value)) &&
     OBJECT_KEYS.every((key) =>
-      passes(filters, key, (value) => startsOne([...names, ...(others[key] ?? [])], value)),
+      passes(filters, key, (value) => anyStartsWith([...names, ...(others[key] ?? [])], value)),
     )
   );
 }
 
-function startsOne(names: readonly string[], prefix: string): boolean {
+function anyStartsWith(names: readonly string[], prefix: string): boolean {
   return names.some((name) => name.startsWith(prefix));
 }
 

@@ -49,7 +49,7 @@ function summarizeStack(view: StoreView, name: string, services: readonly Servic
   };
 }
 
-/** Among the others, the shortest URL is most likely the site's own. */
+/** Redirects come last. Otherwise the shortest URL comes first, because it is most likely the site's own. */
 function redirectsLast(a: Route, b: Route): number {
   const isRedirect = ({ target }: Route): boolean => target.kind === "redirect";
   if (isRedirect(a) !== isRedirect(b)) return isRedirect(a) ? 1 : -1;

@@ -51,6 +51,7 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
   const Schedule = showSchedule(service, () => view.tasksOfService(id));
   const primary = describePrimary(view, service);
   const job = Schedule ? undefined : frame.Mode?.ReplicatedJob;
+  const completionsLeft = (job?.TotalCompletions ?? DesiredTasks) - CompletedTasks;
   return {
     ID: id,
     Name: serviceName(frame),
@@ -63,16 +64,11 @@ export function summarizeService(view: StoreView, service: Service): ServiceSumm
       ({ ReadOnly = false, Source = "", Target = "" }) => ({ Source, Target, ReadOnly }),
     ),
     Revision: revision,
-    Mode: Schedule || isJob(frame) ? "job" : isGlobal(service) ? "global" : "replicated",
+    Mode: Schedule ? "job" : modeOf(service),
     ...(primary && { Primaries: primary.claims }),
     Running: RunningTasks,
     Desired:
-      job === undefined
-        ? DesiredTasks
-        : Math.max(
-            0,
-            Math.min(DesiredTasks, (job.TotalCompletions ?? DesiredTasks) - CompletedTasks),
-          ),
+      job === undefined ? DesiredTasks : Math.max(0, Math.min(DesiredTasks, completionsLeft)),
     Files: [
       ...Secrets.map(({ SecretID }) => SecretID).filter((id) => id !== undefined),
       ...Configs.map(({ ConfigID }) => ConfigID).filter((id) => id !== undefined),
@@ -100,6 +96,11 @@ export function summarizeTask(view: StoreView, task: Task): TaskSummary {
     ...(ranAtMs !== undefined && { StartedAtMs: ranAtMs }),
     ...(isTerminal(status.state) && { EndedAtMs: status.atMs }),
   };
+}
+
+function modeOf(service: Service): ServiceSummary["Mode"] {
+  if (isJob(service.frame)) return "job";
+  return isGlobal(service) ? "global" : "replicated";
 }
 
 /** `auto` is a port that each engine chooses, or that the cluster has not chosen yet. */

@@ -115,9 +115,12 @@ export function removeTask(draft: Draft, id: TaskId): void {
 
 function expectForward(before: Task, status: TaskStatus): void {
   const current = before.status;
-  if (status.state !== current.state) {
-    if (mayFollow(status.state, current.state)) return;
-  } else if (!isTerminal(current.state) || sameContainer(status, current)) return;
+  // A state may be reported again with other details, but the container of an ended task cannot change.
+  const isAllowed =
+    status.state === current.state
+      ? !isTerminal(current.state) || sameContainer(status, current)
+      : mayFollow(status.state, current.state);
+  if (isAllowed) return;
   throw new FailedPreconditionError(
     `task ${before.id} was observed ${current.state}, which ${status.state} cannot follow`,
   );

@@ -23,7 +23,7 @@ const CRON_WITH_ZONE: Syntax<{ expression: string; zone: string | undefined }> =
   },
 };
 
-/** The part of a row that all time zones share. */
+/** The part of a row that all settings for a time zone share. */
 export const TIME_ZONE = {
   syntax: checked("a name such as Europe/Berlin", (timeZone) =>
     cronProblem({ expression: "@daily", timeZone }),
