@@ -141,16 +141,20 @@ describeWithLab("the guide to PostgreSQL", () => {
       expect(await taskIds()).toEqual(before);
     });
 
-    test("setup.sql that fails only on the data fails the deployment, while the database serves", async () => {
+    test("setup.sql that fails late and only on the data fails the deployment, while the database serves", async () => {
       const file = join(database.folder, "postgres/setup.sql");
       const script = readFileSync(file, "utf8");
-      appendFileSync(file, "select 1 / (to_regclass('orders') is null)::int;\n");
+      appendFileSync(
+        file,
+        `select pg_sleep(60) where to_regclass('orders') is not null;
+         select 1 / (to_regclass('orders') is null)::int;\n`,
+      );
       const { code, stderr } = await database.deploy(["--timeout=90s"]);
-      expect([code, stderr]).toEqual([1, expect.stringContaining("division by zero")]);
       await ask("update orders set item = item");
       writeFileSync(file, script);
       expectSuccess(await database.deploy());
       await database.whole();
+      expect([code, stderr]).toEqual([1, expect.stringContaining("division by zero")]);
     });
 
     test("a backup is verified, and restored under a connection and after the loss of all volumes", async () => {
