@@ -3,9 +3,9 @@
  * say which of its arguments and flags name an object. If an object outside the project has the
  * short name as its full name, that object takes precedence.
  */
-import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 import type { NetworkAttachmentConfig } from "../../shared/docker-api/task-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 import { confirm, shouldConfirm } from "../confirm.js";
 import { type CommandContext, printLine } from "../context.js";
 import type { Client } from "../daemon/client.js";

@@ -1,5 +1,4 @@
 /** What a cluster still lacks for production. These are hints: none of them is a problem. */
-import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 import type { BackupList } from "../../shared/docker-api/backups.js";
 import type { StackSummary } from "../../shared/docker-api/overview.js";
 import type { RouteList } from "../../shared/docker-api/routes.js";
@@ -9,6 +8,7 @@ import type { ShownWebhook } from "../../shared/docker-api/webhook.js";
 import { docsCommand } from "../../shared/model/docs-command.js";
 import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { someOf } from "../../shared/model/verdict.js";
+import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 
 export interface MissingSafeguard {
   readonly Kind: "backups" | "notifications" | "monitor" | "address";

@@ -1,11 +1,11 @@
 /** Obtains this host's identity from the first manager that responds. */
-import type { Random } from "../../shared/ports/random.js";
 import { createCertificateRequest } from "../../manager/trust/ca/authority.js";
 import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import type { Random } from "../../shared/ports/random.js";
 import { joinCluster, type NodeIdentity } from "../identity/identity.js";
 import { firstReachable } from "../manager-calls/first-reachable.js";
 import { isManagerBusy, repeatWhileBusy } from "../manager-calls/repeat-while-busy.js";

@@ -1,11 +1,11 @@
 /** Repeats the calls of a join while the managers elect a leader, or are too busy to answer. */
-import type { Random } from "../../shared/ports/random.js";
-import type { BackOff } from "../../shared/core/back-off.js";
 import { retry } from "../../shared/async/retry.js";
+import type { BackOff } from "../../shared/core/back-off.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { type ErrorCode, UnavailableError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import type { Random } from "../../shared/ports/random.js";
 import { RemoteError, SlowAnswerError } from "../../shared/rpc/rpc-error.js";
 
 /** Covers several elections, also in the largest clusters, where one takes up to 16 s. */

@@ -1,8 +1,13 @@
 /** Reads the list of backups, and follows an operation on volumes. */
-import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
-import type { BackupList, BackupStatus, BegunOperation, OperationStatus } from "../../../shared/docker-api/backups.js";
+import type {
+  BackupList,
+  BackupStatus,
+  BegunOperation,
+  OperationStatus,
+} from "../../../shared/docker-api/backups.js";
 import { isBackupOperation } from "../../../shared/model/backup.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
+import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
 import { asOperation } from "../../../shared/model/volumes/volume-operation-view.js";
 import { printable } from "../../../shared/printable-text.js";
 import { type CommandContext, printLine } from "../../context.js";

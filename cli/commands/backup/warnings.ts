@@ -1,7 +1,7 @@
 /** Warnings about volumes that a command for backups leaves out, or does not know. */
-import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
 import type { BackupStatus } from "../../../shared/docker-api/backups.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
 import type { CommandContext } from "../../context.js";
 import { unless } from "../../optional-answer.js";
 import { printWarnings } from "./follow.js";

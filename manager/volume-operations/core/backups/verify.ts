@@ -1,6 +1,6 @@
 /** Verifies the backups that a restore would choose, by restoring them where they do no harm. */
-import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { policyOf } from "../../../volumes/core/lookup/read-volumes.js";

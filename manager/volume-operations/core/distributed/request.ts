@@ -1,15 +1,21 @@
 /** What is particular to a user's request about replicated or shared data. */
-import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
 import { isBackupHelper, isKeptBackup, NO_REPOSITORY } from "../../../../shared/model/backup.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { isSharedMount } from "../../../../shared/model/volumes/shared-volumes.js";
+import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { fail } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { type DistributedData, findDistributed, findVolume, policyOf, repositoryFacts } from "../../../volumes/core/lookup/read-volumes.js";
+import {
+  type DistributedData,
+  findDistributed,
+  findVolume,
+  policyOf,
+  repositoryFacts,
+} from "../../../volumes/core/lookup/read-volumes.js";
 import { mountOf } from "../../../volumes/core/model/distributed.js";
 import { spanAt } from "../backups/archive-spans.js";
 import { leavesDataAlone } from "../nodes/choose-node.js";

@@ -2,12 +2,12 @@
  * A restore or a revert of replicated or shared data. No copy can take its place, so it is overwritten where
  * it is, after a backup of the present content. The operation stores that it has begun to overwrite before it does.
  */
-import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { isKeptBackup, keptLineageOf } from "../../../../shared/model/backup.js";
 import { isJob, serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
+import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";

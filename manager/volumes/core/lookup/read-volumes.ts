@@ -1,15 +1,15 @@
 /** Reads the records of volumes, of their operations and of the repository. Volumes include the latest reports of nodes. */
-import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import { CLUSTER_BACKUP, type RepositorySettings } from "../../../../shared/model/backup.js";
 import { type BackupPolicy, parseBackupPolicy } from "../../../../shared/model/backup-policy.js";
 import type { Node } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
+import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { BackupLog, RepositoryFacts } from "../../../../shared/records/backups.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { emptyVolume, recordNameOf, NO_BACKUPS } from "../model/volume-state.js";
+import { emptyVolume, NO_BACKUPS, recordNameOf } from "../model/volume-state.js";
 import { takeOverRepository } from "../reconcile/take-over.js";
 import type { SameNameVolumes } from "./same-name-volumes.js";
 import { VolumeIndex } from "./volume-index.js";

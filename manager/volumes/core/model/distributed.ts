@@ -2,7 +2,6 @@
  * Distributed data is replicated by the tasks of a service, or is on shared storage. Its record has a policy
  * and backups but no current copy, so it binds no task to a node.
  */
-import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Mount } from "../../../../shared/docker-api/mount.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { backupPolicyOf, backupSettingsOf } from "../../../../shared/model/backup-policy.js";
@@ -11,6 +10,7 @@ import { BOOLEAN } from "../../../../shared/model/settings/syntax.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import { isSharedMount, sharedVolumes } from "../../../../shared/model/volumes/shared-volumes.js";
+import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { borrowsVolumes, hasPlaceholders } from "./mounts.js";

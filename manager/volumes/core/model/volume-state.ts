@@ -1,8 +1,8 @@
 /** What a record says about the content of its volume. */
-import { REPLICATED_SUFFIX, volumeNameOf } from "../../../../shared/model/volumes/volume-key.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { volumesAreReplicated } from "../../../../shared/model/volumes/local-volumes.js";
+import { REPLICATED_SUFFIX, volumeNameOf } from "../../../../shared/model/volumes/volume-key.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import { findRecord } from "../../../records/core/read-records.js";
