@@ -81,6 +81,11 @@ export class WatchWorld {
     this.#visits.set(address, spreadErrors(percentage, clients));
   }
 
+  /** One client sends these requests to the route, once. */
+  visitOnce(address: string, { errors, requests }: { errors: number; requests: number }): void {
+    this.#traffic.add({ address, requests, errors, errorsByClient: [errors], latencies: [] });
+  }
+
   /** Ends the slot's task 8 s after each start. */
   async crash(slot: string, times: number, command = "fail"): Promise<void> {
     for (let crash = 0; crash < times; crash++)

@@ -217,6 +217,20 @@ describe("the baseline", () => {
     expect(shop.watch.State).toBe("succeeded");
   });
 
+  test("of two requests does not excuse the release that follows a repair within its watch", async () => {
+    const shop = await WatchWorld.start();
+    await shop.run("wait 10s");
+    shop.visitOnce("web.test", { requests: 2, errors: 1 });
+    await shop.run("wait 20s");
+    await shop.deploy("update web image=repaired");
+    shop.visit("web.test", 0);
+    await shop.run("wait 30s");
+    await shop.deploy("update web image=broken");
+    shop.visit("web.test", 90);
+    await shop.run("wait 45s");
+    expect(shop.failures).toMatchObject([{ number: 3, services: ["web"] }]);
+  });
+
   test("is not written while the errors are steady, and is removed when they end", async () => {
     const shop = await WatchWorld.start();
     const stored = () => findRecord(shop.world.view, "release-baseline", "shop");

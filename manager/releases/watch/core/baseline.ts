@@ -12,6 +12,7 @@ import {
   errorInterval,
   errorPercentage,
   isClearlyAbove,
+  REQUESTS_MIN,
 } from "../../../orchestration/canaries/core/verdict.js";
 import { findRecord, listRecords } from "../../../records/core/read-records.js";
 import {
@@ -56,9 +57,12 @@ export function planBaseline(
   stack: string,
   traffic: CountedTraffic,
 ): BaselineFacts["routes"] {
-  if (isBeingCompared(view, stack, traffic.atMs)) return storedRoutes(view, stack);
   const endedAt = releasesOf(view, stack).at(-1)?.EndedAt;
   const fromMs = endedAt === undefined ? 0 : Date.parse(endedAt);
+  if (isBeingCompared(view, stack, traffic.atMs))
+    return storedRoutes(view, stack).filter(
+      (stored) => !isRefuted(stored, presentCounts(traffic, stored.address, fromMs)),
+    );
   return servicesOf(view, stack)
     .flatMap(({ frame }) => routesOf(frame).map(routeAddress))
     .map((address) => {
@@ -79,6 +83,18 @@ function isBeingCompared(view: StoreView, stack: string, atMs: number): boolean 
     return true;
   const watched = runningWatch(view, stack)?.watch?.services ?? [];
   return watched.some(({ former }) => former !== undefined);
+}
+
+/**
+ * Whether a baseline of a few requests is refuted by more requests without errors. Such a baseline is so
+ * imprecise that it excuses nearly any share of errors, and each further deployment would keep it.
+ */
+function isRefuted(stored: Counts, counted: Counts): boolean {
+  return (
+    stored.requests < REQUESTS_MIN &&
+    counted.requests >= 2 * stored.requests &&
+    errorPercentage(counted) < STORED_FROM_PERCENT
+  );
 }
 
 function presentCounts(traffic: CountedTraffic, address: string, fromMs: number): Counts {
