@@ -80,6 +80,17 @@ describe("archive", () => {
     });
   });
 
+  test("waits for the next verification if the first has made way for another operation", async () => {
+    states = [
+      {},
+      { Archive: ARCHIVE, Running: { ...VERIFIED, ID: "displaced" } },
+      { Archive: ARCHIVE },
+      { Archive: ARCHIVE, Running: VERIFIED },
+    ];
+    expect(await turnOn()).toMatchObject({ status: 0, stderr: "" });
+    expect(daemon.requests.at(-1)!.path).toBe("/skep/v1/volume-operations/check");
+  });
+
   test.each([
     [{ Archive: { ...ARCHIVE, Problem: "access denied" } }, "but fails: access denied"],
     [{ Archive: ARCHIVE, Running: VERIFIED }, "the verification of the archive failed"],

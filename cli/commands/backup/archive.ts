@@ -16,7 +16,7 @@ import { omitUndefined } from "../../omit-undefined.js";
 import { Poller } from "../../output/progress/poller.js";
 import { waitForServices } from "../file/rotate.js";
 import { readRepositoryFlags, REPOSITORY_FLAGS } from "../swarm/repository-flags.js";
-import { findStatus, follow, listBackups } from "./follow.js";
+import { findStatus, follow, listBackups, VanishedOperationError } from "./follow.js";
 
 // `--image` names the image of restic, which does not write the archive.
 const { image: _image, ...ACCESS_FLAGS } = REPOSITORY_FLAGS;
@@ -87,8 +87,13 @@ async function untilRestored(
     const openSpan = Spans.find(({ To }) => To === undefined);
     const verificationId = openSpan && verificationSince(status, openSpan.From);
     if (verificationId !== undefined) {
-      await follow(context, status.Name, { ID: verificationId });
-      return;
+      try {
+        await follow(context, status.Name, { ID: verificationId });
+        return;
+      } catch (error) {
+        // The verification has made way for a user's operation, and the cluster repeats it afterwards.
+        if (!(error instanceof VanishedOperationError)) throw error;
+      }
     }
     await poller.wait();
     poller.backOff();

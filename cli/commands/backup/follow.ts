@@ -61,7 +61,7 @@ export function printWarnings({ stderr }: CommandContext, warnings: readonly str
 }
 
 /** The manager knows the operation neither as running nor as ended. */
-class VanishedOperationError extends UsageError {}
+export class VanishedOperationError extends UsageError {}
 
 /**
  * Prints the steps and the result, unless `output` is `quiet`. After a first backup, it also
