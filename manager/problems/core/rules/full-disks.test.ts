@@ -26,7 +26,7 @@ test.each<[string, string, DiskDescription, RegExp]>([
     "warning",
     "On host host1, the disk of /docker is nearly full",
     { Shortages: [{ ...ENGINE, Level: "nearly-full" }] },
-    /du -x -h -d 5 '\/' .*docker image prune/,
+    /du -x -h -d 5 '\/' .*docker ps --all --size.*docker rm .*docker image prune/,
   ],
   [
     "critical",

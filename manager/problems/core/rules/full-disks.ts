@@ -63,10 +63,14 @@ function describeRemedy(node: Node, shortage: DiskShortage | undefined): string 
   const sentences = [
     `On ${nodeHostname(node)}, \`${listingCommand(shortage)}\` shows what fills the disk.`,
   ];
+  // The listing shows the files of a container only under the id of its layer.
+  if (shortage?.HasImages === true)
+    sentences.push("`sudo docker ps --all --size` shows what each container has written.");
   if (shortage?.Level === "filling") sentences.push("Stop what grows there, or enlarge the disk.");
   else sentences.push("Delete what you do not need, or enlarge the disk.");
   if (shortage?.HasImages !== false && shortage?.Level !== "filling")
     sentences.push(
+      "A stopped container keeps its files until you run `sudo docker rm CONTAINER`.",
       "`sudo docker image prune --force` and `sudo docker builder prune --all --force` remove what earlier builds have left.",
     );
   if (Object.keys(node.description?.Volumes ?? {}).length > 0)
