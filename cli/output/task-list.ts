@@ -131,7 +131,9 @@ function taskView({ wallMs, full, indent }: TaskViewOptions): ListView<TaskRow> 
   };
 }
 
+/** Docker puts an error in quotes. An error with quotes of its own gets none, because they would nest. */
 function quotedError(error: string, width: number): string {
   if (error === "") return "";
-  return `"${ellipsis(error, width)}"`;
+  const shown = ellipsis(error, width);
+  return shown.includes('"') ? shown : `"${shown}"`;
 }

@@ -68,7 +68,7 @@ function outlook(losses: readonly JudgedLoss[], services: readonly (string | und
     .map(({ Name }) => Name);
   return [
     "can do without any one host",
-    worst.Verdict === "returns" ? `: it ${verdictText(worst)}` : "",
+    worst.Verdict === "returns" ? `: at worst, a service ${verdictText(worst)}` : "",
     managers.length > 0
       ? `. Without ${managers.join(" or ")}, though, the managers lose their quorum, and replace no tasks`
       : "",

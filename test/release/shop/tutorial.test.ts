@@ -178,7 +178,7 @@ describeIf("the tutorials", obstacle, () => {
         expect(printed).toMatch(/shop_web +replicated +3\/3/);
         expect(printed).toMatch(/shop_cache +replicated +1\/1/);
         expect(printed).toMatch(/shop_db +replicated +2\/3/);
-        expect(printed).toMatch(/ Lost +"volume /);
+        expect(printed).toMatch(/ Lost +volume "/);
         expect(hostsWith("primary", printed)).toEqual([expect.not.stringMatching(lost)]);
       });
       const hasAllOrders = (printed: string): void =>
