@@ -121,10 +121,8 @@ describeWithLab("tasks of other networks", () => {
     // The counters see packets that do arrive.
     for (const target of targets) expect(Number(counted(target)), target).toBeGreaterThan(0);
     await using _out = await Server.start(outside, "outside", 80);
-    runInside(outside, ["ip", "route", "flush", "root", "10.250.0.0/16"]);
-    runInside(outside, ["ip", "route", "add", "10.250.1.0/24", "via", HOST1.address]);
     expect(await answersTo(a1, { host: "192.0.2.9", port: 80 })).toEqual({
-      "outside 10.250.1.5": 1,
+      [`outside ${HOST1.address}`]: 1,
     });
   });
 
