@@ -71,7 +71,7 @@ export async function printTasks(
   const view = taskView({
     wallMs,
     full: flags["no-trunc"] === true || ids === "only",
-    indent: isTable ? PAST_INDENT : "",
+    isTable,
   });
   await printList(stdout, view, marked, { format: flags.format, ids });
 }
@@ -91,10 +91,11 @@ function newestFirst(a: Task, b: Task): number {
 interface TaskViewOptions {
   readonly wallMs: number;
   readonly full: boolean;
-  readonly indent: string;
+  readonly isTable: boolean;
 }
 
-function taskView({ wallMs, full, indent }: TaskViewOptions): ListView<TaskRow> {
+function taskView({ wallMs, full, isTable }: TaskViewOptions): ListView<TaskRow> {
+  const indent = isTable ? PAST_INDENT : "";
   return {
     fields: {
       ID: { header: "ID", of: ({ task }) => (full ? task.ID : shortId(task.ID)) },
@@ -119,8 +120,12 @@ function taskView({ wallMs, full, indent }: TaskViewOptions): ListView<TaskRow> 
       },
       Error: {
         header: "ERROR",
-        of: ({ task: { Status } }) =>
-          quotedError(Status.Err ?? "", full || Status.NotReady ? Infinity : ERROR_WIDTH),
+        of: ({ task: { Status } }) => {
+          const width = full || Status.NotReady ? Infinity : ERROR_WIDTH;
+          const error = ellipsis(Status.Err ?? "", width);
+          // Scripts get Docker's quotes around every error. A table leaves them out if they would nest.
+          return error === "" || (isTable && error.includes('"')) ? error : `"${error}"`;
+        },
       },
       Ports: {
         header: "PORTS",
@@ -129,11 +134,4 @@ function taskView({ wallMs, full, indent }: TaskViewOptions): ListView<TaskRow> 
     },
     columns: ["ID", "Name", "Image", "Node", "DesiredState", "CurrentState", "Error", "Ports"],
   };
-}
-
-/** Docker puts an error in quotes. An error with quotes of its own gets none, because they would nest. */
-function quotedError(error: string, width: number): string {
-  if (error === "") return "";
-  const shown = ellipsis(error, width);
-  return shown.includes('"') ? shown : `"${shown}"`;
 }
