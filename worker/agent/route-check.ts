@@ -16,6 +16,7 @@ import type { Task, TaskStatus } from "../../shared/model/task.js";
 import type { ProbeFailure } from "../engine/core/probe-failure.js";
 import type { Prober } from "../engine/engine.js";
 import { classifyStatus, formerStatus, type RouteRequest } from "./core/route-requests.js";
+import { isSamePage, redirectedRequest } from "./redirects.js";
 
 /** A first page often fills caches or compiles templates, and takes much longer than a check. */
 const ANSWER_LIMIT_MS = 30 * SECOND_MS;
@@ -24,6 +25,8 @@ const ANSWER_LIMIT_MS = 30 * SECOND_MS;
  * to the application's log.
  */
 const WHILE_UNANSWERED = { firstMs: SECOND_MS, limitMs: 15 * MINUTE_MS };
+/** This reaches the first page of an application in a subdirectory, also with a language and a login. */
+const REDIRECTS_MAX = 4;
 
 export class RouteCheck {
   answers: readonly RouteAnswer[] | undefined;
@@ -87,10 +90,11 @@ export class RouteCheck {
 
   /** @param before the status that the version before answered */
   async #ask(
-    { address, probe, url }: RouteRequest,
+    request: RouteRequest,
     signal: AbortSignal,
     before?: number,
   ): Promise<ProbeFailure | undefined> {
+    const { address, probe, url } = request;
     const result = await this.#prober(probe, ANSWER_LIMIT_MS, signal);
     if (result?.status === undefined) return result;
     const { location, status } = result;
@@ -100,7 +104,37 @@ export class RouteCheck {
     if (isNewRejection(status, before)) return { reason: "wrong-answer", detail };
     if (location !== undefined && isSamePage(url, location))
       return { reason: "wrong-answer", detail: `GET ${url} redirects to itself` };
+    const redirectFailure = await this.#followRedirects(request, location, signal);
+    if (redirectFailure !== undefined) return redirectFailure;
     this.answers = [...(this.answers ?? []), { address, status }].slice(-ASKED_ROUTES_MAX);
+    return undefined;
+  }
+
+  /**
+   * A web server can redirect without running the application's code, so the page behind a redirect
+   * must answer too. The failure does not name that page, because its address may have a token.
+   */
+  async #followRedirects(
+    first: RouteRequest,
+    firstLocation: string | undefined,
+    signal: AbortSignal,
+  ): Promise<ProbeFailure | undefined> {
+    const subject = `GET ${first.url} redirects to a page that`;
+    let request = first;
+    let location = firstLocation;
+    for (let count = 0; count < REDIRECTS_MAX && location !== undefined; count++) {
+      const next = redirectedRequest(request, location);
+      if (next === undefined) return undefined;
+      const result = await this.#prober(next.probe, ANSWER_LIMIT_MS, signal);
+      if (result === undefined) return undefined;
+      if (result.status === undefined)
+        return { reason: result.reason, detail: `${subject} does not answer` };
+      const outcome = classifyStatus(result.status);
+      if (outcome !== "answered")
+        return { reason: outcome, detail: `${subject} answers ${result.status}` };
+      request = next;
+      location = result.location;
+    }
     return undefined;
   }
 
@@ -108,8 +142,4 @@ export class RouteCheck {
     const answered = new Set(this.answers?.map(({ address }) => address));
     return this.#requests.filter(({ address }) => !answered.has(address));
   }
-}
-
-function isSamePage(url: string, location: string): boolean {
-  return URL.canParse(location, url) && new URL(location, url).href === new URL(url).href;
 }

@@ -10,8 +10,10 @@ export interface RouteRequest {
   readonly address: string;
   /** The URL as a visitor would write it. */
   readonly url: string;
+  /** The route's path without a final slash. It is empty for a whole host. */
+  readonly routePath: string;
   /** Every status fails this probe, so that the failure tells which one it was. */
-  readonly probe: PortProbe;
+  readonly probe: Extract<PortProbe, { kind: "http" }>;
 }
 
 const WILDCARD_SUBDOMAIN = "skep-ready";
@@ -41,6 +43,7 @@ export function routeRequests({
     requests.push({
       address: routeAddress(route),
       url: `${forwarding.scheme}://${hostHeader}${visited}`,
+      routePath: route.path,
       probe: { kind: "http", port: target.port, path, hostHeader, forwarding, failsFrom: 0 },
     });
   }
