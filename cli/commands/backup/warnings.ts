@@ -1,7 +1,7 @@
 /** Warnings about volumes that a command for backups leaves out, or does not know. */
 import type { BackupStatus } from "../../../shared/docker-api/backups.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import { REPLICATED_SUFFIX } from "../../../shared/model/volumes/volume-key.js";
+import { REPLICATED_SUFFIX, volumeNameOf } from "../../../shared/model/volumes/volume-key.js";
 import type { CommandContext } from "../../context.js";
 import { unless } from "../../optional-answer.js";
 import { printWarnings } from "./follow.js";
@@ -52,7 +52,7 @@ function namesWithBackups(known: readonly BackupStatus[]): string[] {
 }
 
 function volumeName(key: string): string {
-  return key.replace(/(?<=.)@.*/, "");
+  return key === CLUSTER_BACKUP ? key : volumeNameOf(key);
 }
 
 /** @param keys the keys of the volumes that have a policy */
