@@ -87,7 +87,12 @@ export class Lease implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#renewals?.[Symbol.dispose]();
-    await this.#attempt("release");
+    // A lease that could not be released expires by itself.
+    try {
+      await unless("failed", this.#sendOnce("release"));
+    } catch (error) {
+      if (!this.#context.interrupted.aborted) throw error;
+    }
   }
 
   /** A manager that is rebooting may not answer for many periods, in which renewals must not pile up. */
@@ -95,19 +100,14 @@ export class Lease implements AsyncDisposable {
     if (this.#isRenewing) return;
     this.#isRenewing = true;
     try {
-      await this.#attempt("renew");
+      await this.#sendOnce("renew");
     } finally {
       this.#isRenewing = false;
     }
   }
 
-  /** Sends the request once, and ignores a failure, after which the lease expires by itself. */
-  async #attempt(action: "renew" | "release"): Promise<void> {
+  async #sendOnce(action: "renew" | "release"): Promise<void> {
     const body = { Holder: this.#holder, Action: action };
-    try {
-      await unless("failed", this.#managers.requestOnce("POST /skep/v1/reboot", { body }));
-    } catch (error) {
-      if (!this.#context.interrupted.aborted) throw error;
-    }
+    await this.#managers.requestOnce("POST /skep/v1/reboot", { body });
   }
 }
