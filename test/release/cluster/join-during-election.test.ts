@@ -47,6 +47,21 @@ test("a manager joins once if the follower loses its connection to the leader", 
   expect([...pending]).toEqual([]);
 });
 
+test("a manager joins the Raft group after an election that outlasts its first calls", async () => {
+  const { expectJoin } = await twoManagers();
+  const call = Reflect.get(RpcClient.prototype, "call");
+  let refusalsLeft = 3;
+  const spy = vi.spyOn(RpcClient.prototype, "call");
+  spy.mockImplementation(async function (this: RpcClient, method, request, options) {
+    if (method.path !== JOIN_RAFT.path || refusalsLeft === 0)
+      return await call.call(this, method, request, options);
+    refusalsLeft--;
+    throw new RemoteError("no-leader", "the cluster has no leader", this);
+  });
+  await expectJoin("follower");
+  expect(refusalsLeft).toBe(0);
+});
+
 async function twoManagers() {
   const folder = await temporaryFolder();
   const host = (hostname: string) => createHost(join(folder, hostname), { hostname });
