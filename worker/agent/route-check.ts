@@ -25,7 +25,7 @@ const ANSWER_LIMIT_MS = 30 * SECOND_MS;
  * to the application's log.
  */
 const WHILE_UNANSWERED = { firstMs: SECOND_MS, limitMs: 15 * MINUTE_MS };
-/** This reaches the first page of an application in a subdirectory, also with a language and a login. */
+/** The limit ends a loop of redirects. A page that needs more of them is not checked. */
 const REDIRECTS_MAX = 4;
 
 export class RouteCheck {

@@ -43,8 +43,8 @@ export async function probePort(
 }
 
 /**
- * An attempt follows no redirect and reads no body, so the answer can neither lead elsewhere nor be
- * disclosed.
+ * An attempt connects only to the task, and reads no body, which could be disclosed. It returns the
+ * target of a redirect, which the caller may request from the same task.
  */
 async function attempt(
   probe: PortProbe,
