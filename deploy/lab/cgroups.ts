@@ -128,13 +128,14 @@ export class LabCgroups {
   async freeze(host: string, wait: WaitOptions): Promise<void> {
     const { version } = this.#mounts.freezer;
     const folder = this.#folder(host);
-    if (version === 1) writeFileSync(join(folder, "freezer.state"), "FROZEN");
-    else writeFileSync(join(folder, "cgroup.freeze"), "1");
     const [file, expected] =
       version === 1 ? ["freezer.state", /^FROZEN$/m] : ["cgroup.events", /^frozen 1$/m];
-    await pollUntil(`${host} to freeze`, wait, () =>
-      expected.test(readOrEmpty(join(folder, file))) ? "frozen" : undefined,
-    );
+    await pollUntil(`${host} to freeze`, wait, () => {
+      // With cgroup v1, a request can miss a process that is just starting, so it is repeated.
+      if (version === 1) writeFileSync(join(folder, "freezer.state"), "FROZEN");
+      else writeFileSync(join(folder, "cgroup.freeze"), "1");
+      return expected.test(readOrEmpty(join(folder, file))) ? "frozen" : undefined;
+    });
   }
 
   thaw(host: string): void {
