@@ -6,7 +6,12 @@ import { dirname, join } from "node:path";
 import { runTests } from "./test-runs.mjs";
 
 /** @typedef {import("./test-runs.mjs").Summary} Summary */
-/** @typedef {import("./test-runs.mjs").TestRun & { readonly isAlone?: boolean }} Run */
+/**
+ * @typedef {object} Neighbours which runs may share the machine with a run
+ * @property {boolean} [isAlone] None may.
+ * @property {boolean} [hasDatabase] No other run with a database may.
+ */
+/** @typedef {import("./test-runs.mjs").TestRun & Readonly<Neighbours>} Run */
 /** @typedef {Map<string, Summary>} PassedRuns by their names */
 
 /** Most runs wait for timers and hosts, so three of them keep two cores busy. */
@@ -47,8 +52,14 @@ export async function runRelease(runs, { checkout, start }) {
   const left = runs.filter(({ name }) => !passed.has(name));
   const alone = left.filter(({ isAlone }) => isAlone === true);
   const parallel = left.filter(({ isAlone }) => isAlone !== true);
+  const withDatabase = parallel.filter(({ hasDatabase }) => hasDatabase === true);
+  const others = parallel.filter(({ hasDatabase }) => hasDatabase !== true);
   await work(alone, "alone");
-  await Promise.all(Array.from({ length: PARALLEL_RUNS }, () => work(parallel, "shared")));
+  const lanes = Array.from({ length: PARALLEL_RUNS }, async (_, lane) => {
+    if (lane === 0) await work(withDatabase, "shared");
+    await work(others, "shared");
+  });
+  await Promise.all(lanes);
   return summaries;
 }
 

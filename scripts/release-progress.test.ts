@@ -88,6 +88,28 @@ test("a run during which files change is not recorded", async () => {
   expect(await run("continue")).toMatchObject({ started: "abc" });
 });
 
+test("runs with a database take turns, while another run goes on beside them", async () => {
+  const { checkout, folder } = createRelease();
+  const lock = join(folder, "lock");
+  const ended = join(folder, "ended");
+  const database = (name: string) => ({
+    name,
+    hasDatabase: true,
+    command: [
+      "sh",
+      "-ec",
+      `mkdir ${lock}; until [ -e ${ended} ]; do sleep 0.05; done; rmdir ${lock}`,
+    ],
+  });
+  const other = {
+    name: "other",
+    command: ["sh", "-c", `until [ -e ${lock} ]; do sleep 0.05; done; touch ${ended}`],
+  };
+  const runs = [database("first"), database("second"), other];
+  const summaries = await runRelease(runs, { checkout, start: "afresh" });
+  expect(summaries.map(({ failures }) => failures)).toEqual([[], [], []]);
+});
+
 test.each(["0/2", "3/2", "2", "a/b", ""])("%j is no shard", (shard) => {
   expect(() => shardOf([], shard)).toThrow("is no shard: write 2/6");
 });

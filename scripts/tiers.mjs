@@ -8,7 +8,7 @@ import { join, sep } from "node:path";
 import { ROOT } from "./bootstrap.mjs";
 
 /** @typedef {import("./test-runs.mjs").TestRun} TestRun */
-/** @typedef {TestRun & { readonly subject: string, readonly isAlone?: boolean }} ReleaseRun */
+/** @typedef {import("./release-progress.mjs").Run & { readonly subject: string }} ReleaseRun */
 
 /** These files have limits that a busy machine misses, so no other run shares it with them. */
 export const ALONE = [
@@ -21,6 +21,9 @@ export const ALONE = [
   "test/release/services/autoscaling.test.ts",
   "test/release/set-up/latency.test.ts",
 ];
+
+/** A database on three hosts uses CPU time even while its test waits, so these subjects take turns. */
+export const DATABASE_SUBJECTS = ["backups", "postgres", "shop"];
 
 /** These subjects start first, so that the tier does not end with one long run. */
 export const LONG_SUBJECTS = [
@@ -111,8 +114,9 @@ function runsOfFolder(subject) {
   const files = testsBelow(`test/release/${subject}`);
   const together = files.filter((path) => !ALONE.includes(path));
   const alone = files.filter((path) => ALONE.includes(path));
+  const hasDatabase = DATABASE_SUBJECTS.includes(subject);
   return [
-    { subject, ...vitest(subject, together, env) },
+    { subject, hasDatabase, ...vitest(subject, together, env) },
     ...alone.map((path) => ({ subject, isAlone: true, ...vitest(path, [path], env) })),
   ];
 }

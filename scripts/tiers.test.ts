@@ -7,7 +7,14 @@ import { parse } from "yaml";
 
 import { ROOT } from "./bootstrap.mjs";
 import { shardOf } from "./release-progress.mjs";
-import { ALONE, gateStages, LONG_SUBJECTS, mainRuns, releaseRuns } from "./tiers.mjs";
+import {
+  ALONE,
+  DATABASE_SUBJECTS,
+  gateStages,
+  LONG_SUBJECTS,
+  mainRuns,
+  releaseRuns,
+} from "./tiers.mjs";
 
 /** `npm run check` runs these. */
 const CHECKS = ["--project=tidy", "--project=aws-cdk"];
@@ -40,11 +47,12 @@ test("the release tier gives unit tests further inputs, and repeats no end-to-en
   expect(files.filter((path) => path.startsWith("test/e2e/"))).toEqual([]);
 });
 
-test("the files that run alone and the long subjects exist", () => {
+test("the files that run alone, and the subjects that are listed, exist", () => {
   const runs = releaseRuns();
   const alone = runs.filter(({ isAlone }) => isAlone).map(({ name }) => name);
   expect(alone.toSorted()).toEqual(ALONE);
-  expect(runs.map(({ subject }) => subject)).toEqual(expect.arrayContaining(LONG_SUBJECTS));
+  const listed = [...LONG_SUBJECTS, ...DATABASE_SUBJECTS];
+  expect(runs.map(({ subject }) => subject)).toEqual(expect.arrayContaining(listed));
 });
 
 test("the shards of the nightly workflow have each run once", () => {
