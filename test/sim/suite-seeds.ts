@@ -20,13 +20,15 @@ export interface SuiteSeeds {
 }
 
 export const RAFT_SEEDS: SuiteSeeds = {
-  gate: seedRange(1, 50),
+  gate: seedRange(1, 35),
   release: seedRange(1, 300),
 };
 
 export const CLUSTER_SEEDS: SuiteSeeds = {
   gate: [
-    ...seedRange(1, 45),
+    ...seedRange(1, 21),
+    // This one has an update with a failure that its ratio allows.
+    36,
     ...seedRange(FIRST_SMALL_NETWORK_SEED, 5),
     ...seedRange(FIRST_CANARY_SEED, 5),
     ...seedRange(FIRST_ROUTE_SEED, 5),
@@ -76,7 +78,7 @@ export const RELEASE_SEEDS: SuiteSeeds = {
 
 /** For each kind of faults in the simulation of agents. */
 export const AGENT_SEEDS: SuiteSeeds = {
-  gate: seedRange(0, 3),
+  gate: seedRange(0, 2),
   release: seedRange(0, 12),
 };
 

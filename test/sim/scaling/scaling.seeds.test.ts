@@ -6,8 +6,8 @@ import { replayOf, runSeed } from "./run-seed.js";
 
 const DURATION_MS = byTier({ gate: 4 * HOUR_MS, release: 7 * DAY_MS });
 
-// The seeds have the three kinds of targets.
-test.each([1, 2, 3])(
+// The three seeds have the three kinds of targets.
+test.each(byTier({ gate: [1], release: [1, 2, 3] }))(
   "a service follows its daily load without flapping (seed %i)",
   async (seed) => {
     const { completed, violation } = await runSeed(seed, {}, DURATION_MS);
