@@ -40,7 +40,7 @@ function createRelease() {
       failures: summaries.flatMap(({ failures }) => failures),
     };
   };
-  return { checkout, commit, folder, run };
+  return { checkout, commit, folder, printing, run };
 }
 
 test("a continued release repeats only what has not passed, and counts all", async () => {
@@ -89,25 +89,20 @@ test("a run during which files change is not recorded", async () => {
 });
 
 test("runs with a database take turns, while another run goes on beside them", async () => {
-  const { checkout, folder } = createRelease();
-  const lock = join(folder, "lock");
-  const ended = join(folder, "ended");
-  const database = (name: string) => ({
-    name,
-    hasDatabase: true,
-    command: [
-      "sh",
-      "-ec",
-      `mkdir ${lock}; until [ -e ${ended} ]; do sleep 0.05; done; rmdir ${lock}`,
-    ],
-  });
-  const other = {
-    name: "other",
-    command: ["sh", "-c", `until [ -e ${lock} ]; do sleep 0.05; done; touch ${ended}`],
-  };
-  const runs = [database("first"), database("second"), other];
-  const summaries = await runRelease(runs, { checkout, start: "afresh" });
-  expect(summaries.map(({ failures }) => failures)).toEqual([[], [], []]);
+  const { checkout, printing } = createRelease();
+  const runs = [
+    { name: "first", hasDatabase: true, command: ["true"] },
+    { name: "second", hasDatabase: true, command: ["true"] },
+    { name: "other", command: ["true"] },
+  ];
+  await runRelease(runs, { checkout, start: "afresh" });
+  const steps = printing.mock.calls.join("").match(/starting \w+|first has passed/g);
+  expect(steps).toEqual([
+    "starting first",
+    "starting other",
+    "first has passed",
+    "starting second",
+  ]);
 });
 
 test.each(["0/2", "3/2", "2", "a/b", ""])("%j is no shard", (shard) => {

@@ -22,16 +22,17 @@ export const ALONE = [
   "test/release/set-up/latency.test.ts",
 ];
 
-/** A database on three hosts uses CPU time even while its test waits, so these subjects take turns. */
+/**
+ * A database on three hosts uses CPU time even while its test waits. Most tests of these subjects
+ * have one, so the subjects take turns, from the start of the tier.
+ */
 export const DATABASE_SUBJECTS = ["backups", "postgres", "shop"];
 
-/** These subjects start first, so that the tier does not end with one long run. */
+/** These subjects start before the other ones, so that the tier does not end with one long run. */
 export const LONG_SUBJECTS = [
-  "backups",
   "routes",
   "upgrades",
   "set-up",
-  "postgres",
   "mutants",
   "networks",
   "seeds",
@@ -78,9 +79,10 @@ export function releaseRuns() {
       ...onNode(NEWEST_NODE, projects(["quick", "main-job", "unit", "simulations"])),
     },
   ];
+  const first = [...DATABASE_SUBJECTS, ...LONG_SUBJECTS];
   return [
-    ...LONG_SUBJECTS.flatMap((long) => runs.filter(({ subject }) => subject === long)),
-    ...runs.filter(({ subject }) => !LONG_SUBJECTS.includes(subject)),
+    ...first.flatMap((name) => runs.filter(({ subject }) => subject === name)),
+    ...runs.filter(({ subject }) => !first.includes(subject)),
   ];
 }
 
