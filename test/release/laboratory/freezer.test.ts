@@ -8,7 +8,7 @@ import { patienceMs } from "../../setup/patience.js";
 import { describeWithLab } from "../../setup/requirements.js";
 
 const HOST = "host1";
-/** With cgroup v1, about one request in twenty misses a process of this loop. */
+/** With cgroup v1, a request to freeze the host can miss a process of this loop. */
 const START_PROCESSES = "while :; do /bin/true; done";
 const ROUNDS = 200;
 
