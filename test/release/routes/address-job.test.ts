@@ -74,15 +74,16 @@ describeIf("an address job", condaObstacle(CADDY), () => {
     });
 
     test("a wrong key is a failure, and the right one applies again", LONG, async () => {
-      const rotate = async (secret: string) =>
-        expect(
-          await cluster
-            .skepOn("host1")
-            .run(["secret", "rotate", "tsig_key", "-"], tsigKey({ ...knot.key, secret })),
-        ).toMatchObject({ code: 0 });
-      await rotate(btoa("wrong"));
+      const rotate = (secret: string) =>
+        cluster
+          .skepOn("host1")
+          .run(["secret", "rotate", "tsig_key", "-"], tsigKey({ ...knot.key, secret }));
+      expect(await rotate(btoa("wrong"))).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining(`address job ${JOB} is failing`),
+      });
       await lists(/_update +failing .* non-zero exit/);
-      await rotate(knot.key.secret);
+      expect(await rotate(knot.key.secret)).toMatchObject({ code: 0, stderr: "" });
       await lists(/_update +applied/);
     });
 
