@@ -67,6 +67,10 @@ describeWithLab("a disk that fills up", () => {
 
   const images = (): Promise<string> =>
     shell("docker image ls --format '{{.Repository}}:{{.Tag}}'");
+  const containersOfWeb = (): Promise<string> =>
+    shell(
+      "docker ps --format '{{.ID}} {{.Names}}' --filter label=com.docker.swarm.service.name=web",
+    );
   /** Data of other programs on the same disk. */
   const others = (script: string): Promise<string> =>
     shell(`cd ${lab.host("host1").dockerData}; ${script}`);
@@ -89,7 +93,8 @@ describeWithLab("a disk that fills up", () => {
     await expectRunning("web", "skep/busybox:1");
     await expectRunning("idle", `${repository}:idle`);
     await skep.output(["service", "scale", "--detach", "idle=0"]);
-    const web = await shell("docker ps --quiet --no-trunc --filter name=web");
+    const web = await containersOfWeb();
+    expect(web).toMatch(/^\w+ web\.1\.\w+$/);
     await others(`fallocate -l ${OTHERS_MB}000000 other-data`);
 
     await skep.output([...create, "--name", "app", `${repository}:idle`, ...SLEEP]);
@@ -131,7 +136,7 @@ describeWithLab("a disk that fills up", () => {
     });
     await others("rm other-data more-*");
     await expectRunning("late", "skep/busybox:1");
-    expect(await shell("docker ps --quiet --no-trunc --filter name=web")).toBe(web);
+    expect(await containersOfWeb()).toBe(web);
   });
 
   async function get<Body>(path: string): Promise<Body> {
@@ -153,19 +158,18 @@ describeWithLab("a disk that fills up", () => {
     });
 
   /** The laboratory's hosts have no sudo, and need none. */
-  const runRemedy = ({ Remedy }: Problem): Promise<string> =>
-    shell((Remedy.match(/(?<=`sudo )[^`]+/g) ?? []).join("\n"));
+  const commandsOf = ({ Remedy }: Problem): string[] => Remedy.match(/(?<=`sudo )[^`]+/g) ?? [];
 
   test("a disk that the user's images fill is a problem, which its remedy closes", async () => {
     await shell(`
       docker run --name made skep/busybox:1 sh -c 'head -c 120000000 /dev/zero > /data'
-      docker commit made
-      docker container rm made`);
+      docker commit made`);
     const { Nodes } = await get<ClusterUsage>("usage");
     expect(Nodes[0]?.Usage?.Disks).toHaveLength(1);
     const { TotalBytes, UsedBytes } = Nodes[0]!.Usage!.Disks![0]!;
     await others(`fallocate -l ${Math.round(0.92 * TotalBytes) - UsedBytes} other-data`);
-    await runRemedy(await problemWith("node.disk", "is nearly full"));
+    const commands = commandsOf(await problemWith("node.disk", "is nearly full"));
+    await shell(commands.join("\n").replace("CONTAINER", "made"));
     await eventuallyPasses(async () => expect(await problem("node.disk")).toBeUndefined());
     await others("rm other-data");
   });
@@ -173,8 +177,8 @@ describeWithLab("a disk that fills up", () => {
   test("a lack of inodes is a problem, whose remedy finds the volume", async () => {
     await shell("docker volume create sessions");
     await others("cd volumes/sessions/_data; seq $(($(stat -fc %d .) * 92 / 100)) | xargs touch");
-    const found = await problemWith("node.disk", "has few inodes left");
-    expect(await runRemedy(found)).toContain("volumes/sessions");
+    const [listing] = commandsOf(await problemWith("node.disk", "has few inodes left"));
+    expect(await shell(listing!)).toContain("volumes/sessions");
     await shell("docker volume rm sessions");
   });
 
