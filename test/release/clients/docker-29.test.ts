@@ -84,9 +84,11 @@ describeIf("Docker 29", condaObstacle(DOCKER_29), () => {
       });
 
       test("compose leaves a project alone that is up, and removes its network", async () => {
-        const containers = () => docker.output(["ps", "--quiet", "--filter=name=app"]);
+        const ofProject = "--filter=label=com.docker.compose.project=app";
+        const containers = () => docker.output(["ps", "--quiet", ofProject]);
         expect(await compose.run(["up", "--detach"], COMPOSE_FILE)).toMatchObject({ code: 0 });
         const first = await containers();
+        expect(first).toMatch(/^\w+$/);
         await compose.run(["up", "--detach"], COMPOSE_FILE);
         expect(await containers()).toBe(first);
         expect(await compose.run(["down"], COMPOSE_FILE)).toMatchObject({ code: 0 });

@@ -13,6 +13,7 @@ const HOSTS = ["host1", "host2"] as const;
 const DATA = { host1: "10.77.0.1", host2: "10.77.0.2" } as const;
 /** Tasks are chosen at random: one of two gets all of these once in two billion runs. */
 const REQUESTS = 32;
+const CONTAINER_OF_WEB = "docker ps --quiet --filter label=com.docker.swarm.service.name=web";
 
 /** Serves its hostname, and the client's address at `/cgi-bin/who`. */
 const SERVE = [
@@ -98,7 +99,7 @@ describeWithLab("hosts with their own routes", () => {
     await cluster.converged();
     await cluster.allListen("web", "front");
     for (const host of HOSTS) {
-      const container = await on(host, "docker ps --quiet --filter name=web");
+      const container = await on(host, CONTAINER_OF_WEB);
       const other = host === "host1" ? DATA.host2 : DATA.host1;
       expect(await on(host, "ip -details link show type vxlan")).toContain(`local ${DATA[host]}`);
       expect(await on(host, "bridge fdb show")).toContain(`dst ${other}`);
@@ -135,7 +136,7 @@ describeWithLab("hosts with their own routes", () => {
     const [, vip = ""] = /"(fd00:77::\d+)\/64"/.exec(await docker.output(inspect)) ?? [];
     const six = await on("host1", `skep network trace web ${vip}:80`);
     expect(six.match(/: connected, \d+ ms, sent from fd00:77::/g)).toHaveLength(3);
-    const container = await on("host1", "docker ps --quiet --filter name=web");
+    const container = await on("host1", CONTAINER_OF_WEB);
     const lookup = `docker exec ${container} nslookup -type=aaaa tasks.web.six`;
     expect((await on("host1", lookup)).match(/Address: fd00:77::/g)).toHaveLength(2);
   });

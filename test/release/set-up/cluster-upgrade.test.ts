@@ -26,7 +26,8 @@ skep network create --driver overlay back
 skep service create --name web --mode global --network back --publish 8080:80 --secret word \\
   --no-resolve-image --stop-signal SIGKILL ${WITH_NODE.join(" ")} ${IMAGE} ${process.execPath} -e '${SERVER}'`;
 const URLS = [1, 2, 3].map((number) => `http://192.0.2.${number}:8080/`).join(" ");
-const COUNT_TASKS_IN_DNS = `docker exec $(docker ps --quiet --filter name=web) nslookup tasks.web | grep -c '^Address: 10'`;
+const CONTAINER_OF_WEB = "docker ps --quiet --filter label=com.docker.swarm.service.name=web";
+const COUNT_TASKS_IN_DNS = `docker exec $(${CONTAINER_OF_WEB}) nslookup tasks.web | grep -c '^Address: 10'`;
 /** With it, the new daemon ends at its start. */
 const BREAK = "echo 'no-such-key: 1' >>/etc/skep/skepd.yaml";
 
