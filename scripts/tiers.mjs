@@ -23,14 +23,15 @@ export const ALONE = [
 ];
 
 /**
- * A database on three hosts uses CPU time even while its test waits. Most tests of these subjects
- * have one, so the subjects take turns, from the start of the tier.
+ * A database on three hosts uses CPU time even while its test waits. These subjects have
+ * such databases, so they take turns, from the start of the tier.
  */
-export const DATABASE_SUBJECTS = ["backups", "postgres", "shop"];
+export const DATABASE_SUBJECTS = ["postgres", "shop"];
 
 /** These subjects start before the other ones, so that the tier does not end with one long run. */
 export const LONG_SUBJECTS = [
   "routes",
+  "backups",
   "upgrades",
   "set-up",
   "mutants",
