@@ -1,4 +1,4 @@
-/** Which entries of published ports are deleted when several tasks end at once. */
+/** Which entries of published ports are deleted when tasks end. */
 import { expect, test, vi } from "vitest";
 
 import { silentLogger } from "../../../shared/ports/logger.js";
@@ -9,26 +9,31 @@ import { Namespaces, PATH } from "../../network/namespaces.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { eventuallyPasses } from "../eventually.js";
 
-const STATES = {
-  "10.0.0.2": "ESTABLISHED",
-  "10.0.0.3": "SYN_SENT",
-  "10.0.0.4": "TIME_WAIT",
-  "10.0.0.22": "ESTABLISHED",
-};
+const REMAINING = "10.0.0.22";
+const ENTRIES = [
+  { backend: "10.0.0.2", state: "ESTABLISHED" },
+  { backend: "10.0.0.2", state: "LAST_ACK" },
+  { backend: "10.0.0.2", state: "TIME_WAIT" },
+  { backend: "10.0.0.2", state: "CLOSE" },
+  { backend: "10.0.0.3", state: "SYN_SENT" },
+  { backend: "10.0.0.4", state: "TIME_WAIT" },
+  { backend: REMAINING, state: "ESTABLISHED" },
+];
 
 function published(addresses: string[]) {
   const endpoints = addresses.map((address) => ({ addresses: [address] }));
   return { networks: [{ kind: "ingress", endpoints }], ports: [{ protocol: "tcp" }] } as never;
 }
 
-describeWithLab("tasks behind a published port that end together", () => {
-  test("cost a deletion only if they have open connections", async () => {
+describeWithLab("tasks behind a published port that end", () => {
+  // A client may reuse the port of a closed connection at any time, and its new entry would be deleted instead.
+  test("lose the entries of their connections, except for the closed ones", async () => {
     using namespaces = new Namespaces();
     const kernel = new Kernel({ path: PATH, namespace: `/run/netns/${namespaces.add("host")}` });
     // The kernel translates addresses only in a namespace that has such a chain.
     const chain = "add table t; add chain t c { type nat hook output priority 0; }";
     await kernel.runOrThrow(["nft", chain]);
-    for (const [number, [backend, state]] of Object.entries(STATES).entries()) {
+    for (const [number, { backend, state }] of ENTRIES.entries()) {
       const flow = `-p tcp -s 127.0.0.91 -d 127.0.0.92 --sport ${61_000 + number} --dport 61100`;
       const entry = `${flow} --dst-nat ${backend} --state ${state} --timeout 600`;
       await kernel.runOrThrow(["conntrack", "-I", ...entry.split(" ")]);
@@ -37,15 +42,25 @@ describeWithLab("tasks behind a published port that end together", () => {
     const options = { kernel, clock: systemClock, logger: silentLogger, pids: () => new Map() };
     const resetter = new ConnectionResetter(options);
 
-    resetter.observe(published([...Object.keys(STATES), "10.0.0.5"]));
-    resetter.observe(published(["10.0.0.22"]));
+    resetter.observe(published(["10.0.0.2", "10.0.0.3", "10.0.0.4", "10.0.0.5", REMAINING]));
+    resetter.observe(published([REMAINING]));
 
-    await eventuallyPasses(async () => {
+    const entries = async () => {
       const { stdout } = await kernel.runOrThrow(["conntrack", "-L"]);
-      expect(stdout).not.toMatch(/10\.0\.0\.[23] /);
-      expect(stdout).toContain("10.0.0.22 ");
+      const matches = [...stdout.matchAll(/ ([A-Z_]+) src=.* src=(\S+)/g)];
+      return matches.map(([, state, backend]) => `${backend} ${state}`).toSorted();
+    };
+    await eventuallyPasses(async () => {
+      expect(await entries()).toEqual([
+        "10.0.0.2 CLOSE",
+        "10.0.0.2 TIME_WAIT",
+        `${REMAINING} ESTABLISHED`,
+        "10.0.0.4 TIME_WAIT",
+      ]);
     });
+    // A task without open connections costs no deletion.
     const deletions = run.mock.calls.filter(([argv]) => argv.includes("-D"));
-    expect(deletions.map(([argv]) => argv.at(-1))).toEqual(["10.0.0.2", "10.0.0.3"]);
+    const backends = new Set(deletions.map(([argv]) => argv.at(-1)));
+    expect(backends).toEqual(new Set(["10.0.0.2", "10.0.0.3"]));
   });
 });

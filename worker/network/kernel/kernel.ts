@@ -118,34 +118,38 @@ export class Kernel {
   }
 
   /**
-   * Deletes conntrack entries.
+   * Deletes conntrack entries. The program lists them first, and then deletes each by its client's
+   * addresses and ports. So criteria that match a closed TCP connection are unsafe: its client may
+   * reuse the port in between, and the new connection would lose its entry.
    * @param argv criteria for `conntrack -D`
-   * @returns the number deleted; `absent` if `conntrack` is not installed
+   * @returns the listing of the deleted entries, which is empty if `conntrack` is not installed
    */
   async deleteConntrackEntries(
     argv: readonly string[],
     namespace?: Namespace,
     attempts = DELETE_ATTEMPTS,
-  ): Promise<number | "absent"> {
+  ): Promise<string> {
     const { status, stderr, stdout } = await this.run(["conntrack", "-D", ...argv], {
       namespace,
     });
-    const deleted = /(\d+) flow entries have been deleted/.exec(stderr)?.[1];
-    if (deleted !== undefined) return Number(deleted);
-    if (status === COMMAND_NOT_FOUND) return "absent";
+    if (stderr.includes("flow entries have been deleted")) return stdout;
+    if (status === COMMAND_NOT_FOUND) return "";
     // The program gives up at an entry that has expired or been deleted since it listed it.
     if (stderr.includes("such conntrack does") && attempts > 1)
-      return await this.deleteConntrackEntries(argv, namespace, attempts - 1);
+      return stdout + (await this.deleteConntrackEntries(argv, namespace, attempts - 1));
     throw refusedError(["conntrack", ...argv], { status, stderr, stdout });
   }
 
-  /** The IPv4 addresses to which open TCP connections were translated. */
-  async openTcpBackends(): Promise<ReadonlySet<string>> {
-    // The table may have hundreds of thousands of entries, so only the addresses reach this process.
-    const backend = "/ (TIME_WAIT|CLOSE) /d; s/.* src=//; s/ .*//";
-    const script = `conntrack -L -p tcp --dst-nat | sed -E '${backend}' | sort -u`;
+  /**
+   * Lists the TCP connections that were translated to an IPv4 address and have not closed.
+   * @returns each pair of a state and that address once, in lines such as `ESTABLISHED 10.0.0.2`
+   */
+  async listTcpBackendStates(): Promise<string> {
+    // The table may have hundreds of thousands of entries, so only the pairs reach this process.
+    const pair = "/ (TIME_WAIT|CLOSE) /d; s/^tcp[ 0-9]+//; s/ .* src=/ /; s/ dst=.*//";
+    const script = `conntrack -L -p tcp --dst-nat | sed -E '${pair}' | sort -u`;
     const { stdout } = await this.runOrThrow(["sh", "-c", script]);
-    return new Set(stdout.split("\n"));
+    return stdout;
   }
 
   async setSysctl(name: string, value: string): Promise<void> {

@@ -22,8 +22,10 @@ import {
   type GoneAddress,
   goneAddresses,
   hasConnections,
+  OPEN_STATES,
   parseFlows,
   socketFilter,
+  statesToDelete,
 } from "./core/dead-connections.js";
 import {
   type AliasedConnections,
@@ -89,11 +91,12 @@ export class ConnectionResetter {
     const gone = this.#gone.splice(0).filter(({ address }) => !alive.has(address));
     const ofClients = gone.filter(({ isIngress }) => !isIngress).map(({ address }) => address);
     const isPublished = ports.some(({ protocol }) => protocol === "tcp");
+    const ofPorts = gone.filter(({ isIngress }) => isIngress).map(({ address }) => address);
     const ofRouter = gone.filter(({ isRouted }) => isRouted).map(({ address }) => address);
     const clientPids = ofClients.length === 0 ? [] : [...this.#options.pids().values()];
     this.#inBackground([
       this.#destroySockets([], ofRouter),
-      this.#resetPublished(gone.filter(({ isIngress }) => isIngress && isPublished)),
+      this.#resetPublished(isPublished ? ofPorts : []),
       ...clientPids.map((pid) => this.#resetInside(pid, ofClients)),
     ]);
   }
@@ -107,7 +110,7 @@ export class ConnectionResetter {
           .filter((pid) => pid !== undefined)
           .map((pid) => this.#resetAliased(namespaceOf(pid), connections));
       }),
-      ...published.map((address) => this.#resetFlows(address)),
+      this.#resetPublished(published),
       this.#destroySockets([], routed),
     ]);
   }
@@ -122,13 +125,12 @@ export class ConnectionResetter {
   async #resetInside(pid: number, gone: readonly string[]): Promise<void> {
     const snmp = readNetworkTable(pid, "snmp");
     if (snmp === undefined || !hasConnections(snmp)) return;
-    const { kernel } = this.#options;
     const namespace = namespaceOf(pid);
     const flows = await this.#flowsTo(gone, namespace);
     await this.#destroySockets(flows, gone, namespace);
     // Where the kernel cannot destroy sockets, the next packet reaches another task, which resets.
     for (const backend of new Set(flows.map((flow) => flow.backend)))
-      await kernel.deleteConntrackEntries(["-p", "tcp", "--reply-src", backend], namespace);
+      await this.#deleteEntries(OPEN_STATES, ["--reply-src", backend], namespace);
   }
 
   async #resetAliased(namespace: string, { backends, vips }: AliasedConnections): Promise<void> {
@@ -137,8 +139,8 @@ export class ConnectionResetter {
     await this.#destroySockets(flows, [], namespace);
     const pairs = new Map(flows.map((flow) => [`${flow.address} ${flow.backend}`, flow]));
     for (const { address, backend } of pairs.values()) {
-      const match = ["-p", "tcp", "--orig-dst", address, "--reply-src", backend];
-      await this.#options.kernel.deleteConntrackEntries(match, namespace);
+      const match = ["--orig-dst", address, "--reply-src", backend];
+      await this.#deleteEntries(OPEN_STATES, match, namespace);
     }
   }
 
@@ -168,22 +170,34 @@ export class ConnectionResetter {
     }
   }
 
-  /** Each deletion walks the table of the whole host, and a task that has ended rarely needs one. */
-  async #resetPublished(gone: readonly GoneAddress[]): Promise<void> {
-    const addresses = gone.map(({ address }) => address);
-    const checksFirst = gone.length > 1 && gone.every(({ how }) => how === "ended");
-    const open = checksFirst ? await this.#options.kernel.openTcpBackends() : new Set(addresses);
-    await Promise.all(
-      addresses.filter((address) => open.has(address)).map((address) => this.#resetFlows(address)),
-    );
+  async #resetPublished(backends: readonly string[]): Promise<void> {
+    if (backends.length === 0) return;
+    const listing = await this.#options.kernel.listTcpBackendStates();
+    const resets = backends.map(async (backend) => {
+      const states = statesToDelete(listing, backend);
+      const flows = await this.#deleteEntries(states, ["--reply-src", backend]);
+      await Promise.all(
+        flows.map((flow) => this.#sockets.run(() => this.#provokeReset(flow), NEVER)),
+      );
+    });
+    await Promise.all(resets);
   }
 
-  async #resetFlows(address: string): Promise<void> {
-    const remove = ["conntrack", "-D", "-p", "tcp", "--reply-src", address] as const;
-    const flows = parseFlows((await this.#options.kernel.run(remove)).stdout);
-    await Promise.all(
-      flows.map((flow) => this.#sockets.run(() => this.#provokeReset(flow), NEVER)),
-    );
+  /**
+   * @param namespace default: the host's
+   * @returns the open connections among the deleted entries
+   */
+  async #deleteEntries(
+    states: readonly string[],
+    match: readonly string[],
+    namespace?: string,
+  ): Promise<Flow[]> {
+    let deleted = "";
+    for (const state of states) {
+      const criteria = ["-p", "tcp", "--state", state, ...match];
+      deleted += await this.#options.kernel.deleteConntrackEntries(criteria, namespace);
+    }
+    return parseFlows(deleted);
   }
 
   /** The attempt itself always fails: the client has no server on that port. */

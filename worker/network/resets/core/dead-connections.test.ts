@@ -1,7 +1,13 @@
 import { expect, test } from "vitest";
 
 import type { Endpoint, NodeNetworks } from "../../../../shared/model/node-networks.js";
-import { goneAddresses, hasConnections, parseFlows, socketFilter } from "./dead-connections.js";
+import {
+  goneAddresses,
+  hasConnections,
+  parseFlows,
+  socketFilter,
+  statesToDelete,
+} from "./dead-connections.js";
 
 function stateWith(...endpoints: readonly Partial<Endpoint>[]): NodeNetworks {
   return { networks: [{ networkId: "n", kind: "overlay", endpoints }] } as unknown as NodeNetworks;
@@ -37,6 +43,20 @@ tcp      6 431999 ESTABLISHED src=10.0.0.5 dst=10.0.0.2 sport=40003 dport=80 src
   expect(socketFilter(flows, ["fd00::2"])).toBe(
     "( dst 10.0.0.1:80 and sport = :40000 ) or ( dst [fd00::1]:80 and sport = :40001 ) or dst [fd00::2]",
   );
+});
+
+test.each([
+  ["10.0.0.2", ["ESTABLISHED", "CLOSE_WAIT"]],
+  ["10.0.0.22", ["SYN_RECV", "ESTABLISHED"]],
+  ["10.0.0.3", []],
+  ["10.0.0.4", []],
+])("the entries of %s are deleted in the states %j", (backend, states) => {
+  const listing = `CLOSE_WAIT 10.0.0.2
+ESTABLISHED 10.0.0.2
+SYN_RECV 10.0.0.22
+TIME_WAIT 10.0.0.3
+`;
+  expect(statesToDelete(listing, backend)).toEqual(states);
 });
 
 test("a namespace without connections is left out", () => {

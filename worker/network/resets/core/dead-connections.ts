@@ -74,6 +74,35 @@ export function parseFlows(listing: string): Flow[] {
   return flows;
 }
 
+/** The states of conntrack in which a client still waits for the task. */
+export const OPEN_STATES = ["SYN_SENT", "ESTABLISHED"] as const;
+
+/**
+ * An entry in one of these states would lead the next connection from its client's port to the same
+ * task. They are in the order in which a connection passes them. `TIME_WAIT` and `CLOSE` are missing,
+ * because the kernel replaces such an entry, and a deletion could hit the one that replaces it.
+ */
+const UNCLOSED_STATES = [
+  "SYN_SENT",
+  "SYN_RECV",
+  "ESTABLISHED",
+  "FIN_WAIT",
+  "CLOSE_WAIT",
+  "LAST_ACK",
+] as const;
+
+/**
+ * Each deletion walks the table of the whole host, so only the states that occur get one.
+ * @param listing has lines such as `ESTABLISHED 10.0.0.2`
+ */
+export function statesToDelete(listing: string, backend: string): string[] {
+  const lines = new Set(listing.split("\n"));
+  const states = new Set(UNCLOSED_STATES.filter((state) => lines.has(`${state} ${backend}`)));
+  // A former primary still answers, so its handshakes may complete before the deletion.
+  if (states.has("SYN_SENT") || states.has("SYN_RECV")) states.add("ESTABLISHED");
+  return UNCLOSED_STATES.filter((state) => states.has(state));
+}
+
 /** A filter of `ss` for the sockets of these flows, and all that are connected to these addresses. */
 export function socketFilter(flows: readonly Flow[], addresses: readonly string[]): string {
   return [
