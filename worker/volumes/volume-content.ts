@@ -13,6 +13,7 @@ import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 
+import { abortable } from "../../shared/async/signals.js";
 import { dockerodeOf } from "../../shared/engine/dockerode-modem.js";
 import { EngineResponseError } from "../../shared/engine/engine-client.js";
 import {
@@ -245,9 +246,9 @@ export class VolumeContent {
       request.once("response", resolve).once("error", reject);
     });
     const until = AbortSignal.any([signal, stopping.signal]);
-    const sent = pipeline(Readable.from(content, { objectMode: false }), request, {
-      signal: until,
-    });
+    const source = Readable.from(content, { objectMode: false });
+    // On Node.js 24 and later, an aborted pipeline waits for the next chunk, which may never come.
+    const sent = abortable(pipeline(source, request, { signal: until }), until);
     try {
       const response = await Promise.race([answered, sent.then(() => answered)]);
       const message = await text(response);
