@@ -104,7 +104,8 @@ function linesOf({ Networks = [] }: WantedRelease, plan: DeploymentPlan): string
 }
 
 function fileLines(kind: "secret" | "config", { Do, Name, Others }: FileStep): string[] {
-  if (Do === "keep") return [];
+  if (Do === "keep")
+    return Others.map((name) => `update service ${name} to the current ${kind} ${Name}`);
   const others = Others.map((name) => `  and update service ${name}, which uses it`);
   return [`${Do} ${kind} ${Name}`, ...others];
 }

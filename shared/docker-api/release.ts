@@ -191,5 +191,7 @@ export interface RollbackPlan {
   readonly GainedSources: readonly string[];
   /** The services that run once. They stay as they are. */
   readonly Jobs: readonly string[];
+  /** The restored secrets of databases, each with the services outside the stack that get it too. */
+  readonly Passwords?: readonly { readonly Name: string; readonly Others: string[] }[];
   readonly Warnings: readonly string[];
 }

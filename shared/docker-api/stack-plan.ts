@@ -43,7 +43,7 @@ const FileStep = reply(
     Name: Text,
     /** `label`: only its labels change. */
     Do: choice("create", "rotate", "label", "keep"),
-    /** Names of the services outside the stack that its rotation updates. */
+    /** Names of the services outside the stack that get its current version. */
     Others: TextList,
   },
   {},

@@ -3,6 +3,7 @@
  * container behaves: `crash` exits with code 1 after a second, `crash-later` after 8, `once` exits with 0 after a second,
  * `missing` cannot be pulled, and all others run until they are stopped. With a health check,
  * `warms-up-20s` passes it from its 20th second, `sick` never, and all others from the first check.
+ * A running task of `database` claims to be the primary in slot 1, and a standby in the other slots.
  */
 import { SentTemplates } from "../../manager/dispatcher/core/assignments.js";
 import type { StoreAccess, Transaction } from "../../manager/store/store-access.js";
@@ -11,6 +12,7 @@ import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/contai
 import { ProposalDroppedError } from "../../shared/errors/cluster-error.js";
 import type { TaskTemplate } from "../../shared/model/assignment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
+import { rankedRole } from "../../shared/model/primary.js";
 import { hasReadinessSettings } from "../../shared/model/readiness.js";
 import { serviceName } from "../../shared/model/service.js";
 import { nonZeroExit, type Task, type TaskStatus, waitsForHold } from "../../shared/model/task.js";
@@ -159,7 +161,10 @@ export class SimulatedHosts {
       const task = tx.view.task(taskId);
       if (task === undefined || isTerminal(task.status.state)) return;
       if (report.state === "ready") this.#createVolumes(tx, task);
-      tx.apply({ kind: "observe-task", taskId, status: { ...report, atMs: tx.atMs } });
+      const status = { ...report, atMs: tx.atMs };
+      if (report.state === "running" && this.#specOf(task).Image === "database")
+        status.role = rankedRole(tx.view, task, { claim: task.slot === 1 ? "primary" : "standby" });
+      tx.apply({ kind: "observe-task", taskId, status });
     });
   }
 

@@ -24,6 +24,7 @@ import type { Dependency, Dependent } from "../../../shared/rollout/core/depende
 import type { StoreView } from "../../store/core/view.js";
 import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
 import { imageCheckStages } from "./image-check.js";
+import { passwordNames, updatedBeforeClients } from "./passwords.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
 
 /** The changes of a deployment or of a rollback, in a form that both share. */
@@ -32,6 +33,10 @@ interface StackChanges extends Moves, Pick<DeploymentPlan, "GainedSources" | "Re
   /** The actions on networks, secrets and configs. */
   readonly objects: readonly Action[];
   readonly services: readonly StagedService[];
+  /** The names of the databases that get a new password, and of the services that they need. */
+  readonly databases: readonly string[];
+  /** These actions give the passwords of the stack's databases to services outside the stack. */
+  readonly passwordRotations: readonly Action[];
 }
 
 export function stagesOfDeployment(
@@ -43,20 +48,37 @@ export function stagesOfDeployment(
   const adopted = GeneratedSecrets.filter(
     (name) => view.secretByName(name)?.spec.Labels?.[STACK_LABEL] !== undefined,
   );
+  const specs = wanted.Services.map(({ Spec }) => Spec);
+  const passwords = passwordNames(specs);
+  const isPassword = ({ Name }: FileStep): boolean => passwords.includes(Name);
   const objects: Action[] = [
     ...Networks.map((network) => ({ kind: "create-network", network }) as const),
     ...adopted.map((name) => ({ kind: "adopt-secret", name }) as const),
     ...plan.Secrets.flatMap((step) => fileActions("secret", step)),
     ...plan.Configs.flatMap((step) => fileActions("config", step)),
+    ...plan.Secrets.filter((step) => !isPassword(step)).flatMap((step) =>
+      rotations("secret", step),
+    ),
+    ...plan.Configs.flatMap((step) => rotations("config", step)),
   ];
   const services = plan.Services.map((step) =>
     stagedService(view, wantedService(wanted, step.Plan.Name), step),
   );
+  const rotated = plan.Secrets.filter(({ Do }) => Do === "rotate").map(({ Name }) => Name);
   const stages: Stage[] = [
     ...(isDetached ? [] : imageCheckStages(view, plan)),
-    ...changeStages({ ...plan, RemovesFirst: !hasSwitch(plan), objects, services }),
+    ...changeStages({
+      ...plan,
+      RemovesFirst: !hasSwitch(plan),
+      objects,
+      services,
+      databases: updatedBeforeClients(view, services, specs, rotated),
+      passwordRotations: plan.Secrets.filter(isPassword).flatMap((step) =>
+        rotations("secret", step),
+      ),
+    }),
     { kind: "remove-unused-files" },
-    ...(isDetached ? [] : checkStages(wanted.Services.map(({ Spec }) => Spec))),
+    ...(isDetached ? [] : checkStages(specs)),
   ];
   return { stages, moves: plan.RouteMoves, isDetached };
 }
@@ -79,8 +101,16 @@ export function stagesOfRollback(
     kind: "restore-file",
     file: { Kind, Name },
   }));
+  const restored = plan.Files.filter(({ Kind }) => Kind === "secret").map(({ Name }) => Name);
   const stages: Stage[] = [
-    ...changeStages({ ...plan, ...movesOfRollback(plan), objects, services }),
+    ...changeStages({
+      ...plan,
+      ...movesOfRollback(plan),
+      objects,
+      services,
+      databases: updatedBeforeClients(view, services, specs, restored),
+      passwordRotations: (plan.Passwords ?? []).flatMap((step) => rotations("secret", step)),
+    }),
     { kind: "roll-out", services: last.map((service) => ({ ...service, dependencies: [] })) },
     ...checkStages(specs),
   ];
@@ -102,15 +132,17 @@ export function wantedFile(
   return file;
 }
 
-/** The rotation of a file updates only the services outside the stack. The stack's own services are updated once, in their turn. */
-function fileActions(kind: FileName["Kind"], { Do, Name, Others }: FileStep): Action[] {
+function fileActions(kind: FileName["Kind"], { Do, Name }: FileStep): Action[] {
   if (Do === "keep") return [];
-  const file = { Kind: kind, Name };
-  if (Do === "label") return [{ kind: "label-file", file }];
-  return [
-    { kind: "put-file", file },
-    ...Others.map((name): Action => ({ kind: "rotate-in-service", file, name })),
-  ];
+  return [{ kind: Do === "label" ? "label-file" : "put-file", file: { Kind: kind, Name } }];
+}
+
+/** The rotation of a file updates only the services outside the stack. The stack's own services are updated once, in their turn. */
+function rotations(
+  kind: FileName["Kind"],
+  { Name, Others }: Pick<FileStep, "Name" | "Others">,
+): Action[] {
+  return Others.map((name) => ({ kind: "rotate-in-service", file: { Kind: kind, Name }, name }));
 }
 
 function stagedService(view: StoreView, wanted: WantedService, step: ServiceStep): StagedService {
@@ -154,14 +186,7 @@ function dependencyNames({ dependencies }: Dependent): string[] {
 }
 
 function changeStages(changes: StackChanges): Stage[] {
-  const {
-    GainedSources: sources,
-    objects,
-    Remove,
-    RemovesFirst,
-    RouteMoves: moves,
-    services,
-  } = changes;
+  const { GainedSources: sources, objects, Remove, RemovesFirst, RouteMoves: moves } = changes;
   const removals = Remove.map(({ ID, Name }) =>
     act({ kind: "remove-service", id: ID, name: Name }),
   );
@@ -172,6 +197,9 @@ function changeStages(changes: StackChanges): Stage[] {
   if (RemovesFirst) stages.push(...removals);
   if (sources.length > 0) stages.push({ kind: "await-writers", sources });
   stages.push(...objects.map(act));
+  const [databases, services] = splitAtDatabases(changes);
+  if (databases.length > 0) stages.push({ kind: "roll-out", services: databases });
+  stages.push(...changes.passwordRotations.map(act));
   if (hasSwitch(changes)) {
     stages.push(...switchStages(services, moves));
   } else {
@@ -183,12 +211,40 @@ function changeStages(changes: StackChanges): Stage[] {
   return stages;
 }
 
+function splitAtDatabases(changes: StackChanges): TwoRollouts {
+  const { databases, RouteMoves, services } = changes;
+  return inTwoRollouts(
+    services.filter(({ name }) => databases.includes(name)),
+    services.filter(({ name }) => !databases.includes(name)),
+    hasSwitch(changes) ? RouteMoves : [],
+  );
+}
+
 /** Deploys the services around the one write that gives the requests of routes to other services. */
 function switchStages(services: readonly StagedService[], moves: readonly RouteMove[]): Stage[] {
   const [before, after] = splitAtSwitch(services, moves, (service) => [
     service.name,
     dependencyNames(service),
   ]);
+  const [first, second] = inTwoRollouts(before, after, moves);
+  return [
+    { kind: "roll-out", services: first },
+    { kind: "switch-routes" },
+    { kind: "await-delivery" },
+    { kind: "try-routes", services: moves.map(({ To }) => To) },
+    { kind: "await-requests" },
+    { kind: "roll-out", services: second },
+  ];
+}
+
+type TwoRollouts = [first: StagedService[], second: StagedService[]];
+
+/** @param moves the routes that the first services keep until the second rollout */
+function inTwoRollouts(
+  before: readonly StagedService[],
+  after: readonly StagedService[],
+  moves: readonly RouteMove[],
+): TwoRollouts {
   const first = before.map((service) => ({
     ...service,
     keptRoutes: moves.filter(({ From }) => From === service.name).map(({ Address }) => Address),
@@ -202,14 +258,7 @@ function switchStages(services: readonly StagedService[], moves: readonly RouteM
       dependencies: [],
       write: keptRoutes.length > 0 ? write : "keep",
     }));
-  return [
-    { kind: "roll-out", services: first },
-    { kind: "switch-routes" },
-    { kind: "await-delivery" },
-    { kind: "try-routes", services: moves.map(({ To }) => To) },
-    { kind: "await-requests" },
-    { kind: "roll-out", services: [...again, ...after] },
-  ];
+  return [first, [...again, ...after]];
 }
 
 /** Returns the last stages, which check that the routes of the stack answer. */

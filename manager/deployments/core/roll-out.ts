@@ -15,7 +15,7 @@ import {
   waitedMs,
 } from "./deployment-step.js";
 import { liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
-import type { Stage, StagedService } from "./stage.js";
+import { changedServices, type Stage, type StagedService } from "./stage.js";
 
 export function planRollout(input: StageInput, services: readonly StagedService[]): DeploymentStep {
   const { operation, plan, seen, state } = input;
@@ -26,7 +26,7 @@ export function planRollout(input: StageInput, services: readonly StagedService[
   const step = nextStep(services, seen.states, (name) => shortName(operation.Subject, name));
   const [next] = step.next;
   if (next !== undefined) return deploy(input, next);
-  const rows = rowsOf(input, services, step.rows);
+  const rows = rowsOf(input, step.rows);
   if (step.verdict === "converged") return nextStage(input, { rows });
   if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs)
     return { kind: "change", rows, state: { failure: failureOf(input, services, step) } };
@@ -69,22 +69,18 @@ export function deploy(input: StageInput, service: StagedService): DeploymentSte
  * Returns the rows of progress, including those of earlier stages. A failed service has only the word
  * "failed", because the operation's message has the cause.
  */
-function rowsOf(
-  input: StageInput,
-  services: readonly StagedService[],
-  rows: readonly ProgressRow[],
-): OperationRow[] {
-  const { operation, seen } = input;
-  const kept = new Set(services.filter(({ write }) => write === "keep").map(({ name }) => name));
+function rowsOf(input: StageInput, rows: readonly ProgressRow[]): OperationRow[] {
+  const { operation, plan, seen } = input;
+  const changed = changedServices(plan);
   const shown = new Map(serviceRows(operation).map((row) => [row.Name, row]));
   for (const { id, text } of rows) {
     const name = shortName(operation.Subject, id);
     const kind = seen.states.get(id)?.kind;
     if (kind === "failed") shown.set(name, { Name: name, Text: "failed", IsRoutine: true });
-    else if (kind === undefined && kept.has(id))
+    else if (kind === undefined && !changed.has(id))
       shown.set(name, { Name: name, Text: "unchanged", IsRoutine: true });
     else if (kind === "converged")
-      shown.set(name, { Name: name, Text: text, IsRoutine: kept.has(id) });
+      shown.set(name, { Name: name, Text: text, IsRoutine: !changed.has(id) });
     else shown.set(name, { Name: name, Text: text, IsRoutine: waitedMs(input) < ROUTINE_WAIT_MS });
   }
   return [...shown.values()];
@@ -96,7 +92,7 @@ function failureOf(
   { rows, verdict }: RolloutStep<StagedService>,
 ): DeploymentFailure {
   const isUnfinished = (name: string): boolean => seen.states.get(name)?.kind !== "converged";
-  const changed = new Set(services.filter(({ write }) => write !== "keep").map(({ name }) => name));
+  const changed = changedServices(plan);
   // An unchanged service whose turn has not come runs as before.
   const lines = rows
     .filter(({ id }) => isUnfinished(id) && (changed.has(id) || seen.states.has(id)))

@@ -82,3 +82,9 @@ export interface StagedService extends Dependent {
 export function stagedServices(stages: readonly Stage[]): StagedService[] {
   return stages.filter((stage) => stage.kind === "roll-out").flatMap((stage) => stage.services);
 }
+
+/** The names of the services that any stage writes. A later stage may only await such a service. */
+export function changedServices({ stages }: StagedPlan): ReadonlySet<string> {
+  const written = stagedServices(stages).filter(({ write }) => write !== "keep");
+  return new Set(written.map(({ name }) => name));
+}

@@ -24,7 +24,7 @@ import {
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { inComposeWords } from "../../../shared/model/compose-keys.js";
 import { type NetworkId, newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
-import { isUpdatePaused, serviceName } from "../../../shared/model/service.js";
+import { isUpdatePaused, type Service, serviceName } from "../../../shared/model/service.js";
 import { namedLabelWarnings } from "../../../shared/model/settings/check-labels.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
@@ -41,10 +41,16 @@ import { findService } from "../../lookup/core/find-object.js";
 import { planNetwork } from "../../networks/core/network-changes.js";
 import { hostRanges } from "../../networks/host-ranges.js";
 import { checkFileSpec } from "../../secrets/core/file-changes.js";
-import { earlierVersions, planNewVersion, usersOf } from "../../secrets/core/rotation.js";
+import {
+  earlierVersions,
+  hasOtherVersion,
+  planNewVersion,
+  usersOf,
+} from "../../secrets/core/rotation.js";
 import { checkIsCurrent } from "../../secrets/rotate.js";
 import { acceptSpec, createChange, updateChange } from "../../services/accept-service.js";
 import type { Change } from "../../store/core/change.js";
+import { passwordNames } from "../core/passwords.js";
 import { checkKeepsLogin } from "./core/check-login.js";
 import {
   type DryRunInput,
@@ -206,13 +212,14 @@ function fileChanges(
   { Configs = [], Secrets = [], Services = [] }: StackPlanRequest,
 ): FileChanges {
   const own = Services.map(({ Spec }) => Spec?.Name ?? "");
+  const passwords = passwordNames(Services.map(({ Spec = {} }) => Spec));
   const steps: FileChanges["steps"] = { secret: [], config: [] };
   const unread = new Set<string>();
   const changeOf = (kind: FileKind, file: PlannedFile): ObjectChange => ({
     object: `${kind.kind} ${file.Spec?.Name ?? ""}`,
     plan(state) {
       const id = newId<SecretId>(random);
-      const planned = planFile(state, kind, file, { client, id, own });
+      const planned = planFile(state, kind, file, { client, id, own, passwords });
       unread.add(id);
       steps[kind.kind].push(planned.step);
       return planned.changes;
@@ -231,13 +238,15 @@ interface FileContext {
   readonly id: SecretId;
   /** The names of the stack's services. */
   readonly own: readonly string[];
+  /** The names of the secrets of the stack's databases. */
+  readonly passwords: readonly string[];
 }
 
 function planFile(
   { atMs, view }: PlannedState,
   kind: FileKind,
   file: PlannedFile,
-  { client, id, own }: FileContext,
+  { client, id, own, passwords }: FileContext,
 ): { readonly step: FileStep; readonly changes: readonly Change[] } {
   const { Spec: sent = {}, Sha256: digest = "", Bytes: bytes = 0 } = file;
   const spec = checkFileSpec(kind, sent, { base64: "", bytes });
@@ -255,9 +264,20 @@ function planFile(
   if (stored.Name !== Name) throw new InvalidArgumentError(`it exists as ${stored.Name ?? ""}`);
   if (stored.Templating?.Name !== spec.Templating?.Name)
     throw new InvalidArgumentError("its template driver cannot change: give it another name");
+  const users = (): readonly Service[] => usersOf(kind, view, Name, own).services;
+  const checkedNames = (services: readonly Service[]): string[] => {
+    for (const service of services) checkService(view, service, client);
+    return services.map(({ frame }) => serviceName(frame));
+  };
   if (digestOf(current) === digest) {
     const isSame = canonicalText(stored.Labels ?? {}) === canonicalText(spec.Labels);
-    return { step: { Name, Do: isSame ? "keep" : "label", Others: [] }, changes: [] };
+    // A deployment that failed at its database has left these clients with a password that will end.
+    const isPassword = kind === SECRET && passwords.includes(Name);
+    const outdated = isPassword
+      ? users().filter((user) => hasOtherVersion(kind, view, user, Name))
+      : [];
+    const Others = checkedNames(outdated);
+    return { step: { Name, Do: isSame ? "keep" : "label", Others }, changes: [] };
   }
   checkIsCurrent(kind, current);
   if (stored.Labels?.[STACK_LABEL] !== spec.Labels?.[STACK_LABEL]) {
@@ -265,15 +285,10 @@ function planFile(
       `it exists with other data, and is not of this stack: give it another name, or run \`skep ${kind.kind} rotate ${Name} FILE\``,
     );
   }
-  const others = usersOf(kind, view, Name, own).services;
-  for (const service of others) checkService(view, service, client);
   const { data } =
     earlierVersions(kind, view, Name).find((version) => digestOf(version) === digest) ?? next;
   const changes = planNewVersion(kind, view, current, { ...next, data });
-  return {
-    step: { Name, Do: "rotate", Others: others.map(({ frame }) => serviceName(frame)) },
-    changes,
-  };
+  return { step: { Name, Do: "rotate", Others: checkedNames(users()) }, changes };
 }
 
 function digestOf({ data }: StoredFile): string {

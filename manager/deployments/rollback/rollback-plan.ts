@@ -22,6 +22,7 @@ import {
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { routeMoves } from "../../../shared/model/route-moves.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
+import { SECRET } from "../../lookup/core/file-kind.js";
 import { findService } from "../../lookup/core/find-object.js";
 import { hasCompleted } from "../../releases/core/migrations.js";
 import {
@@ -31,10 +32,11 @@ import {
 import { filesToRestore, servicesOf, stackContent } from "../../releases/core/stack-content.js";
 import { releasedSpecs } from "../../releases/release-records.js";
 import { routeOwners, stackOf } from "../../routes/core/claimed-routes.js";
-import { usersOf } from "../../secrets/core/rotation.js";
+import { hasOtherVersion, usersOf } from "../../secrets/core/rotation.js";
 import { modeOf } from "../../services/core/service-changes.js";
 import { anonymousVolumeWarnings } from "../../services/core/warnings/anonymous-volume-warnings.js";
 import type { StoreView } from "../../store/core/view.js";
+import { passwordNames } from "../core/passwords.js";
 import { checkKeepsLogin } from "../plan/core/check-login.js";
 import {
   type DryRunInput,
@@ -102,6 +104,7 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
   ]);
 
   const steps = stepsOf(rollback, attempt.services);
+  const passwords = restoredPasswords(rollback, attempt);
   return {
     Target: target,
     Files: attempt.changedFiles,
@@ -111,6 +114,7 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
     RouteMoves: moves,
     GainedSources: gainedSources(change),
     Jobs: rollback.jobs,
+    Passwords: passwords,
     Warnings: [
       ...outdated,
       ...attempt.warnings,
@@ -119,7 +123,7 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
       ...lostRouteWarnings(withoutKeeps, keeps),
       ...waitingWarnings(attempt),
       ...volumeWarnings(view, attempt),
-      ...fileWarnings(attempt),
+      ...fileWarnings(attempt, passwords),
       ...imageWarnings(target, attempt, steps),
       ...migrationWarnings(rollback),
     ],
@@ -271,14 +275,39 @@ function volumeWarnings(before: StoreView, { services, view }: Attempt): string[
     .flatMap(({ after }) => anonymousVolumeWarnings(before, view, after));
 }
 
-function fileWarnings({ changedFiles, services, view }: Attempt): string[] {
+type Passwords = NonNullable<RollbackPlan["Passwords"]>;
+
+/** A client outside the stack could not log in with the password that its database gives up. */
+function restoredPasswords(
+  { specs, target }: Rollback,
+  { changedFiles, view }: Attempt,
+): Passwords {
+  const passwords = passwordNames(specs);
+  return changedFiles
+    .filter(({ Kind, Name }) => Kind === "secret" && passwords.includes(Name))
+    .map(({ Name }) => ({
+      Name,
+      Others: usersOf(SECRET, view, Name, [])
+        .services.filter((service) => stackOf(service) !== target.Stack)
+        .filter((service) => hasOtherVersion(SECRET, view, service, Name))
+        .map(({ frame }) => serviceName(frame)),
+    }));
+}
+
+function fileWarnings({ changedFiles, services, view }: Attempt, passwords: Passwords): string[] {
   const restored = services.map(({ name }) => name);
-  return changedFiles.flatMap((file) =>
-    usersOf(kindOf(file), view, file.Name, restored).services.map(
-      ({ frame }) =>
-        `service ${serviceName(frame)} is not rolled back, and keeps its version of the ${file.Kind} ${file.Name}`,
-    ),
-  );
+  return changedFiles.flatMap((file) => {
+    const kind = kindOf(file);
+    const updated = passwords.find(({ Name }) => kind === SECRET && Name === file.Name)?.Others;
+    return usersOf(kind, view, file.Name, restored)
+      .services.filter((service) => hasOtherVersion(kind, view, service, file.Name))
+      .map(({ frame }) => serviceName(frame))
+      .map((name) =>
+        updated?.includes(name) === true
+          ? `service ${name} is updated too, because its database returns to the former secret ${file.Name}`
+          : `service ${name} is not rolled back, and keeps its version of the ${file.Kind} ${file.Name}`,
+      );
+  });
 }
 
 function imageWarnings(

@@ -125,22 +125,30 @@ export function usersOf(
   name: string,
   except: readonly string[],
 ): Users {
-  const current = kind.byName(view, name);
-  const referencesIn = (service: Service): readonly FileReference[] =>
-    referencesTo(kind, currentTemplate(view, service), name);
   const users = view
     .services()
-    .filter((service) => referencesIn(service).length > 0)
+    .filter((service) => referencesTo(kind, currentTemplate(view, service), name).length > 0)
     .filter(({ frame }) => !isOneOff(frame) && !isBackupHelper(frame))
     .filter(({ frame }) => !except.includes(serviceName(frame)));
   const updated = users.filter((service) => !runsOnUpdate(service));
   const databases = updated.filter((service) => isDatabase(view, service));
-  const isOutdated = (service: Service): boolean =>
-    referencesIn(service).some(({ id }) => id !== current?.id);
   return {
     services: [...databases, ...updated.filter((service) => !databases.includes(service))],
-    outdatedJobs: users.filter(runsOnUpdate).filter(isOutdated),
+    outdatedJobs: users
+      .filter(runsOnUpdate)
+      .filter((job) => hasOtherVersion(kind, view, job, name)),
   };
+}
+
+export function hasOtherVersion(
+  kind: FileKind,
+  view: StoreView,
+  service: Service,
+  name: string,
+): boolean {
+  const current = kind.byName(view, name);
+  const references = referencesTo(kind, currentTemplate(view, service), name);
+  return references.some(({ id }) => id !== current?.id);
 }
 
 function runsOnUpdate({ frame, schedule }: Service): boolean {
@@ -158,8 +166,8 @@ export function planServiceRotation(
   const service = view.service(target.id);
   const current = kind.byName(view, name);
   if (service === undefined || current === undefined) return undefined;
+  if (!hasOtherVersion(kind, view, service, name)) return undefined;
   const before = currentTemplate(view, service);
-  if (referencesTo(kind, before, name).every(({ id }) => id === current.id)) return undefined;
   const template: TaskSpec = {
     ...before,
     ContainerSpec: kind.mapReferences(before.ContainerSpec ?? {}, (reference) =>
