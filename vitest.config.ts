@@ -36,6 +36,7 @@ const CDK_TESTS = "deploy/aws/cdk/*.test.ts";
 const TIDY = "test/tidy.test.ts";
 
 const FAIL_ON_BUGS = fileURLToPath(new URL("./test/setup/fail-on-bugs.ts", import.meta.url));
+const OWN_STATE = fileURLToPath(new URL("./test/setup/own-state-folder.ts", import.meta.url));
 const PROGRAMS = fileURLToPath(new URL("./test/setup/programs.mjs", import.meta.url));
 const ENGINE = fileURLToPath(new URL("./test/setup/provide-engine.ts", import.meta.url));
 const LABS = fileURLToPath(new URL("./test/setup/provide-labs.ts", import.meta.url));
@@ -45,7 +46,7 @@ const common = {
   hookTimeout: patienceMs(5 * MINUTE_MS),
   // The files share their worker's modules, which halves the time: a test undoes what it changes.
   isolate: false,
-  setupFiles: FAIL_ON_BUGS,
+  setupFiles: [FAIL_ON_BUGS, OWN_STATE],
 };
 
 const unit = {

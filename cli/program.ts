@@ -11,7 +11,7 @@ import { API_VERSION, Client } from "./daemon/client.js";
 import { chooseEndpoint, type DaemonChoice } from "./daemon/contexts.js";
 import { chooseAddress, type Endpoint, type Environment } from "./daemon/endpoint.js";
 import { waitForSocket } from "./daemon/wait-for-socket.js";
-import { exitStatusOf, UsageError } from "./errors.js";
+import { exitStatusOf, FlagError, UsageError } from "./errors.js";
 import { type FlagSet, text } from "./flags/flag.js";
 import { toggle } from "./flags/numbers.js";
 import { type ParsedLine, parseLine } from "./flags/parse-line.js";
@@ -76,6 +76,7 @@ export async function runProgram(
     }
     // Any other error is a bug: let it surface with its stack trace.
     if (!(error instanceof ClusterError)) throw error;
+    if (isMistypedDeployment(words, error)) await storeFailedAttempt(program);
     if (error.message !== "") program.stderr.write(`${withNextStep(error.message)}\n`);
     return exitStatusOf(error);
   } finally {
@@ -83,6 +84,18 @@ export async function runProgram(
     // Only a person follows advice.
     if (reminder !== undefined && program.stdout.isTerminal) program.stderr.write(`${reminder}\n`);
   }
+}
+
+/** A line that cannot be parsed has no command, so its words must do. */
+function isMistypedDeployment(words: readonly string[], error: ClusterError): boolean {
+  const isMistyped = error instanceof FlagError || error instanceof UsageError;
+  return isMistyped && words.includes("deploy") && !words.includes("--plan");
+}
+
+/** Keeps the second half of `skep deploy || skep rollback` from taking back a release. */
+async function storeFailedAttempt(program: ProgramContext): Promise<void> {
+  const { Attempt } = await import("./stack/releases/attempts.js");
+  await new Attempt(program).fail();
 }
 
 /** 128 + SIGINT, as a shell reports a program that Ctrl-C ended. */

@@ -1,12 +1,9 @@
 /** `skep deploy`: deploys the Compose project of a folder, with what `skep stack deploy` ignores. */
-import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { UsageError } from "../errors.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
-import { unless } from "../optional-answer.js";
-import type { BuiltStack } from "../stack/deploy.js";
 import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
 import { PROJECT_FLAGS } from "../stack/file-flags.js";
 
@@ -33,22 +30,17 @@ export const deployCommand = defineCommand({
     const { checkRenamedStack, checkStackName } = await import("../stack/check-stack-name.js");
     const { buildStack, deploy } = await import("../stack/deploy.js");
     const { readProject } = await import("../stack/read-project.js");
-    const { reportEarlyFailure } = await import("../stack/releases/lease.js");
     const { fullReport } = await import("../stack/releases/reports.js");
+    const { withRollbackGuard } = await import("../stack/releases/rollback-guard.js");
     const reading = { stackName, dialect: "compose", interpolation: "replace-variables" } as const;
-    let built: BuiltStack;
-    try {
+    await withRollbackGuard(context, { stackName, flags }, async (attempt) => {
       const project = readProject(context, flags, reading);
+      await attempt?.update({ stacks: [project.name.trim()] });
       checkRecipes(context, project.composePaths, flags);
       if (argument !== undefined) await checkStackName(context, project, flags);
       if (stackName === undefined) await checkRenamedStack(context, project, flags);
-      built = await buildStack(context, project, flags);
-    } catch (error) {
-      const named = argument === undefined ? flags : { ...flags, "project-name": argument };
-      if (flags.plan !== true && !(error instanceof UnavailableError))
-        await unless("failed", reportEarlyFailure(context, named));
-      throw error;
-    }
-    await deploy(context, built, fullReport(context, flags));
+      const built = await buildStack(context, project, flags);
+      await deploy(context, built, fullReport(context, flags), attempt);
+    });
   },
 });

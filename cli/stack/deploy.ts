@@ -11,6 +11,7 @@ import type { BuiltImages } from "./builds/ship-builds.js";
 import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
 import { type PlannedDeployment, planStack, stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";
+import type { Attempt } from "./releases/attempts.js";
 import { followDeployment } from "./releases/follow-deployment.js";
 import { Lease } from "./releases/lease.js";
 import type { DeployReport } from "./releases/reports.js";
@@ -56,6 +57,7 @@ export async function deploy(
   context: CommandContext,
   built: BuiltStack,
   report: DeployReport,
+  attempt: Attempt | undefined,
 ): Promise<void> {
   const { commit, flags, project, stack } = built;
   const plan = async (): Promise<PlannedDeployment> => {
@@ -71,7 +73,8 @@ export async function deploy(
     return;
   }
   const lease = new Lease(context, stack.name, timeoutMsOf(flags));
-  await lease.start({ Source: releaseSource(built, commit) }, async () => {
+  await lease.start({ Source: releaseSource(built, commit) }, async (release) => {
+    await attempt?.update({ release: release.Number });
     const planned = await plan();
     report.planned(planned);
     for (const file of changedFiles(planned.plan)) {

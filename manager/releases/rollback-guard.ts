@@ -1,8 +1,8 @@
 /** Keeps `skep deploy || skep rollback` from taking back what the failed command has rightly left alone. */
-import { MINUTE_MS } from "../../shared/core/time.js";
 import { OPERATIONS_FORMAT } from "../../shared/docker-api/operation.js";
 import type { Release } from "../../shared/docker-api/release.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { ROLLBACK_GUARD_MS } from "../../shared/model/release.js";
 import { updateRecord } from "../records/write-records.js";
 import { isReadableByManagers } from "../store/core/manager-formats.js";
 import type { Transaction } from "../store/store-access.js";
@@ -24,10 +24,14 @@ export function guardRollback(
   });
 }
 
-/** The guard lasts a minute, because a script rolls back at once. A person who does so later has read why the deployment changed nothing. */
 export function guardAfterRefusal(tx: Transaction, stack: string): void {
   if (isReadableByManagers(tx.view, OPERATIONS_FORMAT))
-    guardRollback(tx, stack, "the last deployment has changed nothing", tx.atMs + MINUTE_MS);
+    guardRollback(
+      tx,
+      stack,
+      "the last deployment has changed nothing",
+      tx.atMs + ROLLBACK_GUARD_MS,
+    );
 }
 
 /**

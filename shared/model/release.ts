@@ -14,6 +14,12 @@ export const PROGRESS_TIMEOUT_MS = 10 * MINUTE_MS;
 /** Each release keeps its images and files from being collected. */
 export const RELEASES_KEPT = 20;
 
+/**
+ * For this time after a deployment that has changed nothing, a rollback needs a number. A script rolls back
+ * at once, and a person who does so later has read why the deployment failed.
+ */
+export const ROLLBACK_GUARD_MS = MINUTE_MS;
+
 /** A rollback without a number returns only to a release that has worked. */
 export function hasWorked({ Outcome, WasRunning }: Release): boolean {
   return Outcome === "succeeded" || WasRunning === true;

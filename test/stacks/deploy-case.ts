@@ -143,7 +143,13 @@ function stackCommand({ socket, program }: Target, { folder }: StackCase): Stack
         String(JSON.parse(message)),
       );
   return async (args, env) => {
-    const variables = { ...CASE_ENVIRONMENT, PATH: process.env["PATH"], ...client, ...env };
+    const variables = {
+      ...CASE_ENVIRONMENT,
+      PATH: process.env["PATH"],
+      XDG_STATE_HOME: process.env["XDG_STATE_HOME"],
+      ...client,
+      ...env,
+    };
     const command = commandLine(["env", "--chdir", folder, ...program, "stack"], variables);
     const { code, stdout, stderr } = await command.run(args);
     return { status: code, out: portable(stdout), err: portable(stderr) };

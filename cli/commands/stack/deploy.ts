@@ -17,10 +17,14 @@ export const deployCommand = defineCommand({
     const { buildStack, deploy } = await import("../../stack/deploy.js");
     const { readProject } = await import("../../stack/read-project.js");
     const { dockerReport } = await import("../../stack/releases/reports.js");
+    const { withRollbackGuard } = await import("../../stack/releases/rollback-guard.js");
     const reading = { stackName, dialect: "stack", interpolation: "replace-variables" } as const;
-    const project = readProject(context, flags, reading);
-    checkRecipes(context, project.composePaths, flags);
-    const built = await buildStack(context, project, flags);
-    await deploy(context, built, dockerReport(context, flags));
+    await withRollbackGuard(context, { stackName, flags }, async (attempt) => {
+      const project = readProject(context, flags, reading);
+      await attempt?.update({ stacks: [project.name.trim()] });
+      checkRecipes(context, project.composePaths, flags);
+      const built = await buildStack(context, project, flags);
+      await deploy(context, built, dockerReport(context, flags), attempt);
+    });
   },
 });

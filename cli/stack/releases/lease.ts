@@ -17,8 +17,6 @@ import { explainMissingRoute } from "../../earlier-releases/missing-routes.js";
 import { keepRenewing } from "../../keep-renewing.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
-import { currentStack } from "../current-stack.js";
-import type { ProjectFlags } from "../file-flags.js";
 
 /** After Ctrl-C or an error in a file, the user should not wait for a manager that is silent. */
 const BRIEF_END_MS = 3 * SECOND_MS;
@@ -108,12 +106,9 @@ export class Lease {
 }
 
 /** Tells the cluster of a failure before the lease, so that `skep deploy || skep rollback` takes nothing back. */
-export async function reportEarlyFailure(
-  context: CommandContext,
-  flags: ProjectFlags,
-): Promise<void> {
+export async function reportEarlyFailure(context: CommandContext, stack: string): Promise<void> {
   const body = { Outcome: "refused", NeverBegan: true } as const;
-  await endBriefly(context, { id: currentStack(context, flags), deployment: randomUUID(), body });
+  await endBriefly(context, { id: stack, deployment: randomUUID(), body });
 }
 
 async function endBriefly(

@@ -1,6 +1,7 @@
 /** Returns a stack to one of its releases. The managers have the specs, and the leader carries the rollback out. */
 import type { Operation } from "../../../shared/docker-api/operation.js";
-import type { RollbackRequest } from "../../../shared/docker-api/release.js";
+import type { Release, RollbackPlan, RollbackRequest } from "../../../shared/docker-api/release.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import {
   changesNothing,
   ROLLBACK_KEEPS_DATA,
@@ -16,9 +17,11 @@ import { followOperation, resultOf } from "../../operations/follow-operation.js"
 import { unless } from "../../optional-answer.js";
 import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
 import { ofStack } from "../stack-objects.js";
+import type { AttemptFacts } from "./attempts.js";
 import { summaryOf } from "./history-view.js";
 import { Lease } from "./lease.js";
 import { fullReport } from "./reports.js";
+import { hasLeftFailure } from "./rollback-guard.js";
 
 interface Rollback {
   readonly stack: string;
@@ -49,17 +52,43 @@ function requestOf({ allowsOutdatedVolumes, to }: Rollback): RollbackRequest {
   };
 }
 
+function requestPlan({ client }: CommandContext, rollback: Rollback): Promise<RollbackPlan> {
+  return client.request("POST /skep/v1/stacks/:id/rollback/plan", {
+    id: rollback.stack,
+    body: requestOf(rollback),
+  });
+}
+
+/**
+ * @param attempts the deployments of this machine that have just failed
+ * @throws FailedPreconditionError if the rollback would take back a release that is not their failure
+ */
+export async function checkAfterAttempts(
+  context: CommandContext,
+  rollback: Rollback,
+  attempts: readonly AttemptFacts[],
+  releases: readonly Release[],
+): Promise<void> {
+  const newest = releases.at(-1);
+  if (newest === undefined || attempts.every((attempt) => hasLeftFailure(attempt, newest))) return;
+  const plan = await requestPlan(context, rollback);
+  // The plan knows nothing of a deployment that still runs.
+  if (newest.Outcome !== "running" && changesNothing(plan)) return;
+  const { Number: to } = plan.Target;
+  throw new FailedPreconditionError(
+    `nothing was rolled back, because the last deployment from this machine has left no failed release. To return to release ${to} nevertheless, run \`${rollbackCommandLine(context, rollback.stack, to, rollback)}\``,
+  );
+}
+
 /** Prints what the rollback would do. @throws DaemonResponseError with all that prevents it */
 export async function planRollback(
-  { client, stderr, stdout }: CommandContext,
+  context: CommandContext,
   rollback: Rollback,
   to = rollback.to,
 ): Promise<void> {
+  const { stderr, stdout } = context;
   const { flags, stack } = rollback;
-  const plan = await client.request("POST /skep/v1/stacks/:id/rollback/plan", {
-    id: stack,
-    body: requestOf({ ...rollback, to }),
-  });
+  const plan = await requestPlan(context, { ...rollback, to });
   const { UndoOf: undone } = plan.Target;
   if (rollback.to === undefined && undone !== undefined && changesNothing(plan)) {
     printLine(

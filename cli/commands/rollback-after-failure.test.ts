@@ -1,0 +1,112 @@
+// `skep deploy || skep rollback` takes back only a release that this deployment has left in failure.
+import { join } from "node:path";
+
+import { afterEach, beforeEach, expect, test } from "vitest";
+
+import { MINUTE_MS } from "../../shared/core/time.js";
+import { runAdvice } from "../../test/setup/advice.js";
+import { ReleasedProject, web } from "../../test/setup/released-project.js";
+import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
+
+let shop: ReleasedProject;
+let env: Record<string, string>;
+beforeEach(async () => {
+  shop = await ReleasedProject.start();
+  env = { HOME: join(shop.folder.path, "home") };
+  for (const tag of [1, 2]) await shop.deployed(web(`web:${tag}`));
+});
+afterEach(() => shop[Symbol.asyncDispose]());
+
+const UNREACHABLE = "-H unix:///nonexistent/skep.sock";
+
+function skep(line: string, interrupted = new AbortController().signal): Promise<SkepRun> {
+  const { api, clock } = shop.swarm;
+  const { composeFile, files } = shop.folder;
+  const words = line.split(" ").map((word) => (word === "FILE" ? composeFile : word));
+  return runSkep(words, { socketPath: api.socketPath, clock, files, env, interrupted });
+}
+
+async function expectRefusal(image: string): Promise<string> {
+  const { status, stderr } = await skep("rollback -p myshop");
+  expect(await shop.image()).toBe(image);
+  expect([status, stderr]).toEqual([1, expect.stringContaining("nothing was rolled back")]);
+  return stderr;
+}
+
+test.each([
+  `${UNREACHABLE} deploy -c FILE`,
+  `${UNREACHABLE} stack deploy -c FILE myshop`,
+  `${UNREACHABLE} deploy -c FILE mistyped`,
+  "--context mistyped deploy -c FILE",
+  "--mistyped deploy -c FILE",
+  "deploy --mistyped -c FILE",
+  "deploy -c FILE one two",
+  "deploy -c FILE -p one two",
+  "deploy -c /missing.yaml",
+  "stack deploy -c /missing.yaml myshop",
+])("after `skep %s`, a rollback needs a number", async (line) => {
+  expect((await skep(line)).status).not.toBe(0);
+  await runAdvice(await expectRefusal("web:2"), "rollback -p myshop 1", skep);
+  expect(await shop.image()).toBe("web:1");
+});
+
+test("an interrupted command has changed nothing", async () => {
+  const interrupted = AbortSignal.abort(new Error("interrupted"));
+  expect((await skep(`${UNREACHABLE} deploy -c FILE`, interrupted)).status).not.toBe(0);
+  await expectRefusal("web:2");
+});
+
+test("a command that gave up waiting does not take back the other's release", async () => {
+  await shop.deployWhile(web("web:3"), "", async () => {
+    const { stderr } = await shop.deploy(web("web:4"), "--timeout 1ms", { env });
+    expect(stderr).toContain("is still running");
+  });
+  await expectRefusal("web:3");
+});
+
+test("a release that follows the undo of one's own stays", async () => {
+  await shop.deploy(web("crash"), "", { env });
+  expect((await skep("rollback -p myshop")).stdout).toContain("Release 3 has already been undone");
+  await shop.deployed(web("web:3"));
+  await expectRefusal("web:3");
+});
+
+test("a release that has failed is taken back, also after an earlier attempt", async () => {
+  await skep(`${UNREACHABLE} deploy -c FILE`);
+  await shop.deploy(web("crash"), "--rollback=false", { env });
+  expect(await skep("rollback -p myshop")).toMatchObject({ status: 0 });
+  expect(await shop.image()).toBe("web:2");
+});
+
+test.each<[string, string, () => Promise<unknown>]>([
+  ["a minute later", "-c FILE", () => shop.swarm.clock.advance(MINUTE_MS)],
+  ["after a success", "-c FILE", () => shop.deploy(web("web:2"), "", { env })],
+  ["of another stack", "-c /missing.yaml -p blog", () => Promise.resolve()],
+  ["after a plan", "-c FILE --plan", () => Promise.resolve()],
+])("a rollback %s needs no number", async (_, flags, meanwhile) => {
+  await skep(`${UNREACHABLE} deploy ${flags}`);
+  await meanwhile();
+  expect(await skep("rollback -p myshop")).toMatchObject({ status: 0 });
+  expect(await shop.image()).toBe("web:1");
+});
+
+test("a command that never ends, as after SIGKILL, counts from the first rollback on", async () => {
+  const { clock } = shop.swarm;
+  // The command is suspended in this process, whose own pid counts as ended.
+  await Promise.all([
+    clock.duringNextSleep(async () => {
+      await clock.advance(5 * MINUTE_MS);
+      await expectRefusal("web:3");
+      await clock.advance(MINUTE_MS);
+      expect(await skep("rollback -p myshop")).toMatchObject({ status: 0 });
+    }),
+    shop.deploy(web("web:3"), "", { env }),
+  ]);
+});
+
+test("a failure that cannot be stored warns of the rollback", async () => {
+  env = { HOME: shop.folder.composeFile };
+  expect((await skep(`${UNREACHABLE} deploy -c FILE`)).stderr).toMatch(
+    /WARNING: a `skep rollback` would take back the present release.*ENOTDIR/,
+  );
+});

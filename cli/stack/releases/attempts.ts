@@ -1,0 +1,140 @@
+/**
+ * Remembers on the user's machine the deployment commands that have not succeeded, because the cluster may know
+ * nothing of them. A `skep rollback` that follows one reads it, and then takes back no release that works.
+ * Each command has its own file, which is written first, so that it also outlasts SIGKILL.
+ */
+import { randomUUID } from "node:crypto";
+import { readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import { readReplaceableJson, replaceFile } from "../../../shared/durable-file.js";
+import { ROLLBACK_GUARD_MS } from "../../../shared/model/release.js";
+import { type CommandContext, printLine } from "../../context.js";
+
+type Machine = Pick<CommandContext, "clock" | "env" | "stderr">;
+
+export interface AttemptFacts {
+  /** The stacks that a following rollback may mean. If none is known, it may mean any. */
+  readonly stacks: readonly string[];
+  /** The number that the deployment's release has or would have had. It is absent without a lease. */
+  readonly release?: number;
+  readonly pid: number;
+  readonly startedAtMs: number;
+  readonly endedAtMs?: number;
+}
+
+interface StoredAttempt {
+  readonly path: string;
+  readonly facts: AttemptFacts;
+}
+
+export class Attempt {
+  readonly #machine: Machine;
+  readonly #name = `${randomUUID()}.json`;
+  #facts: AttemptFacts;
+
+  constructor(machine: Machine) {
+    this.#machine = machine;
+    this.#facts = { stacks: [], pid: process.pid, startedAtMs: machine.clock.wallMs() };
+  }
+
+  get hasLease(): boolean {
+    return this.#facts.release !== undefined;
+  }
+
+  /** A deployment does not depend on the file, so only `fail` reports that it cannot be written. */
+  async update(facts: Partial<Pick<AttemptFacts, "release" | "stacks">>): Promise<void> {
+    this.#facts = { ...this.#facts, ...facts };
+    await this.#store();
+  }
+
+  async fail(): Promise<void> {
+    const { clock, stderr } = this.#machine;
+    await this.#removeEarlier();
+    this.#facts = { ...this.#facts, endedAtMs: clock.wallMs() };
+    const error = await this.#store();
+    if (error !== undefined && !this.hasLease)
+      printLine(
+        stderr,
+        `WARNING: a \`skep rollback\` would take back the present release, because this failure cannot be stored: ${error.message}`,
+      );
+  }
+
+  async succeed(): Promise<void> {
+    await this.#removeEarlier();
+  }
+
+  async #store(): Promise<Error | undefined> {
+    const folder = folderOf(this.#machine);
+    return folder === undefined ? undefined : await store(join(folder, this.#name), this.#facts);
+  }
+
+  /** Removes this attempt's file, and those that it replaces. An attempt that has ended meanwhile belongs to another pipeline. */
+  async #removeEarlier(): Promise<void> {
+    const { stacks, startedAtMs } = this.#facts;
+    for (const { facts, path } of await readAttempts(this.#machine)) {
+      const isReplaced =
+        stacks.some((stack) => concerns(facts, stack)) &&
+        !isRunning(facts) &&
+        (facts.endedAtMs ?? facts.startedAtMs) <= startedAtMs;
+      if (path.endsWith(this.#name) || isReplaced || hasExpired(facts, startedAtMs))
+        await rm(path, { force: true }).catch(() => undefined);
+    }
+  }
+}
+
+/** Lists the attempts that have just failed. The end of a killed command is unknown, so it counts from now on. */
+export async function failedAttempts(machine: Machine, stack: string): Promise<AttemptFacts[]> {
+  const nowMs = machine.clock.wallMs();
+  const failed: AttemptFacts[] = [];
+  for (const { facts, path } of await readAttempts(machine)) {
+    if (!concerns(facts, stack) || isRunning(facts) || hasExpired(facts, nowMs)) continue;
+    if (facts.endedAtMs === undefined) await store(path, { ...facts, endedAtMs: nowMs });
+    failed.push(facts);
+  }
+  return failed;
+}
+
+function concerns({ stacks }: AttemptFacts, stack: string): boolean {
+  return stacks.length === 0 || stacks.includes(stack);
+}
+
+function hasExpired({ endedAtMs }: AttemptFacts, nowMs: number): boolean {
+  return endedAtMs !== undefined && nowMs - endedAtMs >= ROLLBACK_GUARD_MS;
+}
+
+function isRunning({ endedAtMs, pid }: AttemptFacts): boolean {
+  // Commands that run in containers of their own often have the same pid.
+  if (endedAtMs !== undefined || pid === process.pid) return false;
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+function store(path: string, facts: AttemptFacts): Promise<Error | undefined> {
+  return replaceFile(path, JSON.stringify(facts), "soon").then(
+    () => undefined,
+    (error: unknown) => error as Error,
+  );
+}
+
+/** A folder or a file that cannot be read counts as absent, so that it never prevents a rollback. */
+async function readAttempts(machine: Machine): Promise<StoredAttempt[]> {
+  const folder = folderOf(machine);
+  if (folder === undefined) return [];
+  const attempts: StoredAttempt[] = [];
+  for (const name of await readdir(folder).catch(() => [])) {
+    if (!name.endsWith(".json")) continue;
+    const path = join(folder, name);
+    const facts = await readReplaceableJson<AttemptFacts>(path, undefined).catch(() => undefined);
+    if (facts !== undefined && Array.isArray(facts.stacks)) attempts.push({ path, facts });
+  }
+  return attempts;
+}
+
+function folderOf({ env: { HOME: home, XDG_STATE_HOME: state } }: Machine): string | undefined {
+  const folder = state || (home && join(home, ".local", "state"));
+  return folder ? join(folder, "skep", "deployments") : undefined;
+}
