@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { addAbortSignal } from "node:stream";
 import { isatty } from "node:tty";
 
+import { allowDistantHosts } from "../shared/connect-attempts.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { askAtTerminal } from "./ask.js";
 import type { OutputStream, WindowSize } from "./context.js";
@@ -26,6 +27,8 @@ const STDIN_FD = 0;
 
 /** Each request listens until its connection is idle again, and a deployment sends many at once. */
 const LISTENERS_MAX = 100;
+
+allowDistantHosts();
 
 const interruption = new AbortController();
 setMaxListeners(LISTENERS_MAX, interruption.signal);

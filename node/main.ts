@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of `skepd`. */
+import { allowDistantHosts } from "../shared/connect-attempts.js";
 import { GIB, MIB } from "../shared/core/bytes.js";
 import { AssertionError } from "../shared/errors/assert.js";
 import { reportingBugs } from "../shared/errors/bugs.js";
@@ -16,6 +17,8 @@ import { Skepd, type SkepdOptions } from "./skepd.js";
 import { takeActivatedSocket } from "./systemd/activated-socket.js";
 import { isHostShuttingDown } from "./systemd/host-shutdown.js";
 import { ServiceNotifier } from "./systemd/service-notifier.js";
+
+allowDistantHosts();
 
 void readFlags(process.argv.slice(2)).then(run, (error: unknown) => {
   if (!(error instanceof ClusterError)) throw error;

@@ -4,6 +4,8 @@ import { get as getHttps } from "node:https";
 import { createSecureContext, rootCertificates } from "node:tls";
 
 const PROBE_TIMEOUT_MS = 2_000;
+/** Within its time, a probe gets past the IPv4 and the IPv6 address of a host that is cut off. */
+const NEXT_ADDRESS = { autoSelectFamilyAttemptTimeout: PROBE_TIMEOUT_MS / 4 };
 const SERVER_ERROR = 500;
 
 /** @returns why the request has failed; undefined for any status below 500 */
@@ -19,7 +21,7 @@ export function urlProbe(localRoot: string | undefined): Probe {
       const url = new URL(text);
       const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
       const get = url.protocol === "https:" ? getHttps : getHttp;
-      get(url, { agent: false, signal, ...trust }, (response) => {
+      get(url, { agent: false, signal, ...NEXT_ADDRESS, ...trust }, (response) => {
         const { statusCode = SERVER_ERROR } = response;
         resolve(statusCode < SERVER_ERROR ? undefined : `status ${statusCode}`);
         response.destroy();

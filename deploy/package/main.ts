@@ -10,6 +10,7 @@ import { Command, Option } from "commander";
 
 import { type Architecture, ARCHITECTURES } from "../../cli/cluster/core/host-facts.js";
 import { NODE_CHECKSUM_HELP, NODE_SOURCE_HELP } from "../../cli/cluster/package/node-runtime.js";
+import { allowDistantHosts } from "../../shared/connect-attempts.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { buildDebianPackage, OWN_ARCHITECTURE } from "./debian-package.js";
 import { PackageError, ROOT } from "./package-error.js";
@@ -24,6 +25,8 @@ interface Flags {
   readonly node?: string;
   readonly nodeSha256?: string;
 }
+
+allowDistantHosts();
 
 const program = new Command("package")
   .description("Write the npm package and the Debian package of this commit.")

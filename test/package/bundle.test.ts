@@ -50,3 +50,22 @@ test("the probe of ports, which hosts get as text, needs no other file", () => {
   const result = spawnSync(process.execPath, args, { cwd: "/", input: "", encoding: "utf8" });
   expect(result).toMatchObject({ status: 0, stderr: "" });
 });
+
+test.each([
+  ["cli/main.js", "--version"],
+  ["node/main.js", "--version"],
+  ["aws/main.js", "--version"],
+  // It ends at once, because its input is empty.
+  ["manager/routes/certificates/acme-main.js"],
+])("%s gives each address of a host name more than a second to connect", (program, ...args) => {
+  const report = `import net from "node:net";
+    process.on("exit", () => console.log("attempt:", net.getDefaultAutoSelectFamilyAttemptTimeout()));`;
+  const preload = `--import=data:text/javascript,${encodeURIComponent(report)}`;
+  const options = { input: "", encoding: "utf8" } as const;
+  const { stdout } = spawnSync(
+    process.execPath,
+    [preload, join(BUNDLE, program), ...args],
+    options,
+  );
+  expect(Number(/^attempt: (\d+)$/m.exec(stdout)?.[1])).toBeGreaterThan(1_000);
+});

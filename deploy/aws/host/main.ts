@@ -5,6 +5,7 @@ import { text } from "node:stream/consumers";
 import { Argument, Command, Option } from "commander";
 
 import { missingImagesAdvice } from "../../../cli/images/missing-images.js";
+import { allowDistantHosts } from "../../../shared/connect-attempts.js";
 import { ClusterError, FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { NODE_ROLES } from "../../../shared/model/node.js";
 import { pinoLogger } from "../../../shared/ports/pino-logger.js";
@@ -30,6 +31,8 @@ interface Host {
   readonly parameters: ParameterStore;
   readonly instanceId: string;
 }
+
+allowDistantHosts();
 
 const stopping = new AbortController();
 for (const signal of ["SIGTERM", "SIGINT"] as const) {

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { axios, Client, crypto, type Order } from "acme-client";
 
+import { allowDistantHosts } from "../../../shared/connect-attempts.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { authorityText } from "../../../shared/model/authority-text.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
@@ -29,6 +30,8 @@ const POLL_LIMIT_MS = 5 * SECOND_MS;
 /** At most this many orders are searched for an order whose URL was lost. */
 const SEARCHED_MAX = 100;
 const COMMON_NAME_LENGTH_MAX = 64;
+
+allowDistantHosts();
 
 const transport = new AcmeTransport();
 axios.defaults.adapter = transport.send;
