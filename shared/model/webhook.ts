@@ -46,5 +46,19 @@ export function subscribedEvents({ events, hasAllEvents }: Subscription): readon
 }
 
 /** The forms of the body. `chat` is `{"text": …}`, which most chat services take. */
-export const WEBHOOK_TYPES = ["json", "chat", "discord"] as const;
+export const WEBHOOK_TYPES = ["json", "chat", "discord", "teams"] as const;
 export type WebhookType = (typeof WEBHOOK_TYPES)[number];
+
+/** A leader of release 0.5.0 refuses to update a record whose `type` it does not know. */
+interface StoredType {
+  readonly type: Exclude<WebhookType, "teams">;
+  readonly laterType?: "teams";
+}
+
+export function storedType(type: WebhookType): StoredType {
+  return type === "teams" ? { type: "chat", laterType: type } : { type };
+}
+
+export function webhookType({ laterType, type }: StoredType): WebhookType {
+  return laterType ?? type;
+}

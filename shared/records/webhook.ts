@@ -2,7 +2,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import { choice, Flag, Text, TextList, Timestamp, Uint64 } from "../docker-api/schema.js";
-import { WEBHOOK_TYPES } from "../model/webhook.js";
 
 /** The last notification that was delivered or given up. The next leader continues after it. */
 const Cursor = Type.Object({
@@ -14,7 +13,9 @@ const Cursor = Type.Object({
 export type Cursor = Static<typeof Cursor>;
 
 export const WebhookFacts = Type.Object({
-  type: choice(...WEBHOOK_TYPES),
+  type: choice("json", "chat", "discord"),
+  /** Takes precedence over `type`. Releases up to 0.5.0 ignore it. */
+  laterType: Type.Optional(choice("teams")),
   /** The list may have events that only a later release knows. */
   events: TextList,
   /** Whether the user chose no events, and so wants all. Absent up to release 0.4.0. */

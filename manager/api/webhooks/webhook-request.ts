@@ -2,7 +2,7 @@
 import { WebhookRequest } from "../../../shared/docker-api/webhook.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
-import { WEBHOOK_EVENTS, WEBHOOK_TYPES } from "../../../shared/model/webhook.js";
+import { storedType, WEBHOOK_EVENTS, WEBHOOK_TYPES } from "../../../shared/model/webhook.js";
 import type { Facts } from "../../../shared/records/record.js";
 import { defaultType } from "../../notifications/core/payload.js";
 import { readJson } from "../request-input.js";
@@ -12,7 +12,10 @@ import type { RequestWithBody } from "../route-handler.js";
 const NAME = /^[a-z\d]([\w.-]{0,38}[a-z\d])?$/i;
 const URL_LENGTH_MAX = 4_096;
 
-export interface NewWebhook extends Pick<Facts<"webhook">, "events" | "hasAllEvents" | "type"> {
+export interface NewWebhook extends Pick<
+  Facts<"webhook">,
+  "events" | "hasAllEvents" | "laterType" | "type"
+> {
   readonly name: string;
   readonly url: URL;
 }
@@ -30,7 +33,7 @@ export function readWebhook(request: RequestWithBody<WebhookRequest>): NewWebhoo
   const events = WEBHOOK_EVENTS.filter((known) => Events.length === 0 || Events.includes(known));
   if (new Set(Events).size > events.length)
     refuse(`each event must be one of ${WEBHOOK_EVENTS.join(", ")}`);
-  return { name, url, type, events, hasAllEvents: Events.length === 0 };
+  return { name, url, ...storedType(type), events, hasAllEvents: Events.length === 0 };
 }
 
 function readBody(request: RequestWithBody<WebhookRequest>): WebhookRequest {

@@ -10,6 +10,7 @@ import { ADD_OLD_MANAGER } from "../../../test/store/old-manager.js";
 import { createNode } from "../../../test/store/samples.js";
 import { change } from "../../../test/store/writes.js";
 import { TOKEN, WebhookReceiver } from "../../../test/webhook-receiver.js";
+import { listRecords } from "../../records/core/read-records.js";
 
 const PATH = "/skep/v1/webhooks";
 
@@ -63,6 +64,13 @@ test.each([
     ).toEqual(["create webhook ops", "test webhook ops", "remove webhook ops"]);
   },
 );
+
+test("a webhook of Teams is stored with a type that release 0.5.0 knows", async () => {
+  const URL = "https://prod-1.westus.logic.azure.com/workflows/a";
+  expect(await create({ URL })).toBe("created");
+  expect((await api.get(PATH)).json).toMatchObject([{ Type: "teams" }]);
+  expect(listRecords(api.store.committed, "webhook")).toMatchObject([{ facts: { type: "chat" } }]);
+});
 
 test("invalid requests are refused with their cause, and without the URL", async () => {
   for (const [fields, problem] of [

@@ -8,7 +8,11 @@ import {
   NotFoundError,
 } from "../../../shared/errors/cluster-error.js";
 import { newId } from "../../../shared/model/ids.js";
-import { subscribedEvents, WEBHOOK_SECRET_PREFIX } from "../../../shared/model/webhook.js";
+import {
+  subscribedEvents,
+  WEBHOOK_SECRET_PREFIX,
+  webhookType,
+} from "../../../shared/model/webhook.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { notification } from "../../notifications/core/notification.js";
 import { payload } from "../../notifications/core/payload.js";
@@ -58,10 +62,10 @@ export function serveWebhooks(app: FastifyInstance, context: ApiContext): void {
 }
 
 function show({ facts, key }: Webhook): ShownWebhook {
-  const { result, type } = facts;
+  const { result } = facts;
   return {
     Name: key,
-    Type: type,
+    Type: webhookType(facts),
     Events: subscribedEvents(facts),
     ...(result && { LastResult: result }),
   };

@@ -1,11 +1,14 @@
 import { expect, test } from "vitest";
 
 import type { Problem } from "../../../shared/docker-api/problem.js";
-import type { WebhookType } from "../../../shared/model/webhook.js";
+import { storedType, type WebhookType } from "../../../shared/model/webhook.js";
 import { defaultType, payload } from "./payload.js";
 
 function bodyOf(type: WebhookType, ...messages: string[]): object {
-  const webhook = { key: "ops", facts: { type, events: [], cursor: { sequence: 0 } } };
+  const webhook = {
+    key: "ops",
+    facts: { ...storedType(type), events: [], cursor: { sequence: 0 } },
+  };
   const common = { id: "1", event: "job.failed", name: "web", atMs: 0 } as const;
   return payload(
     webhook,
@@ -31,6 +34,10 @@ test.each([
   ["discord.com", "/api/webhooks/1/a", "discord"],
   ["discord.com", "/api/webhooks/1/a/slack", "chat"],
   ["discord.com.example.test", "/a", "json"],
+  ["prod-12.westeurope.logic.azure.com", "/workflows/a/triggers/manual/paths/invoke", "teams"],
+  ["default1.2e.environment.api.powerplatform.com", "/powerautomate/automations/a", "teams"],
+  ["shop.webhook.office.com", "/webhookb2/a", "teams"],
+  ["shop.logic.azure.com.example.test", "/a", "json"],
 ])("%s%s has the type %s", (hostname, pathname, type) => {
   expect(defaultType({ hostname, pathname })).toBe(type);
 });
@@ -46,6 +53,27 @@ test.each([
   const line = `[ops] Job shop_db failed: \`${code}\``;
   expect(bodyOf("chat", message)).toEqual({ text: line });
   expect(bodyOf("discord", message)).toMatchObject({ content: line });
+});
+
+test("Teams gets an Adaptive Card, with text runs because these have no markup", () => {
+  const line = (...inlines: object[]) => ({ type: "RichTextBlock", inlines });
+  const body = [
+    line(
+      { type: "TextRun", text: "[ops] Job db failed: " },
+      { type: "TextRun", text: "[a](https://a.test) ‹at›Al‹/at›", fontType: "Monospace" },
+    ),
+    line({ type: "TextRun", text: "[ops] Node a is up" }),
+  ];
+  const messages = ["Job db failed: [a](https://a.test) <at>Al</at>", "Node a is up"];
+  expect(bodyOf("teams", ...messages)).toMatchObject({
+    type: "message",
+    attachments: [
+      {
+        contentType: "application/vnd.microsoft.card.adaptive",
+        content: { type: "AdaptiveCard", version: "1.2", body },
+      },
+    ],
+  });
 });
 
 test.each(["*a*", "_a_", "a__b__c", "a:fire:b"])("nor is the name %s", (name) => {

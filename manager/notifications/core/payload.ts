@@ -1,5 +1,5 @@
 /** The body of a request to a webhook. One request has all notifications that were waiting. */
-import type { WebhookType } from "../../../shared/model/webhook.js";
+import { type WebhookType, webhookType } from "../../../shared/model/webhook.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { isUrgent } from "./delivery.js";
 import type { Notification } from "./notification.js";
@@ -18,19 +18,23 @@ const STACK_FRAME = /^\s+at /;
 const PLAIN_SUBJECT = /^(?:[a-z\d ,.-]|(?<=[a-z\d])_(?=[a-z\d])|(?<=\d):(?=\d))+(?:: |$)/i;
 /** A command may name `alice@laptop` or `@cluster`, which are no mentions. */
 const BROKEN_NAME = /(?<=\w)@\u200b(?!everyone|here|channel|all)|@\u200b(?=cluster\b)/g;
+/** The hosts of Workflows, at present and until 2025, and of the connectors that preceded them. */
+const TEAMS_HOST = /\.(api\.powerplatform|logic\.azure|webhook\.office)\.com$/;
 
 export function payload(
   { facts, key: name }: Pick<StoredRecord<"webhook">, "facts" | "key">,
   clusterId: string,
   notifications: readonly Notification[],
 ): object {
-  switch (facts.type) {
+  switch (webhookType(facts)) {
     case "json":
       return { cluster: clusterId, webhook: name, notifications: notifications.map(toJson) };
     case "chat": // Google Chat refuses fields that it does not know
       return { text: chatText(name, notifications) };
     case "discord":
       return { content: chatText(name, notifications), allowed_mentions: { parse: [] } };
+    case "teams":
+      return teamsMessage(chatText(name, notifications));
   }
 }
 
@@ -40,6 +44,7 @@ export function defaultType({
 }: Record<"hostname" | "pathname", string>): WebhookType {
   if (/(^|\.)discord(app)?\.com$/.test(hostname))
     return pathname.endsWith("/slack") ? "chat" : "discord";
+  if (TEAMS_HOST.test(hostname)) return "teams";
   return ["hooks.slack.com", "chat.googleapis.com"].includes(hostname) ? "chat" : "json";
 }
 
@@ -52,6 +57,34 @@ function toJson({ atMs, event, id, message, name, problem }: Notification): obje
     message,
     ...(problem && { problem }),
   };
+}
+
+/** A workflow of Teams posts each attachment, which must be an Adaptive Card. */
+function teamsMessage(text: string): object {
+  const paragraphs = text
+    .split("\n")
+    .map(textRuns)
+    .filter((runs) => runs.length > 0);
+  const card = {
+    $schema: "http://adaptivecards.io/schemas/adaptive-card.json",
+    type: "AdaptiveCard",
+    version: "1.2",
+    msteams: { width: "Full" },
+    body: paragraphs.map((inlines) => ({ type: "RichTextBlock", inlines })),
+  };
+  const attachment = { contentType: "application/vnd.microsoft.card.adaptive", content: card };
+  return { type: "message", attachments: [attachment] };
+}
+
+/** A `TextBlock` has no code spans, and would read the links in them. A `TextRun` has no markup. */
+function textRuns(line: string): object[] {
+  return line
+    .split("`")
+    .map((text, index) => {
+      const isCode = index % 2 === 1;
+      return { type: "TextRun", text, ...(isCode && { fontType: "Monospace" }) };
+    })
+    .filter(({ text }) => text !== "");
 }
 
 function chatText(webhook: string, inOrder: readonly Notification[]): string {
