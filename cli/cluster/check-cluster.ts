@@ -5,7 +5,7 @@ import { PartialFailureError } from "../errors.js";
 import { isUnavailable } from "../operations/floating-addresses.js";
 import { floatingProblems } from "../operations/routes.js";
 import { certificateProblems } from "./core/cluster-health.js";
-import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.js";
+import { groupProblems, newHostProblems, systemProblems } from "./core/host-facts.js";
 import { nodeOf } from "./core/plan-set-up.js";
 import { type Fleet, get, type Host } from "./fleet.js";
 import type { Installer } from "./installer.js";
@@ -98,7 +98,7 @@ function hostProblems(
 ): string[] {
   const { facts, trouble } = host;
   if (trouble !== undefined) return [`${facts.label} has a skepd that needs attention: ${trouble}`];
-  if (members.includes(host)) return [...systemProblems(facts), ...snapProblems(facts)];
+  if (members.includes(host)) return [...systemProblems(facts), ...newHostProblems(facts)];
   return [`${facts.label} is not in this cluster: ${nonMemberAdvice(host, contextClusterId)}`];
 }
 

@@ -11,13 +11,14 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
+import { tmpdir, totalmem } from "node:os";
 import { dirname, join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
 import { describeIf } from "../../test/setup/requirements.js";
 import { waitFor } from "../../test/setup/wait-for.js";
+import { parseFacts } from "./core/host-facts.js";
 import { HOLD_FOLDER, INSPECT, receivePackage } from "./host-scripts.js";
 
 const hasLocks = existsSync("/proc/locks") && spawnSync("flock", ["--version"]).status === 0;
@@ -77,5 +78,14 @@ describeIf("the inspection", process.platform === "linux" ? undefined : "it need
     const env = { PATH: `${root}:${root}/bin:${root}/snap/bin` };
     const { status, stdout } = spawnSync("/bin/sh", ["-euc", INSPECT], { env, encoding: "utf8" });
     expect([status, stdout.includes("snap=yes")]).toEqual([0, isSnap]);
+  });
+
+  test("finds the memory of the host", () => {
+    const root = mkdtempSync(join(tmpdir(), "skep-scripts-"));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    symlinkSync("/bin/sed", join(root, "sed"));
+    const options = { env: { PATH: root }, encoding: "utf8" } as const;
+    const { stdout } = spawnSync("/bin/sh", ["-euc", INSPECT], options);
+    expect(parseFacts("a", stdout, { fromMs: 0, untilMs: 0 }).memoryBytes).toBe(totalmem());
   });
 });

@@ -1,6 +1,6 @@
 /** The scripts for `sh` that run on hosts, as root. Each of them can be repeated. */
 import { shellWord } from "../../shared/core/shell-word.js";
-import { COMPLETIONS, PROGRAMS } from "./package/host-package.js";
+import { COMPLETIONS, DROP_INS, PROGRAMS } from "./package/host-package.js";
 
 /** An installation goes on when its connection breaks, and the next command waits for its end. */
 const LOCK = `exec 9>/run/skep-setup.lock
@@ -43,6 +43,7 @@ for program in conntrack flock groupadd gzip ip iptables nft rsync tar; do
 done
 echo
 echo "free=$(df -Pk /usr /var/lib | sed 1d | tr -s ' ' | cut -d' ' -f4 | sort -n | head -n 1)"
+echo "memory=$(sed -n 's/^MemTotal: *\\([0-9]*\\) kB$/\\1/p' /proc/meminfo)"
 user=\${SUDO_USER:-root}
 echo "user=$user"
 case " $user $(id -Gn "$user") " in " root "* | *" skep "*) echo group=yes ;; esac
@@ -171,7 +172,9 @@ tar -xzf ${folder}/package.files -C /
 mkdir -p /etc/skep
 [ -e /etc/skep/skepd.yaml ] || cp /usr/lib/skep/dist/bundle/system/skepd.yaml /etc/skep/
 getent group skep || groupadd --system skep
-if has restorecon; then restorecon -R /usr/lib/skep /usr/lib/systemd/system/*skep* /etc/skep; fi
+if has restorecon; then
+  restorecon -R /usr/lib/skep /usr/lib/systemd/system/*skep* /usr/lib/systemd/system/*.d /etc/skep
+fi
 systemctl daemon-reload
 systemctl enable skepd.socket skepd.service
 systemctl start skepd.socket
@@ -185,6 +188,7 @@ const INSTALLED = [
   ...Object.keys(PROGRAMS).map((name) => `usr/bin/${name}`),
   ...Object.values(COMPLETIONS),
   "usr/lib/systemd/system/skepd.*",
+  ...Object.values(DROP_INS).map((path) => `usr/lib/systemd/system/${path}`),
   "usr/share/doc/skep",
   "etc/skep",
   "var/lib/skep",

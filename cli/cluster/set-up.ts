@@ -16,7 +16,7 @@ import {
   useContext,
 } from "../daemon/contexts.js";
 import { managersWarning, nodeProblem } from "./core/cluster-health.js";
-import { groupProblems, snapProblems, systemProblems } from "./core/host-facts.js";
+import { groupProblems, newHostProblems, systemProblems } from "./core/host-facts.js";
 import {
   abandonedNodes,
   countManagers,
@@ -87,7 +87,7 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
   const taken = contexts.find((other) => other.name === name && other !== earlier);
   refuseFor([
     ...hosts.flatMap(({ facts }) => systemProblems(facts)),
-    ...hosts.filter(({ nodeId }) => !nodeId).flatMap(({ facts }) => snapProblems(facts)),
+    ...hosts.filter(({ nodeId }) => !nodeId).flatMap(({ facts }) => newHostProblems(facts)),
     ...groupProblems(hosts.map(({ facts }) => facts)),
     ...membershipProblems(hosts, found?.cluster, extended ? [extended.clusterId] : []),
     ...(hosts.some(({ nodeId }) => !nodeId) ? formatProblems(found?.cluster, STATE_FORMAT) : []),

@@ -10,6 +10,7 @@ const FRESH = {
   systemd: "yes",
   writable: "yes",
   free: "20000000",
+  memory: "980000",
   docker: "missing",
   skep: "missing",
 };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import { sampleFacts } from "../../../test/samples/host-facts.js";
-import { groupProblems, systemProblems } from "./host-facts.js";
+import { groupProblems, newHostProblems, systemProblems } from "./host-facts.js";
 
 test.each([
   [{}],
@@ -28,6 +28,16 @@ test.each([
   expect(systemProblems(sampleFacts("a", changes))).toEqual([
     expect.stringContaining(`admin@a ${problem}`),
   ]);
+});
+
+test("a VM of 512 MB cannot join, but can still be upgraded", () => {
+  const small = sampleFacts("a", { memory: "480000" });
+  expect(newHostProblems(small)).toEqual([
+    expect.stringContaining("admin@a has 468 MiB of memory, and needs 700 MiB"),
+  ]);
+  expect(systemProblems(small)).toEqual([]);
+  // A VM of 1 GB, of which the kernel keeps 192 MiB for crash dumps.
+  expect(newHostProblems(sampleFacts("a", { memory: "780000" }))).toEqual([]);
 });
 
 test("hosts need different names", () => {

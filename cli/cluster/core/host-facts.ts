@@ -1,5 +1,5 @@
 /** What is known of a host before anything is changed, and why it cannot be a host of a cluster. */
-import { GIB, MIB } from "../../../shared/core/bytes.js";
+import { GIB, KIB, MIB } from "../../../shared/core/bytes.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 
@@ -19,6 +19,8 @@ const ENGINE_MINOR_MIN = 41;
 const FREE_BYTES_MIN = 2 * GIB;
 /** The space for the package and its unpacked files, on a host that has both programs. */
 const UPGRADE_BYTES_MIN = 400 * MIB;
+/** A manager with Docker and a router needs about 350 MiB, and a host keeps at most half of its memory from tasks. */
+const MEMORY_BYTES_MIN = 700 * MIB;
 /** Certificates tolerate an hour, but deadlines, logs and schedules are read across hosts. */
 const CLOCK_DIFFERENCE_MAX_MS = 10 * SECOND_MS;
 
@@ -35,6 +37,7 @@ export interface HostFacts {
   readonly glibcMinor: number;
   readonly missingPrograms: readonly string[];
   readonly freeBytes: number;
+  readonly memoryBytes: number;
   readonly isWritable: boolean;
   /** The bounds of how far the host's clock is ahead of this machine's clock. */
   readonly clockAheadMs: { readonly least: number; readonly most: number };
@@ -76,7 +79,8 @@ export function parseFacts(
     hasSystemd: has("systemd"),
     glibcMinor: minorOf(text("glibc")),
     missingPrograms: text("missing").split(" ").filter(Boolean),
-    freeBytes: Number(text("free")) * 1024,
+    freeBytes: Number(text("free")) * KIB,
+    memoryBytes: Number(text("memory")) * KIB,
     isWritable: has("writable"),
     // The host reports whole seconds.
     clockAheadMs: { least: timeMs - untilMs, most: timeMs + SECOND_MS - fromMs },
@@ -123,13 +127,16 @@ export function systemProblems(facts: HostFacts): string[] {
   return problems.filter((problem) => problem !== false).map((problem) => `${label} ${problem}`);
 }
 
-/** Docker from a snap keeps a host from joining, but does not keep a member from being upgraded. */
-export function snapProblems({ format, isDockerSnap, label }: HostFacts): string[] {
-  if (!isDockerSnap) return [];
+/** These problems keep a host from joining, but do not keep a member from being upgraded. */
+export function newHostProblems({ format, isDockerSnap, label, memoryBytes }: HostFacts): string[] {
   const install = format === "deb" ? "apt-get install docker.io" : "your package manager";
-  return [
-    `${label} has Docker from a snap, which cannot read Skep's files, such as secrets and configs: save the volumes that you need, remove it and its data with snap remove docker, and install Docker with ${install}`,
+  const problems = [
+    isDockerSnap &&
+      `has Docker from a snap, which cannot read Skep's files, such as secrets and configs: save the volumes that you need, remove it and its data with snap remove docker, and install Docker with ${install}`,
+    memoryBytes < MEMORY_BYTES_MIN &&
+      `has ${Math.floor(memoryBytes / MIB)} MiB of memory, and needs ${MEMORY_BYTES_MIN / MIB} MiB so that tasks leave enough for Docker and skepd: use a machine with 1 GiB or more`,
   ];
+  return problems.filter((problem) => problem !== false).map((problem) => `${label} ${problem}`);
 }
 
 /** The problems that only a comparison of the hosts shows. */

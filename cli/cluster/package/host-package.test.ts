@@ -52,6 +52,22 @@ test("the files for other systems replace no folder and no settings", async () =
   expect(paths.filter((path) => path.endsWith("/") || !path.startsWith("./usr/"))).toEqual([]);
 });
 
+test("the slice of the daemons grants the memory that they protect", async () => {
+  const input = await buildPackage({ ...OPTIONS, format: "files" });
+  const protectedMebibytes = (path: string): number => {
+    const args = ["-xzOf", "-", `./usr/lib/systemd/system/${path}`];
+    const unit = execFileSync("tar", args, { input, encoding: "utf8" });
+    return Number(/^MemoryMin=(\d+)M$/m.exec(unit)?.[1]);
+  };
+  const daemons = [
+    protectedMebibytes("skepd.service"),
+    protectedMebibytes("docker.service.d/10-skep.conf"),
+    protectedMebibytes("containerd.service.d/10-skep.conf"),
+  ];
+  expect(Math.min(...daemons)).toBeGreaterThan(0);
+  expect(protectedMebibytes("system.slice.d/10-skep.conf")).toBe(daemons.reduce((a, b) => a + b));
+});
+
 describeIf("dpkg", existsSync("/usr/bin/dpkg-deb") ? undefined : "dpkg is not installed", () => {
   test("reads the Debian package, which is the same each time", async () => {
     const folder = mkdtempSync(join(tmpdir(), "skep-package-"));

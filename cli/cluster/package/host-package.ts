@@ -23,6 +23,12 @@ export const COMPLETIONS = {
   zsh: "usr/share/zsh/vendor-completions/_skep",
   fish: "usr/share/fish/vendor_completions.d/skep.fish",
 };
+/** Where the drop-ins for the units of others are installed. An administrator's drop-ins sort after them. */
+export const DROP_INS = {
+  "containerd.conf": "containerd.service.d/10-skep.conf",
+  "docker.conf": "docker.service.d/10-skep.conf",
+  "system-slice.conf": "system.slice.d/10-skep.conf",
+};
 /** The bundle has native code for several architectures, and a package needs only one of them. */
 const NATIVE_CODE: Readonly<Record<Architecture, string>> = {
   amd64: "koffi/linux_x64/koffi.node",
@@ -95,6 +101,8 @@ function installedFiles({ architecture, bundle, format, runtime }: PackageOption
   const units = format === "deb" ? "lib/systemd/system" : "usr/lib/systemd/system";
   for (const unit of ["skepd.service", "skepd.socket", "run-skep_tasks.mount"])
     add(`${units}/${unit}`, systemFile(bundle, unit));
+  for (const [name, path] of Object.entries(DROP_INS))
+    add(`${units}/${path}`, systemFile(bundle, name));
   for (const shell of SHELLS) add(COMPLETIONS[shell], COMPLETION_SCRIPTS[shell]);
   add("usr/share/doc/skep/copyright", COPYRIGHT);
   add(BILL_OF_MATERIALS, billOfMaterials(bundle, runtime));

@@ -11,6 +11,7 @@ import { type PackageFiles, tarArchive } from "../../../cli/cluster/package/arch
 import { NODE_RELEASE } from "../../../cli/cluster/package/node-runtime.js";
 import { ROOT } from "../../../deploy/package/package-error.js";
 import { IMAGE } from "../../../deploy/provision/image.mjs";
+import { MIB } from "../../../shared/core/bytes.js";
 import { AwsServices } from "../../aws/aws-services.js";
 import { fillUserData } from "../../aws/cloud-init.js";
 import { prepareInstance } from "../../aws/instance.js";
@@ -93,6 +94,10 @@ describeIf("the Debian package", PrivateSystem.obstacle, () => {
     const before = system.changes();
     await output("dpkg", "--install", file);
     expect(await output("stat", "--format=%a %U %G", "/run/skep/skep.sock")).toBe("660 root skep");
+    expect(await output("systemctl", "show", "-P", "MemoryMin", "skepd")).toBe(`${144 * MIB}`);
+    expect(await output("systemctl", "show", "-P", "MemoryMin", "system.slice")).toBe(
+      `${256 * MIB}`,
+    );
     expect(await output("skep", "docs", "install")).toMatch(/^Install Skep\n/);
     await output("skep", "swarm", "init", "--advertise-addr", "127.0.0.1");
     await output("skep", "service", "create", "--name", "sleeper", "busybox", ...SLEEPER);

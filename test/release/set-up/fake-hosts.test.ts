@@ -49,6 +49,7 @@ test("a plan changes nothing", async () => {
 });
 
 test.each([
+  [{ facts: { memory: "480000" } }, /^b has 468 MiB of memory, and needs 700 MiB/],
   [{ facts: { docker: "1.47", snap: "yes" } }, /^b has Docker from a snap.*snap remove docker/],
   [{ facts: { skep: "0.4.0" }, role: "worker" }, /^b is in another cluster/],
   [{ dropsDatagrams: true }, /4789\/udp/],
