@@ -8,6 +8,7 @@ import {
   LEAVE_RAFT,
 } from "../../manager/consensus/membership/membership-rpc.js";
 import type { Manager, ManagerOptions } from "../../manager/manager.js";
+import { newId } from "../../shared/model/ids.js";
 import { type NodeRole, nodeRole } from "../../shared/model/node.js";
 import { formatHostPort } from "../../shared/rpc/host-port.js";
 import { hasJoinedRaftGroup } from "../data-folder/manager-folder.js";
@@ -79,15 +80,16 @@ export class ManagerRole {
     settings: NodeSettings,
     founding?: ManagerOptions["founding"],
   ): Promise<NodeSettings> {
-    const { client, stopping } = this.#options;
+    const { client, random, stopping } = this.#options;
     const { LocalManager } = await import("./local-manager.js"); // workers do without its code
     const local = await LocalManager.start({
       ...this.#options,
       ...(founding && { founding }),
       addresses: settings.addresses,
       join: (request) => {
+        const requestId = newId(random);
         const joinGroup = (): Promise<JoinRaftResponse> =>
-          client.call((manager) => manager.call(JOIN_RAFT, request));
+          client.call((manager) => manager.call(JOIN_RAFT, { ...request, requestId }));
         return repeatWhileBusy(joinGroup, this.#options, stopping);
       },
     });

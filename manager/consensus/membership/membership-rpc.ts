@@ -16,6 +16,8 @@ export interface JoinRaftRequest {
   readonly port: number;
   /** The newest format of the state that the caller can read. Absent in local calls. */
   readonly stateFormat?: number;
+  /** The same in every call of one join, so that a call which arrives late does not replace the member id. */
+  readonly requestId?: string;
 }
 
 export interface KnownMember {
@@ -59,6 +61,7 @@ function requestFromWire({
   memberId,
   host,
   port,
+  requestId,
   stateFormat,
 }: Decoded<"skep.members.v1.EnlistRequest">): JoinRaftRequest {
   return {
@@ -67,6 +70,7 @@ function requestFromWire({
     // Release 0.1.0 does not send it.
     stateFormat: stateFormat === 0 ? 1 : stateFormat,
     ...(memberId !== "" && { memberId: memberId as MemberId }),
+    ...(requestId !== "" && { requestId }),
   };
 }
 

@@ -15,6 +15,7 @@ import { formatHostPort } from "../../../shared/rpc/host-port.js";
 import type { Empty } from "../../../shared/rpc/rpc-method.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import type { MemberId } from "../../raft/core/member-id.js";
+import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import { nextMemberId } from "./core/member-ids.js";
 import { checkRemovalKeepsQuorum } from "./core/quorum-guard.js";
@@ -48,14 +49,20 @@ export class MembershipService {
         "the state of this cluster was written by a newer release of Skep; update this host before it becomes a manager",
       );
     const address = formatHostPort({ host: request.host || caller.address, port: request.port });
-    const response = await this.#options.store.update((tx) => {
+    const { store } = this.#options;
+    const setManager = (tx: Transaction): JoinRaftResponse => {
       const memberId = request.memberId ?? nextMemberId(tx.view);
       this.#setManager(tx, nodeId, { memberId, address }, request.memberId);
-      return {
-        self: { memberId, address },
-        others: managersIn(tx).filter((other) => other.memberId !== memberId),
-      };
-    });
+      return joinResponse(tx.view, nodeId);
+    };
+    const once =
+      request.requestId === undefined
+        ? undefined
+        : {
+            requestId: `join-raft/${nodeId}/${request.requestId}`,
+            replay: (): JoinRaftResponse => joinResponse(store.committed, nodeId),
+          };
+    const response = await store.update(setManager, once);
     this.#options.logger.info(
       { nodeId, ...response.self },
       "a manager joined or changed its address",
@@ -100,12 +107,21 @@ export class MembershipService {
   }
 }
 
-function managersIn({ view }: Transaction): KnownMember[] {
-  return view
+/** @throws MemberRemovedError if the node was demoted since it joined */
+function joinResponse(view: StoreView, nodeId: NodeId): JoinRaftResponse {
+  const self = view.node(nodeId)?.manager;
+  if (self === undefined)
+    throw new MemberRemovedError(`node ${nodeId} was removed from the raft group`);
+  const others = view
     .nodes()
+    .filter(({ id }) => id !== nodeId)
     .map(({ manager }) => manager)
-    .filter((manager) => manager !== undefined)
-    .map(({ memberId, address }) => ({ memberId: memberId as MemberId, address }));
+    .filter((manager) => manager !== undefined);
+  return { self: knownMember(self), others: others.map(knownMember) };
+}
+
+function knownMember({ address, memberId }: NonNullable<Node["manager"]>): KnownMember {
+  return { memberId: memberId as MemberId, address };
 }
 
 function existing({ view }: Transaction, nodeId: NodeId): Node {

@@ -62,6 +62,27 @@ test("a manager joins the Raft group after an election that outlasts its first c
   expect(refusalsLeft).toBe(0);
 });
 
+test("a manager keeps its place in the Raft group if an earlier call of its join arrives late", async () => {
+  const { expectJoin } = await twoManagers();
+  const call = Reflect.get(RpcClient.prototype, "call");
+  let delayed: unknown;
+  let answer: unknown;
+  const spy = vi.spyOn(RpcClient.prototype, "call");
+  spy.mockImplementation(async function (this: RpcClient, method, request, options) {
+    const send = (sent: unknown) => call.call(this, method, sent, options);
+    if (method.path !== JOIN_RAFT.path || answer !== undefined) return await send(request);
+    if (delayed === undefined) {
+      delayed = request;
+      throw new RemoteError("outcome-unknown", "the leader has changed", this);
+    }
+    answer = await send(request);
+    expect(await send(delayed)).toEqual(answer);
+    return answer;
+  });
+  await expectJoin("leader");
+  expect(answer).toBeDefined();
+});
+
 async function twoManagers() {
   const folder = await temporaryFolder();
   const host = (hostname: string) => createHost(join(folder, hostname), { hostname });
