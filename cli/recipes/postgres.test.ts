@@ -145,10 +145,7 @@ describeIf(
 
     test("postgres-changes.ts keeps the released ids, and has a new one if the recipe has changed", () => {
       const path = "cli/recipes/postgres-changes.ts";
-      const list =
-        LAST_RELEASE === (FIRST_RELEASE as string)
-          ? ""
-          : git(RECIPES_FOLDER, "show", `${LAST_RELEASE}:${path}`);
+      const list = git(RECIPES_FOLDER, "show", `${LAST_RELEASE}:${path}`);
       const releasedIds = [...list.matchAll(/\bid: "(.+?)"/g)].map(([, id]) => id);
       const { changes, files } = shippedRecord(POSTGRES, RECIPES_FOLDER);
       expect(changes).toEqual(expect.arrayContaining(releasedIds));

@@ -7,7 +7,7 @@ import { ROOT } from "../../deploy/package/package-error.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 
 /** The gate upgrades a cluster from this release. */
-export const LAST_RELEASE = "4c473b3a";
+export const LAST_RELEASE = "7e9bbd33";
 
 /** Why it cannot be built here; undefined if it can. */
 export function releaseMissing(commit: string): string | undefined {

@@ -12,7 +12,6 @@ import { loseHost } from "../../../deploy/demo/shop/lose-host.js";
 import { isAcknowledged, judgeOrders, type Order } from "../../../deploy/demo/shop/orders.js";
 import { scratchFolder } from "../../../deploy/lab/record.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
-import { DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE } from "../../../shared/model/router.js";
 import { BackupClient } from "../../backups/backup-client.js";
 import { importResticImage, RESTIC } from "../../backups/restic-image.js";
 import { adviceIn } from "../../setup/advice.js";
@@ -108,10 +107,7 @@ describeWithLab("the shop", () => {
       await form(cluster, { managers: 3 });
       project = await writeProject(mkdtempSync(join(scratchFolder(cluster.dir), "shop-")));
       shop = await LabShop.prepare(cluster.lab, new AbortController().signal, project);
-      for (const engine of HOSTS.map((host) => cluster.engineOn(host))) {
-        await importResticImage(engine);
-        await engine.output(["tag", DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE]);
-      }
+      for (const host of HOSTS) await importResticImage(cluster.engineOn(host));
     }, SET_UP_TIMEOUT_MS);
 
     beforeEach(({ onTestFailed }) => {
@@ -123,9 +119,6 @@ describeWithLab("the shop", () => {
 
     test("is deployed, and backed up", { timeout: SET_UP_TIMEOUT_MS }, async () => {
       await withReleasedClient(() => shop.deploy("VERSION=1"));
-      await expect(shop.skep("rollback", "-p", "shop", "1")).rejects.toThrow(
-        "skep cluster upgrade",
-      );
       expect(await underOrders(() => Promise.resolve())).toEqual([]);
       await setUpBackups();
       backedUp = await storedItems();
@@ -184,16 +177,6 @@ describeWithLab("the shop", () => {
         );
       });
       expect(failed).toEqual([]);
-    });
-
-    test("gets the newer router when its administrator follows the warning", async () => {
-      const warnings = async () => (await cluster.skepOn("host1").run(["route", "ls"])).stderr;
-      const advice = adviceIn(await warnings()).find(({ line }) =>
-        line.startsWith("router update"),
-      );
-      expect(await underOrders(() => shop.skep(...advice!.line.split(" ")))).toEqual([]);
-      expect(await shop.skep("service", "ls")).toContain(DEFAULT_ROUTER_IMAGE);
-      expect(await warnings()).toBe("");
     });
 
     test("gets a new version and is rolled back, without a failed order", async () => {

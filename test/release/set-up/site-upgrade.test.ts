@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
+import { DEFAULT_ROUTER_IMAGE } from "../../../shared/model/router.js";
 import { importResticImage, RESTIC } from "../../backups/restic-image.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
@@ -12,6 +13,7 @@ import { releaseMissing, releasePackage } from "../../e2e/release-package.js";
 import { SshHosts } from "../../e2e/ssh-hosts.js";
 import { Pebble } from "../../routes/pebble.js";
 import { CADDY, importRouterImage } from "../../routes/router-image.js";
+import { adviceIn } from "../../setup/advice.js";
 import { commandLine } from "../../setup/command-line.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
@@ -121,6 +123,15 @@ describeIf("a site on release 0.3.0", obstacle, () => {
     await run("skep exec web -- rm /pages/index.html; skep backup restore pages");
     await eventuallyPasses(async () => expect(await visit("shop.test")).toContain("honey"));
     expect(await run("skep backup run pages")).toMatch(/is stored\n.* was restored/s);
+  });
+
+  test("gets the newer router when its administrator follows the warning", async () => {
+    const routes = () => run("skep route ls 2>&1");
+    const advice = adviceIn(await routes()).find(({ line }) => line.startsWith("router update"));
+    await run(`skep ${advice!.line}`);
+    expect(await run("skep service ls")).toContain(DEFAULT_ROUTER_IMAGE);
+    expect(await routes()).not.toContain("router update");
+    expect(await visit("shop.test")).toContain("honey");
   });
 
   test("orders for a new name with the same account", async () => {
