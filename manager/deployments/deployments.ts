@@ -97,6 +97,10 @@ export class Deployments implements OperationKind<
     const { action, end, plan, rows } = writes;
     const { actor, operation, state: former } = this.#find(tx.view, id);
     const state = { ...former, ...writes.state };
+    if (writes.retries === true) {
+      delete state.hostFault;
+      state.retriedAtMs = tx.atMs;
+    }
     const log = [...(writes.log ?? [])];
     if (plan !== undefined) putPart(tx, actor.stack, "stages", plan);
     if (action?.kind === "deploy-service") {

@@ -107,7 +107,7 @@ export interface TaskStatus {
   readonly role?: TaskRole;
   /** The first answer of each route that was no server error. Only running tasks report them. */
   readonly answers?: readonly RouteAnswer[];
-  /** The container ended while its agent was not running, as in a reboot of the host. */
+  /** The container ended while its agent was not running or had lost its engine, as in a reboot of the host. */
   readonly endedUnobserved?: true;
 }
 

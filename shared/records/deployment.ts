@@ -26,6 +26,16 @@ const DeploymentFailure = Type.Object({
 });
 export type DeploymentFailure = Static<typeof DeploymentFailure>;
 
+/** A stage has failed because a host was lost, and waits to be tried again. */
+const HostFault = Type.Object({
+  /** Its services are those that have yet to be continued. */
+  failure: DeploymentFailure,
+  reason: Text,
+  /** The names of the services that must be back first. */
+  awaited: TextList,
+});
+export type HostFault = Static<typeof HostFault>;
+
 export const DeploymentState = Type.Object({
   timeoutMs: Type.Number(),
   undo: UndoPolicy,
@@ -35,5 +45,8 @@ export const DeploymentState = Type.Object({
   /** The services that the present stage has reached. */
   deployed: Type.Array(DeployedService),
   failure: Type.Optional(DeploymentFailure),
+  hostFault: Type.Optional(HostFault),
+  /** When a stage was last tried again, on the wall clock. Earlier faults excuse no further failure. */
+  retriedAtMs: Type.Optional(Type.Number()),
 });
 export type DeploymentState = Static<typeof DeploymentState>;

@@ -268,7 +268,10 @@ export class Agent {
       logger: this.#logger,
       resync: (signal) => this.#inspectEngine(runners, signal),
       taskChanged: (taskId) => runners.taskChanged(taskId),
-      onHealth: () => this.#sessions.sendHost(),
+      onHealth: (health) => {
+        if (health.kind === "away") runners.engineLost();
+        this.#sessions.sendHost();
+      },
     });
   }
 

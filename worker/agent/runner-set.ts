@@ -92,6 +92,10 @@ export class RunnerSet {
     this.#removeLeftovers();
   }
 
+  engineLost(): void {
+    for (const runner of this.#runners.values()) runner.engineLost();
+  }
+
   /** @param withinMs upper limit for stopping the task, set if it already runs on another node */
   assign(assignment: Assignment, withinMs?: number): void {
     const taskId = assignment.task.id;

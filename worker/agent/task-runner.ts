@@ -70,6 +70,7 @@ export class TaskRunner {
   #desired: DesiredTaskState;
   #stopWithinMs: number | undefined;
   #observed: TaskObservation | undefined;
+  /** The first observation since the agent started, or since it last lost its engine. */
   #firstObserved: TaskObservation["kind"] | undefined;
   /** Counts engine events: an observation older than the last event is discarded. */
   #events = 0;
@@ -126,6 +127,12 @@ export class TaskRunner {
   observationChanged(): void {
     this.#events++;
     this.trigger();
+  }
+
+  /** The container may end without the agent seeing why, because an engine that restarts stops its containers. */
+  engineLost(): void {
+    if (this.#observed?.kind !== "exited") this.#firstObserved = undefined;
+    this.#events++;
   }
 
   /** An input of the state machine changed, such as whether launches are allowed. */

@@ -24,6 +24,8 @@ export interface DeploymentWrites extends Progress {
   readonly plan?: StagedPlan;
   readonly action?: Action;
   readonly state?: Partial<DeploymentState>;
+  /** The fault of a host is over, and the stage is observed anew. */
+  readonly retries?: true;
   readonly end?: DeploymentEnding;
 }
 
@@ -50,6 +52,7 @@ export interface DeploymentAnswer {
 /** What this leader has seen of the present stage. The next leader observes it anew. */
 export interface StageObservations {
   readonly stage: number;
+  readonly retriedAtMs: number | undefined;
   readonly states: ServiceStates;
   /** A number that grows as the services of the stage make progress. */
   readonly progress: number;

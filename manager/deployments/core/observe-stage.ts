@@ -26,13 +26,15 @@ export function observeStage(
 ): StageObservations {
   const fresh = {
     stage: state.stage,
+    retriedAtMs: state.retriedAtMs,
     states: new Map(),
     progress: 0,
     progressAtMs: nowMs,
     nextAtMs: nowMs,
     sequence: 0,
   };
-  const seen = earlier?.stage === state.stage ? earlier : fresh;
+  const isSameTry = earlier?.stage === state.stage && earlier.retriedAtMs === state.retriedAtMs;
+  const seen = isSameTry ? earlier : fresh;
   const stage = plan?.stages[state.stage];
   if (stage?.kind !== "roll-out") return seen;
 
@@ -53,6 +55,7 @@ export function observeStage(
   const taskCount = [...observations.values()].reduce((sum, { tasks }) => sum + tasks.length, 0);
   return {
     stage: state.stage,
+    retriedAtMs: state.retriedAtMs,
     states,
     progress,
     progressAtMs: progress > seen.progress ? nowMs : progressAtMs,

@@ -9,6 +9,7 @@ import type { DeploymentFailure } from "../../../shared/records/deployment.js";
 import { fail } from "../../operations/core/step.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { epochOf } from "../../store/core/epoch.js";
+import { planSecondTry } from "./blame.js";
 import {
   type DeploymentEnding,
   type DeploymentInput,
@@ -78,6 +79,8 @@ function advance(input: StageInput): DeploymentStep {
   if (removed !== undefined) return deploy(input, removed);
   if (operation.IsCancelled === true)
     return endEarly(input, { outcome: "interrupted", message: describeCancellation(input) });
+  if (state.hostFault !== undefined)
+    return planSecondTry(input, state.hostFault, stagedServices([stage]));
 
   switch (stage.kind) {
     case "act": {

@@ -5,6 +5,7 @@ import { shortName } from "../../../shared/model/stack.js";
 import type { DeploymentFailure } from "../../../shared/records/deployment.js";
 import { nextStep, type RolloutStep } from "../../../shared/rollout/core/next-step.js";
 import type { ProgressRow } from "../../../shared/rollout/core/rows.js";
+import { planServiceFailure } from "./blame.js";
 import {
   type DeploymentStep,
   nextStage,
@@ -28,8 +29,10 @@ export function planRollout(input: StageInput, services: readonly StagedService[
   if (next !== undefined) return deploy(input, next);
   const rows = rowsOf(input, step.rows);
   if (step.verdict === "converged") return nextStage(input, { rows });
-  if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs)
-    return { kind: "change", rows, state: { failure: failureOf(input, services, step) } };
+  if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs) {
+    const failing = planServiceFailure(input, failureOf(input, services, step));
+    return failing.kind === "change" ? { ...failing, rows } : failing;
+  }
   return showRows(input, rows) ?? { kind: "wait", name: "stage", wakeInMs: nextLookInMs(input) };
 }
 

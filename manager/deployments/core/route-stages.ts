@@ -24,6 +24,7 @@ import { fail } from "../../operations/core/step.js";
 import { answerOfService } from "../../orchestration/orchestrator/core/expected-answers.js";
 import { routerService } from "../../routes/core/claimed-routes.js";
 import type { StoreView } from "../../store/core/view.js";
+import { planRouteFailure } from "./blame.js";
 import {
   type DeploymentStep,
   failAndKeep,
@@ -58,7 +59,7 @@ export function planRouteStage(input: StageInput, stage: RouteStage): Deployment
         return waitFor(input, "for routers and certificates");
       const failures = routeFailures(list);
       if (failures.length > 0 && lacksRouter) return failWithoutRouter(input, failures.join("\n"));
-      failWith(failures);
+      if (failures.length > 0) return planRouteFailure(input, failures, stage.services);
       return nextStage(input);
     }
     case "await-address-jobs": {
@@ -165,7 +166,7 @@ function tryRoutes(input: StageInput, services: readonly string[]): DeploymentSt
   const log: LogLine[] = [];
   for (const route of routes) {
     const url = routeUrl(route);
-    const name = `probe ${input.state.stage} ${url}`;
+    const name = `probe ${input.state.stage} ${input.state.retriedAtMs ?? 0} ${url}`;
     const result = input.results.get(name);
     if (result === undefined && routers.length > 0)
       return {
@@ -188,8 +189,10 @@ function tryRoutes(input: StageInput, services: readonly string[]): DeploymentSt
       ({ host, Outcome }) =>
         Outcome === "failed" && allRouters.some(({ Hostname }) => Hostname === host),
     );
-    failWith(causes(failed).map((cause) => `${url} does not work ${cause}`));
-    checkMovedRoute(input, route, probes);
+    const failures = causes(failed).map((cause) => `${url} does not work ${cause}`);
+    if (failures.length > 0) return planRouteFailure(input, failures, services);
+    const regression = regressionOfMovedRoute(input, route, probes);
+    if (regression !== undefined) return planRouteFailure(input, [regression], services);
     const warning = warningOf(probes) ?? lostPageWarning(input, services, route);
     if (warning !== undefined) log.push({ Text: `WARNING: ${url} ${warning}`, IsWarning: true });
   }
@@ -208,25 +211,23 @@ function hasNewRouter({ operation, view }: StageInput): boolean {
 }
 
 /**
- * Fails if a route answers worse with its new service than with the former service. The check of readiness
+ * Finds out whether a route answers worse with its new service than with the former service. The check of readiness
  * does not cover this, because a route may move to tasks that already run.
  */
-function checkMovedRoute(
+function regressionOfMovedRoute(
   { operation, plan, view }: StageInput,
   route: Route,
   probes: readonly RouterProbe[],
-): void {
+): string | undefined {
   const move = plan.moves.find(({ Address }) => Address === routeAddress(route));
-  if (move === undefined || operation.Kind === "rollback") return;
+  if (move === undefined || operation.Kind === "rollback") return undefined;
   const former = answerOfService(view, move.From, move.Address);
-  if (former === undefined) return;
+  if (former === undefined) return undefined;
   const error = probes.find(
     ({ Status = 0 }) => Status >= SERVER_ERROR || isNewRejection(Status, former.status),
   )?.Status;
-  if (error !== undefined)
-    fail(
-      `${routeUrl(route)} answers ${error} with ${move.To}, and it answered ${former.status} with ${move.From}`,
-    );
+  if (error === undefined) return undefined;
+  return `${routeUrl(route)} answers ${error} with ${move.To}, and it answered ${former.status} with ${move.From}`;
 }
 
 /** Warns of a route that was not tried or answers with an error. A 404 is no error here, because an application may have no page at its root. */

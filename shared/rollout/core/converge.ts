@@ -107,10 +107,11 @@ export function checkConvergence(
     return failed(`service rollback paused: ${message}`, shownRows, before);
   const awaited = awaitedPrimary(observation);
   // Managers report completion after their own monitor period: a task that fails later is not part
-  // of the update.
+  // of the update. They also skip the slots of lost nodes, which may be all slots.
   if (
     state === "completed" &&
     !complete &&
+    observation.tasks.some(({ NodeID = "" }) => observation.liveNodes.has(NodeID)) &&
     unready.length === 0 &&
     awaited === undefined &&
     before.completeSinceMs === undefined

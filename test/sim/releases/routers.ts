@@ -1,6 +1,6 @@
 /**
  * The routers of the simulated hosts, under steady requests. Tables and reports pass through the real sessions.
- * A request fails if its task has a defect, or if the database does not run.
+ * A request fails if its task has a defect, or if a database is down.
  */
 import { Duplex } from "node:stream";
 
@@ -12,21 +12,21 @@ import type { Task } from "../../../shared/model/task.js";
 import { NO_TRAFFIC } from "../../../shared/model/traffic.js";
 import { spreadErrors } from "../../samples/traffic.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
-import type { CheckContext } from "../whole/check-context.js";
-import { imageOf, runningTasks } from "./stack-state.js";
-import { ADDRESS, DATABASE, withoutTag } from "./versions.js";
+import type { ReleaseContext } from "./databases.js";
+import { imageOf } from "./stack-state.js";
+import { ADDRESS, withoutTag } from "./versions.js";
 
 const REQUESTS_PER_REPORT = 20;
 const CLIENTS = 4;
 const BROKEN_PAGE_SHARE = 0.4;
 
 /** What a task answers at the root of its route. */
-export function statusOf(context: CheckContext, image: string): number {
-  const hasDatabase = runningTasks(context, DATABASE).length > 0;
-  return hasDatabase && withoutTag(image) !== "web-answers-500" ? 200 : 500;
+export function statusOf(context: ReleaseContext, image: string): number {
+  const hasDatabases = context.hasDatabase && context.isOutsideDatabaseUp;
+  return hasDatabases && withoutTag(image) !== "web-answers-500" ? 200 : 500;
 }
 
-export function reportTraffic(context: CheckContext, router: SimWorker): void {
+export function reportTraffic(context: ReleaseContext, router: SimWorker): void {
   if (router.routes === undefined) return;
   const errors = Math.round(REQUESTS_PER_REPORT * errorShare(context, router));
   const counts = {
@@ -44,7 +44,7 @@ export function reportTraffic(context: CheckContext, router: SimWorker): void {
 }
 
 /** The tunnel answers one request: a probe of the route, or the inspection of a container. */
-export function openTunnel(context: CheckContext, nodeId: NodeId): Promise<Duplex> {
+export function openTunnel(context: ReleaseContext, nodeId: NodeId): Promise<Duplex> {
   const router = context.worker(nodeId);
   if (router?.state.kind !== "connected")
     return Promise.reject(new UnavailableError("it has no connection to the leader"));
@@ -65,7 +65,7 @@ export function openTunnel(context: CheckContext, nodeId: NodeId): Promise<Duple
   return Promise.resolve(tunnel);
 }
 
-function errorShare(context: CheckContext, router: SimWorker): number {
+function errorShare(context: ReleaseContext, router: SimWorker): number {
   const shares = backendsOf(context, router).map((task): number => {
     const image = imageOf(context.view, task);
     if (statusOf(context, image) !== 200) return 1;
@@ -74,7 +74,7 @@ function errorShare(context: CheckContext, router: SimWorker): number {
   return shares.length === 0 ? 1 : shares.reduce((sum, share) => sum + share) / shares.length;
 }
 
-function backendsOf(context: CheckContext, { name, routes }: SimWorker): Task[] {
+function backendsOf(context: ReleaseContext, { name, routes }: SimWorker): Task[] {
   const route = routes?.routes[0];
   if (route === undefined) return [];
   return context.view

@@ -1,14 +1,20 @@
 /** One run of the simulation of releases: rounds of concurrent commands and faults, each followed by the final checks. */
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
-import { type Fault, HARMLESS, LEADER_HANGS, LEADER_LOST, LOSE_HOST } from "../cluster/faults.js";
+import {
+  type Fault,
+  HARMLESS,
+  LEADER_HANGS,
+  LEADER_LOST,
+  LOSE_ENGINE,
+  LOSE_HOST,
+} from "../cluster/faults.js";
 import type { RunOptions, RunReport } from "../operation-seeds.js";
 import { pick } from "../pick.js";
 import { consensusPlanOf } from "../whole/consensus-plan.js";
 import { cutPower, FAULTS } from "../whole/faults.js";
 import { MANAGER_FAULTS } from "../whole/manager-faults.js";
-import { runningTasks } from "./stack-state.js";
-import { DATABASE, FIRST_VERSION, nextVersion } from "./versions.js";
+import { FIRST_VERSION, nextVersion } from "./versions.js";
 import { World } from "./world.js";
 
 const ROUNDS = 2;
@@ -34,7 +40,8 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
   const elections = raft
     ? Object.values(MANAGER_FAULTS)
     : [LEADER_LOST, LEADER_HANGS, FAULTS["another leads"]!];
-  const run = new Run(world, [OUTAGES, elections], only);
+  world.context.crashesWithoutDatabase = seed % 2 === 0;
+  const run = new Run(world, [OUTAGES, elections, LOSE_ENGINE], only);
   for (let round = 0; round < ROUNDS; round++)
     await run.playRound(round, seededRandom(`releases ${seed}/round ${round}`));
   await world.deployWithoutFaults({ ...run.version, tag: run.version.tag + 1, defect: undefined });
@@ -102,15 +109,9 @@ class Run {
     });
   }
 
-  /** The database's host is only lost for a while, because no release can run without it. */
-  #loseHost(random: Random): (() => void) | undefined {
+  #loseHost(random: Random): () => void {
     const { context } = this.#world;
-    const [database] = runningTasks(context, DATABASE);
-    if (database === undefined) return undefined;
-    const host = pick(
-      random,
-      context.workers.filter(({ nodeId }) => nodeId !== database.nodeId),
-    );
+    const host = pick(random, context.workers);
     context.log(`fault: ${host.name} is lost`);
     return cutPower(host);
   }

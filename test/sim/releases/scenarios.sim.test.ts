@@ -55,6 +55,77 @@ test.each([
   },
 );
 
+async function restartEngine({ engine }: SimWorker, forMs: number): Promise<void> {
+  engine.disconnect();
+  for (const taskId of engine.present()) engine.end(taskId, 137);
+  await world.advance(forMs);
+  engine.reconnect();
+}
+
+function messageOf(id: string): string | undefined {
+  return world.ended.find(({ ID }) => ID === id)?.Message;
+}
+
+test.each([
+  [undefined, "succeeded"],
+  ["worker-crashes", "failed"],
+] as const)(
+  "after a restart of a new task's engine, a release with the defect %s has %s",
+  async (defect, result) => {
+    const id = world.clients.deploy({ ...SECOND_VERSION, defect });
+    await restartEngine(await hostOfTask("shop_worker", 2), 2_000);
+    expect(await resultOf(id)).toBe(result);
+  },
+);
+
+test.each([
+  [undefined, "succeeded"],
+  ["web-answers-500", "failed"],
+] as const)(
+  "if new tasks fail while their database's host is lost, a release with the defect %s has %s",
+  async (defect, result) => {
+    world.context.crashesWithoutDatabase = true;
+    const id = world.clients.deploy({ ...SECOND_VERSION, defect });
+    await hostOfTask("shop_worker", 2);
+    await reboot(await hostOfTask(DATABASE, 1), 50_000);
+    expect(await resultOf(id)).toBe(result);
+  },
+);
+
+test.each<[string, (host: SimWorker) => Promise<unknown>]>([
+  ["its host reboots", (host) => reboot(host, 20_000)],
+  ["its host is lost for longer than the timeout", (host) => reboot(host, 150_000)],
+  ["its engine restarts", (host) => restartEngine(host, 2_000)],
+  [
+    "its database's engine restarts",
+    async () => restartEngine(await hostOfTask(DATABASE, 1), 4_000),
+  ],
+])("a migration without restarts is neither repeated nor blamed if %s", async (_, fault) => {
+  world.context.crashesWithoutDatabase = true;
+  const version = { ...SECOND_VERSION, migratesOnce: true };
+  const id = world.clients.deploy(version);
+  await fault(await hostOfTask(MIGRATION, 2));
+  expect(await resultOf(id)).toBe("failed");
+  expect(messageOf(id)).toMatch(
+    /Nothing was undone, because host \w+ .* migrate may have run in part/,
+  );
+  const { view } = world.cluster;
+  expect(view.tasksOfService(view.serviceByName(MIGRATION)!.id)).toHaveLength(1);
+  await world.advance(20_000);
+  await world.deployWithoutFaults(version);
+});
+
+test("a release stays if the host of its database's volume is lost for longer than the timeout", async () => {
+  const version = { ...SECOND_VERSION, databaseTag: 2 };
+  const host = await hostOfTask(DATABASE, 1);
+  const id = world.clients.deploy(version);
+  await world.until(() => world.cluster.view.serviceByName(DATABASE)?.revision === 2);
+  await reboot(host, 150_000);
+  expect(await resultOf(id)).toBe("failed");
+  expect(messageOf(id)).toContain(`Nothing was undone, because db waits for host ${host.name}`);
+  await world.deployWithoutFaults(version);
+});
+
 test("a deployment without a client waits for the database's host for longer than a lease lasts", async () => {
   const id = world.clients.deploy({ ...SECOND_VERSION, databaseTag: 2 });
   await reboot(await hostOfTask(DATABASE, 2), DEPLOYMENT_LEASE.durationMs + 5_000);

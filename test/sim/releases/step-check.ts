@@ -1,5 +1,6 @@
 /** What must hold at every step of a deployment, a watch or a rollback. */
 import { isServing } from "../../../manager/networks/state/core/service-endpoints.js";
+import { findOperation } from "../../../manager/operations/core/read-operations.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";
 import { historyOf } from "../../../manager/releases/deployments.js";
 import { claimedRoutes } from "../../../manager/routes/core/claimed-routes.js";
@@ -57,7 +58,10 @@ export class StepCheck implements Check {
     if (lease === undefined)
       return context.reportViolation("only a deployment changes the stack", name);
 
-    const write = `${lease.id} writes ${name}`;
+    // After the fault of a host, a write continues the update that has failed.
+    const { hostFault, retriedAtMs = 0 } = findOperation(context.view, lease.id)?.deployment ?? {};
+    const attempt = `${retriedAtMs}${hostFault === undefined ? "" : " again"}`;
+    const write = `${lease.id} writes ${name} (${attempt})`;
     if (this.#writes.has(write)) context.reportViolation("no write is repeated", write);
     this.#writes.add(write);
 

@@ -44,6 +44,8 @@ export interface Version {
   readonly databaseTag: number;
   readonly webName: string;
   readonly isWorkerGlobal: boolean;
+  /** The migration has `restart: "no"`. */
+  readonly migratesOnce?: boolean;
   readonly defect?: Defect | undefined;
 }
 
@@ -95,6 +97,7 @@ export function nextVersion(former: Version, random: Random): Version {
     webName: pick(random, [former.webName, "web", "site"]),
     isWorkerGlobal: random.below(4) === 0,
     defect: random.below(2) === 0 ? pick(random, DEFECTS) : undefined,
+    migratesOnce: random.below(2) === 0,
   };
 }
 
@@ -108,9 +111,13 @@ export function wantedRelease(version: Version): WantedRelease {
     Mounts: [{ Type: "volume", Source: "shop_data", Target: "/data" }],
     Healthcheck: { Test: ["CMD", "ready"] },
   });
-  // It keeps the default restart policy. Without restarts, the loss of its host would fail the deployment.
+  const { TaskTemplate: migrationTask } = specOf(version, "migrate");
   const migration: ServiceSpec = {
-    ...specOf(version, "migrate"),
+    Name: MIGRATION,
+    TaskTemplate: {
+      ...migrationTask,
+      ...(version.migratesOnce === true && { RestartPolicy: { Condition: "none" } }),
+    },
     Labels: LABELS,
     Mode: { ReplicatedJob: {} },
   };

@@ -17,9 +17,10 @@ import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
 import type { Term } from "../cluster/sim-manager.js";
 import type { SimWorker } from "../cluster/sim-worker.js";
 import { VolumeHost } from "../volumes/volume-host.js";
-import { CheckContext, type Violation } from "../whole/check-context.js";
+import type { Violation } from "../whole/check-context.js";
 import { describeEvent } from "../whole/describe-event.js";
 import { Clients } from "./clients.js";
+import { ReleaseContext } from "./databases.js";
 import { findEndViolation } from "./end-check.js";
 import { openTunnel, reportTraffic, statusOf } from "./routers.js";
 import { currentLease } from "./stack-state.js";
@@ -41,7 +42,7 @@ const POLL_MS = 250;
 
 export class World {
   readonly cluster: SimCluster;
-  readonly context: CheckContext;
+  readonly context: ReleaseContext;
   readonly clients: Clients;
   readonly hosts: readonly VolumeHost[];
   readonly ended: Operation[] = [];
@@ -63,7 +64,7 @@ export class World {
       ...size,
       hasWitnesses: true,
     });
-    this.context = new CheckContext(this.cluster, print ?? (() => undefined));
+    this.context = new ReleaseContext(this.cluster, print ?? (() => undefined));
     this.clients = new Clients(this.context, timeoutMs);
     const { consensus, managers, store, workers } = this.cluster;
     for (const manager of managers) manager.moreLoops = (term) => this.#loopsOf(term);
@@ -207,6 +208,7 @@ export class World {
         "no unexpected errors",
         (failure as Error).stack ?? String(failure),
       );
+    this.context.crashClientsOfDatabase();
     for (const worker of workers) reportTraffic(this.context, worker);
     clock.after(SECOND_MS, () => this.#tick());
   }

@@ -53,7 +53,7 @@ export interface TaskStepInput {
    * what follows its creation, such as its further networks.
    */
   readonly isUnprepared?: boolean;
-  /** The container had already exited when this process of the agent first inspected it. */
+  /** The container had already exited when the agent first inspected it after its own start, or after the loss of its engine. */
   readonly wasFoundExited?: boolean;
   /** Absent if the task has nothing to check. */
   readonly readiness?: Readiness | undefined;

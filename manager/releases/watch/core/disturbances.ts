@@ -18,6 +18,8 @@ export interface Disturbance {
   readonly reason: string;
 }
 
+/** After a disturbance, applications need time to connect again. */
+export const RECOVERY_MS = 15 * SECOND_MS;
 /** The orchestrator creates the tasks of an increase within this time. */
 const CREATED_WITHIN_MS = 5 * SECOND_MS;
 

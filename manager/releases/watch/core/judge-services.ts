@@ -25,6 +25,7 @@ import {
   type Disturbance,
   hostDisturbance,
   maintenanceDisturbance,
+  RECOVERY_MS,
 } from "./disturbances.js";
 import { isScaledToZero, withDependents } from "./watched-services.js";
 
@@ -32,8 +33,6 @@ import { isScaledToZero, withDependents } from "./watched-services.js";
 const ERRORS_COUNT_AFTER_MS = 10 * SECOND_MS;
 /** Errors must last for this many periods, because a harmless burst of up to 10 s can span three. */
 const FAILING_PERIODS_MIN = 4;
-/** After a disturbance, applications need time to connect again. */
-const RECOVERY_MS = 15 * SECOND_MS;
 /** A service passes only after the leader has seen it undisturbed for as long as a verdict takes. */
 const OBSERVED_MS = 45 * SECOND_MS;
 

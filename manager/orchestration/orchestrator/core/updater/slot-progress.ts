@@ -75,8 +75,8 @@ function taskOfUpdate(slot: Slot, service: Service): Task | undefined {
 }
 
 /**
- * A reboot of the host says nothing about the revision, so the update judges the task's restart
- * instead.
+ * A reboot of the host or a restart of its engine says nothing about the revision, so the update
+ * judges the task's restart instead.
  */
 function secondTryOf(task: Task, { active, past }: Slot): Task | undefined {
   const restarts = [...past, ...active].filter(

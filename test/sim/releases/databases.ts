@@ -1,0 +1,23 @@
+/** What the services of the simulated stack need: the stack's database, and a database outside the cluster. */
+import { CheckContext } from "../whole/check-context.js";
+import { imageOf, runningTasks } from "./stack-state.js";
+import { DATABASE, MIGRATION } from "./versions.js";
+
+export class ReleaseContext extends CheckContext {
+  /** Only the server needs the database outside the cluster. */
+  isOutsideDatabaseUp = true;
+  /** Whether the worker and the migration exit when they cannot reach the stack's database. */
+  crashesWithoutDatabase = false;
+
+  get hasDatabase(): boolean {
+    return runningTasks(this, DATABASE).length > 0;
+  }
+
+  crashClientsOfDatabase(): void {
+    if (!this.crashesWithoutDatabase || this.hasDatabase) return;
+    for (const task of [MIGRATION, "shop_worker"].flatMap((name) => runningTasks(this, name))) {
+      this.log(`${imageOf(this.view, task)} has lost its database`);
+      this.worker(task.nodeId)?.engine.end(task.id, 1);
+    }
+  }
+}
