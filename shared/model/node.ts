@@ -159,9 +159,21 @@ export const UNCONFIRMED = "not connected since the cluster was restored";
 export const HAS_LEFT = "the node left the cluster";
 export const SHUTS_DOWN = "the host shuts down";
 
-/** Whether only a restored state says that the node is ready. Its first session clears the message. */
+/** Whether all that is known of the node comes from a restored state. Its first description ends that. */
+export function isUnreported(node: Node | undefined): boolean {
+  return node?.status.message.endsWith(UNCONFIRMED) === true;
+}
+
+/** The status with the mark that `isUnreported` looks for. */
+export function asUnreported(status: NodeStatus): NodeStatus {
+  if (status.message.endsWith(UNCONFIRMED)) return status;
+  const hasReason = status.state !== "ready" && status.message !== "";
+  return { ...status, message: hasReason ? `${status.message}; ${UNCONFIRMED}` : UNCONFIRMED };
+}
+
+/** Whether only a restored state says that the node is ready. */
 export function isUnconfirmed(node: Node | undefined): boolean {
-  return node?.status.state === "ready" && node.status.message === UNCONFIRMED;
+  return node?.status.state === "ready" && isUnreported(node);
 }
 
 /** Why the node takes no tasks, as a phrase that follows its name. */

@@ -41,6 +41,8 @@ export const VolumeCopy = Type.Object({
   restoredMs: Type.Optional(Type.Number()),
   /** When it stopped being current. Copies that were replaced together have the same time. */
   replacedAtMs: Type.Optional(Type.Number()),
+  /** When an operation made it current although a restored state still awaited nodes. Their copies do not replace it. */
+  chosenAtMs: Type.Optional(Type.Number()),
   /** The name that the leader gives it as soon as its node answers. */
   renameTo: Type.Optional(Text),
   /** The slots that a recovery was to bring back, and that have not run on this copy yet. */

@@ -297,6 +297,17 @@ describe("in a restored state", () => {
     expect(await cluster.tasks()).toEqual([saying("`skep volume revert --node NODE data`")]);
   });
 
+  test("a user chooses if a task has started on the older copy since the newer one was made", async () => {
+    const cluster = await withDatabase({ replicas: "0" });
+    const restoredMs = cluster.world.clock.wallMs();
+    await cluster.newEpoch();
+    await cluster.settle();
+    await cluster.world.updateService("db", (spec) => editSpec(spec, { replicas: "1" }));
+    expect(await cluster.tasks()).toEqual(["n1"]);
+    await cluster.join("n4", { data: { id: "b", restoredMs } });
+    expect(await cluster.tasks()).toEqual([saying("`skep volume revert --node NODE data`")]);
+  });
+
   test("a scratch copy is kept, and is current if its disk says so", async () => {
     const cluster = await withDatabase();
     await cluster.report("n2", { "data.scratch-b": { id: "b" } });

@@ -62,6 +62,10 @@ export const restoreCommand = defineCommand({
       stdout,
       "Workers that only have addresses of other managers need the new one: start their skepd with --manager-addr, or join them again.",
     );
+    printLine(
+      stdout,
+      "New tasks with volumes wait until every node of the backup has connected or is removed. Let hosts that joined after the backup join again first, because they may have newer copies.",
+    );
     await printUnlockKey(context, (key) => `\n${unlockInstructions(key)}`);
     await printClients(context);
     const advice = missingImagesAdvice(MissingImages ?? []);

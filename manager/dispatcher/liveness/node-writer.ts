@@ -5,7 +5,12 @@
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
 import { ClusterError, NotFoundError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import type { NodeStatus } from "../../../shared/model/node.js";
+import {
+  asUnreported,
+  isUnreported,
+  type Node,
+  type NodeStatus,
+} from "../../../shared/model/node.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { Logger } from "../../../shared/ports/logger.js";
@@ -82,11 +87,12 @@ export class NodeWriter {
     await this.#store.update((tx) => {
       const node = tx.view.node(nodeId);
       if (node === undefined) throw new NotFoundError("node", nodeId);
-      const status: NodeStatus = {
+      const live = {
         ...node.status,
         ...this.#liveness.statusOf(nodeId),
         address: reported.address,
       };
+      const status = reported.description === undefined ? keepingMark(node, live) : live;
       const { description = node.description } = reported;
       const before = [node.status, node.description];
       if (canonicalText([status, description]) === canonicalText(before)) return;
@@ -130,7 +136,13 @@ export class NodeWriter {
     const current = this.#liveness.statusOf(nodeId);
     if (node === undefined || current === undefined) return;
     const { state, message, address } = node.status;
-    if (state === current.state && message === current.message) return;
-    tx.apply({ kind: "observe-node", nodeId, status: { ...current, address } });
+    const status = keepingMark(node, { ...current, address });
+    if (state === status.state && message === status.message) return;
+    tx.apply({ kind: "observe-node", nodeId, status });
   }
+}
+
+/** Only a description says which volumes a node of a restored state has now. */
+function keepingMark(node: Node, status: NodeStatus): NodeStatus {
+  return isUnreported(node) ? asUnreported(status) : status;
 }

@@ -9,10 +9,12 @@ import type { Part } from "../../../shared/records/volume-operation.js";
 import { fail, waitUpTo } from "../../operations/core/step.js";
 import type { StoreView } from "../../store/core/view.js";
 import { lastKeptCopy, revertCommand } from "../../volumes/core/lookup/advice.js";
+import { mayBeOutdated } from "../../volumes/core/lookup/awaited-nodes.js";
 import { findVolume, newVolume, nodeOfCopy } from "../../volumes/core/lookup/read-volumes.js";
 import { usersOf } from "../../volumes/core/lookup/volume-users.js";
 import type { VolumeUser } from "../../volumes/core/model/mounts.js";
 import { currentCopy } from "../../volumes/core/model/volume-state.js";
+import { describeAwaited } from "../../volumes/core/placement/volume-waits.js";
 import type { Step, VolumePlanningInput } from "./step.js";
 
 export function volumeOf(view: StoreView, key: string): Volume {
@@ -70,6 +72,11 @@ export function requireHome(view: StoreView, volume: Volume): Node {
       `no node has a current copy of the volume ${key}: choose one with ${revertCommand(view, volume, kept)}`,
     );
   return fail(`no node has the volume ${key}`);
+}
+
+/** A backup or a move would pass the copy off as the newest content. @throws FailedPreconditionError */
+export function checkNotOutdated(view: StoreView, volume: Volume): void {
+  if (mayBeOutdated(view, volume)) fail(describeAwaited(view, volume.name, volume));
 }
 
 /** A member's backups from before its data was replicated do not count: its key may stand for all members. */

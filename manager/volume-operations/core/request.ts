@@ -27,7 +27,7 @@ import { mountOf } from "../../volumes/core/model/distributed.js";
 import { isVolumeKey } from "./backup-log/listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./backup-log/moments.js";
 import { checkRestoredCopy } from "./backups/restore-beside.js";
-import { homeOf, volumeOf } from "./copies.js";
+import { checkNotOutdated, homeOf, volumeOf } from "./copies.js";
 import { checkDistributed, distributedWarnings } from "./distributed/request.js";
 import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./nodes/choose-node.js";
 import type { VolumePlanningInput } from "./step.js";
@@ -91,6 +91,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
       warnings: [...backupWarnings(chosen), ...distributedWarnings(view, data, request)],
     };
   }
+  if (kind === "backup") for (const key of volumes) checkNotOutdated(view, volumeOf(view, key));
   if (kind === "backup" || volumes.includes(CLUSTER_BACKUP)) return { volumes, warnings: [] };
   const kept = kind === "revert" ? keptSources(view, asked) : undefined;
   const nodeId = chooseNode(view, { ...asked, ...(kept && { nodeId: kept.nodeId }) });

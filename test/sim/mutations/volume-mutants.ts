@@ -40,8 +40,8 @@ const BUGS: readonly Bug[] = [
   [
     "a global service starts empty while a restored state has lost nodes as ready",
     "manager/consensus/membership/start-epoch.ts",
-    "...markUnconfirmed(other),",
-    "",
+    "status: asUnreported(status)",
+    "status",
   ],
   [
     "the backup of an empty copy displaces those of the lost one",

@@ -203,6 +203,53 @@ describe("a move", () => {
     }));
 });
 
+describe("after a restore of a state from before a recovery", () => {
+  /** The host of the older copy is back, and that of the newer one is off. @returns a function that switches it on */
+  async function restoreOlderState({ current, home, user, world }: Stage): Promise<() => void> {
+    await user.backUpState();
+    const switchHomeOn = switchOff(world, home);
+    await world.advance(OUTAGE_MS);
+    expect(recoveries(world)).toEqual(["completed"]);
+    const switchNewerOn = switchOff(world, world.host(current.all[0]!.host));
+    await user.restoreState();
+    switchHomeOn();
+    await world.advance(OUTAGE_MS);
+    expect(world.violation).toBeUndefined();
+    expect(home.running()).toEqual([]);
+    return switchNewerOn;
+  }
+
+  test("a task waits for the host with the newer copy", () =>
+    play("db", async (stage) => {
+      const switchOn = await restoreOlderState(stage);
+      const [newer] = stage.current.all;
+      switchOn();
+      await stage.world.advance(OUTAGE_MS);
+      expect(stage.world.host(newer!.host).running()).toHaveLength(1);
+    }));
+
+  test("the older copy that a user chooses stays current when the newer one appears", () =>
+    play("db", async (stage) => {
+      const { home, user, world } = stage;
+      const switchOn = await restoreOlderState(stage);
+      await followAdvice(world, user, servicesThatWait(world)[0]!);
+      expect(home.running()).toHaveLength(1);
+      switchOn();
+      await world.advance(OUTAGE_MS);
+      expect(home.running()).toHaveLength(1);
+    }));
+
+  test("a move does not pass the older copy off as the newest", () =>
+    play("db", async (stage) => {
+      const { user, world } = stage;
+      const switchOn = await restoreOlderState(stage);
+      const free = world.hosts.find(({ copies }) => copies.length === 0)!;
+      await world.until(() => allOperations(world.view).length === 0, OUTAGE_MS);
+      expect(await user.carryOut(moveTo(free, "db-data"))).toBeUndefined();
+      switchOn();
+    }));
+});
+
 describe.each(["members", "slots"] as const)("a member of %s that has lost its volume", (name) => {
   /** The first member leaves a kept copy on its host, and is filled on another. @returns that one */
   async function moveOn({ current, home, user, world }: Stage): Promise<VolumeHost> {

@@ -3,7 +3,7 @@
  * way to `running` cannot change a plan, and reconciling a large service reads all of its tasks.
  */
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
+import { isUnreported, type Node, nodeAvailability } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
@@ -11,6 +11,7 @@ import type { StoredRecord } from "../../../../shared/records/record.js";
 import { listRecords, recordChange } from "../../../records/core/read-records.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { hasUnreportedNodes } from "../../../volumes/core/lookup/awaited-nodes.js";
 import { VolumeIndex } from "../../../volumes/core/lookup/volume-index.js";
 import { servicesOnShare } from "../../../volumes/core/model/distributed.js";
 import { holdsOfTasks } from "../../../volumes/core/placement/volume-stops.js";
@@ -46,7 +47,7 @@ export function affectedBy(
     case "task":
       return affectedByTask(event.before, event.after, view, followsReadiness);
     case "node":
-      return affectedByNode(event.before, event.after);
+      return affectedByNode(event.before, event.after, view);
     case "cluster":
       return event.before?.spec === event.after?.spec ? NONE : allObjects(view);
     case "backup":
@@ -129,12 +130,21 @@ function changesReadiness(before: Task, after: Task): boolean {
   return isReady(before) !== isReady(after) || after.status.notReady?.isOverdue === true;
 }
 
-function affectedByNode(before: Node | undefined, after: Node | undefined): AffectedObjects {
+function affectedByNode(
+  before: Node | undefined,
+  after: Node | undefined,
+  view: StoreView,
+): AffectedObjects {
   const node = after ?? before;
   if (node === undefined) return NONE;
   const isRelevant =
     before === undefined || after === undefined || affectsEligibility(before, after);
-  return isRelevant ? { services: [], nodes: [node.id] } : NONE;
+  if (!isRelevant) return NONE;
+  // Any task with a volume may wait for a node of a restored state, or for its host to join again.
+  const mayEndWait = hasUnreportedNodes(view);
+  const services =
+    isUnreported(before) || mayEndWait ? view.index(VolumeIndex).possibleUsers() : [];
+  return { services, nodes: [node.id] };
 }
 
 function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {

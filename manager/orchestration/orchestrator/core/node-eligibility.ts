@@ -7,7 +7,7 @@ import { genericCapacity } from "../../../../shared/model/generic-resources.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import {
   cannotApplyNetworks,
-  isUnconfirmed,
+  isUnreported,
   type Node,
   nodeAvailability,
 } from "../../../../shared/model/node.js";
@@ -67,7 +67,7 @@ export function isOnDownNode(view: StoreView, task: Task): boolean {
 export function affectsEligibility(before: Node, after: Node): boolean {
   return (
     before.status.state !== after.status.state ||
-    isUnconfirmed(before) !== isUnconfirmed(after) ||
+    isUnreported(before) !== isUnreported(after) ||
     before.spec !== after.spec ||
     before.description !== after.description ||
     before.status.address !== after.status.address

@@ -26,7 +26,11 @@ import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { staysOnNode, usesWrongCopy } from "../../../volumes/core/placement/volume-node.js";
+import {
+  startsTooEarly,
+  staysOnNode,
+  usesWrongCopy,
+} from "../../../volumes/core/placement/volume-node.js";
 import { holdsOfTasks } from "../../../volumes/core/placement/volume-stops.js";
 import type { Goal } from "./action.js";
 import { Availability } from "./availability.js";
@@ -186,6 +190,8 @@ export class ServiceContext {
     const eligibility = nodeEligibility(task, node, constraints);
     if (eligibility === "eligible" && hasVolumes && usesWrongCopy(this.view, task))
       return "leaving";
+    if (hasVolumes && startsTooEarly(this.view, task))
+      return eligibility === "lost" ? "lost" : "leaving";
     if (eligibility === "eligible" && waitsForNetwork(task, node) && this.#canStartElsewhere(task))
       return "leaving";
     if (eligibility === "leaving" && outlastsDrain(this.service.frame)) return "eligible";

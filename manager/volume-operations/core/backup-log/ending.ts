@@ -77,7 +77,8 @@ export function describeUnfinished({ operation, view }: Ending, problem: string)
   const kept: { key: string; former: VolumeCopy }[] = [];
   for (const { formerId, key } of parts) {
     const former = findCopy(view, key, formerId);
-    if (former !== undefined && nodeOfCopy(view, former) !== undefined) kept.push({ key, former });
+    if (former?.role === "kept" && nodeOfCopy(view, former) !== undefined)
+      kept.push({ key, former });
   }
   const [first] = kept;
   if (first === undefined) return result;

@@ -9,6 +9,7 @@ import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { fail, waitUpTo } from "../../../operations/core/step.js";
+import { awaitedNodes } from "../../../volumes/core/lookup/awaited-nodes.js";
 import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
 import { keptName } from "../../../volumes/core/model/copy-names.js";
 import { end } from "../backup-log/ending.js";
@@ -121,9 +122,10 @@ function commit(run: Run): Step {
   const before = parts.flatMap(({ key }) => volumeOf(view, key).copies);
   // A revert finds the copies that were replaced last, also if an earlier leader's clock was ahead.
   const replacedAtMs = Math.max(atMs, ...before.map((copy) => (copy.replacedAtMs ?? 0) + 1));
+  const choice = awaitedNodes(view).length === 0 ? {} : { chosenAtMs: atMs };
   return change({
     volumes: parts.map(({ copyId, key }) => {
-      const volume = withReplacement(volumeOf(view, key), copyId, replacedAtMs);
+      const volume = withReplacement(volumeOf(view, key), copyId, replacedAtMs, choice);
       return isRecovery(operation) ? withUnstarted(volume, workingSlots(view, volume)) : volume;
     }),
     operation: {
@@ -137,11 +139,17 @@ function commit(run: Run): Step {
 }
 
 /** Makes the copy current, and orders the renames that give it the volume's name. */
-function withReplacement(volume: Volume, copyId: string, replacedAtMs: number): Volume {
+function withReplacement(
+  volume: Volume,
+  copyId: string,
+  replacedAtMs: number,
+  choice: Pick<VolumeCopy, "chosenAtMs">,
+): Volume {
   const copies = volume.copies
     .filter(({ doubt }) => doubt !== "missing")
     .map((copy): VolumeCopy => {
       const {
+        chosenAtMs: _chosen,
         doubt: _doubt,
         renameTo: _name,
         replacedAtMs: _time,
@@ -151,7 +159,12 @@ function withReplacement(volume: Volume, copyId: string, replacedAtMs: number): 
       const aside = keptName(volume.name, copy.id);
       const needsName = copy.name !== volume.name;
       if (copy.id === copyId)
-        return { ...plain, ...(needsName && { renameTo: volume.name }), role: "current" };
+        return {
+          ...plain,
+          ...choice,
+          ...(needsName && { renameTo: volume.name }),
+          role: "current",
+        };
       if (copy.role === "current") return { ...plain, role: "kept", replacedAtMs, renameTo: aside };
       return copy.name === volume.name ? { ...copy, renameTo: aside } : copy;
     });
@@ -167,6 +180,8 @@ function describeParts(run: Run): string {
     const { snapshot } = backups.find(({ key }) => key === part.key) ?? {};
     if (snapshot)
       return `${parts.length > 1 ? `${part.key}: ` : ""}${describeSnapshot(snapshot)} is restored on ${hostname}`;
+    if (part.copyId === part.formerId)
+      return `volume ${part.key} goes on with its copy on ${hostname}`;
     if (part.source === "kept")
       return `volume ${part.key} has returned to the copy ${name} on ${hostname}`;
     const { size, unit } = inLargestUnit(copiedBytes(run, part));

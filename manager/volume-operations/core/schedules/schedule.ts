@@ -9,6 +9,7 @@ import { canonicalText, formatHash, stableHash } from "../../../../shared/model/
 import type { BackupLog } from "../../../../shared/records/backups.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { mayBeOutdated } from "../../../volumes/core/lookup/awaited-nodes.js";
 import {
   backupLogOf,
   operationOf,
@@ -17,6 +18,7 @@ import {
   repositoryFacts,
   volumesNamed,
 } from "../../../volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
 import { FIRST_RETRY_MS, isLasting, lastFailure } from "../backup-log/failures.js";
 import { firstVerificationMs, hashPolicies } from "../backup-log/first-verification.js";
 import { awaitsListing, inPresentEpoch } from "../backup-log/listing.js";
@@ -101,6 +103,8 @@ export function planSchedule(input: VolumePlanningInput, key: string): Step | un
   if (repositoryFacts(view).settings === undefined || operationOf(view, key)) return undefined;
   const listing = key === CLUSTER_BACKUP ? beginListing(input) : undefined;
   if (listing !== undefined || awaitsListing(view)) return listing;
+  // A backup of an outdated copy would count as the newest.
+  if (groupOf(view, key).some((volume) => mayBeOutdated(view, volume))) return undefined;
   const backupMs = nextBackupMs(log, policy) ?? Infinity;
   const verifyMs = nextVerificationMs(log, policy);
   const firstMs = firstVerificationMs(view, key);

@@ -8,11 +8,20 @@ import type { VolumeCopy } from "../../../../shared/records/volume.js";
 import { fail } from "../../../operations/core/step.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { mayBeOutdated } from "../../../volumes/core/lookup/awaited-nodes.js";
 import { nodeOfCopy } from "../../../volumes/core/lookup/read-volumes.js";
 import { tasksOfVolume } from "../../../volumes/core/lookup/volume-users.js";
 import { scratchName } from "../../../volumes/core/model/copy-names.js";
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
-import { canRestore, hasOptions, homeOf, liveNodeOf, requireHome, volumeOf } from "../copies.js";
+import {
+  canRestore,
+  checkNotOutdated,
+  hasOptions,
+  homeOf,
+  liveNodeOf,
+  requireHome,
+  volumeOf,
+} from "../copies.js";
 import { firstKey, type Intent, orderRefusal, refuse } from "../nodes/choose-node.js";
 import type { Source } from "./parts.js";
 
@@ -34,6 +43,7 @@ export function withRestOfGroup(
       intent.operation === "move" && (volume.copies.length > 0 || key === firstKey(intent));
     const home = isNeeded ? requireHome(view, volume) : homeOf(view, volume);
     if (own === undefined && (home === undefined || home.id === intent.nodeId)) continue;
+    if (own === undefined) checkNotOutdated(view, volume);
     // A copy that has the volume's name already is chosen as it is.
     if (own?.kept?.name !== volume.name && hasOptions(view, volume))
       fail(describeOptions(key, own));
@@ -57,6 +67,9 @@ export function keptSources(
 ): { readonly nodeId: NodeId; readonly sources: readonly Source[] } {
   const { copy: wanted, nodeId } = intent;
   const key = firstKey(intent);
+  const current = currentCopy(volumeOf(view, key));
+  if (current !== undefined && current.id === wanted && mayBeOutdated(view, volumeOf(view, key)))
+    return currentSources(view, intent);
   const keptOn = (volumeKey: string, id: NodeId | undefined): VolumeCopy[] =>
     volumeOf(view, volumeKey).copies.filter(
       (copy) => copy.role === "kept" && (id === undefined || nodeOfCopy(view, copy)?.id === id),
@@ -88,6 +101,19 @@ export function keptSources(
     if (copy !== undefined) sources.push({ key: otherKey, kept: copy });
   }
   return { nodeId: node.id, sources };
+}
+
+/** A user chooses the current copies of the group, although a node of the restored state may have newer ones. */
+function currentSources(view: StoreView, intent: Intent): ReturnType<typeof keptSources> {
+  const first = firstKey(intent);
+  const { id: nodeId } = requireHome(view, volumeOf(view, first));
+  const sources: Source[] = [];
+  for (const key of new Set([first, ...intent.volumes])) {
+    const volume = volumeOf(view, key);
+    const kept = currentCopy(volume);
+    if (kept !== undefined && homeOf(view, volume)?.id === nodeId) sources.push({ key, kept });
+  }
+  return { nodeId, sources };
 }
 
 /** A restored state keeps scratch copies, and does not know how far they had come. */

@@ -10,11 +10,13 @@ import type { Volume } from "../../../../shared/records/volume.js";
 import { findNode } from "../../../lookup/core/find-object.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { lastKeptCopy, revertCommand } from "../../../volumes/core/lookup/advice.js";
+import { mayBeOutdated } from "../../../volumes/core/lookup/awaited-nodes.js";
 import {
   backupKeyOf,
   findDistributed,
   findVolume,
 } from "../../../volumes/core/lookup/read-volumes.js";
+import { volumeOf } from "../copies.js";
 import type { OperationRequest } from "../request.js";
 import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
 
@@ -48,7 +50,9 @@ export function copyToRevertTo(
   if (data !== undefined)
     return { volumes: [data.key], ...(choice.copy !== undefined && { copy: choice.copy }) };
   const all = matchingCopies(view, choice);
-  const kept = all.filter(({ Role }) => Role === "kept");
+  const needsChoice = ({ Key = "", Role }: ClusterVolume): boolean =>
+    Role === "current" && choice.copy !== undefined && mayBeOutdated(view, volumeOf(view, Key));
+  const kept = all.filter((copy) => copy.Role === "kept" || needsChoice(copy));
   const keys = new Set(kept.map(keyOf));
   if (all.length > 0 && kept.length === 0)
     throw new FailedPreconditionError(

@@ -110,6 +110,12 @@ export function asReplaced(copy: VolumeCopy, atMs: number): VolumeCopy {
 
 /** These fields hold only for the role that the copy had. */
 function withoutMarks(copy: VolumeCopy): VolumeCopy {
-  const { doubt: _doubt, renameTo: _renameTo, replacedAtMs: _replacedAtMs, ...plain } = copy;
+  const {
+    chosenAtMs: _chosenAtMs,
+    doubt: _doubt,
+    renameTo: _renameTo,
+    replacedAtMs: _replacedAtMs,
+    ...plain
+  } = copy;
   return plain;
 }

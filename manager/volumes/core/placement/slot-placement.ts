@@ -17,6 +17,7 @@ import { shouldRun } from "../../../../shared/model/task-state.js";
 import { hasOneCopy, volumesStay } from "../../../../shared/model/volumes/local-volumes.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { awaitedNodes, mayBeOutdated } from "../lookup/awaited-nodes.js";
 import { blockingOperationOf, sameNameVolumes } from "../lookup/read-volumes.js";
 import type { NamedCopy, SameNameVolumes } from "../lookup/same-name-volumes.js";
 import { namesOfSlot } from "../lookup/volume-users.js";
@@ -34,14 +35,14 @@ import { canBeFilled } from "./members.js";
 import {
   describeAbsent,
   describeApart,
+  describeAwaited,
   describeCopies,
   describeOutdated,
-  describeUnconfirmed,
   describeUndecided,
 } from "./volume-waits.js";
 
 export interface VolumePlace {
-  /** Absent if the slot's tasks may start on any node, or must wait. */
+  /** Absent if the slot's tasks may start on any node. With `wait`, only a task that has started stays there. */
   readonly nodeId?: NodeId;
   /**
    * `user`: to choose among copies, or to restore one. `peer`: a service with the same volume is about
@@ -89,6 +90,23 @@ export class SlotPlacement {
     return this.#checked(places.find((place) => place !== ANYWHERE) ?? ANYWHERE, free);
   }
 
+  /** Adds the wait for the nodes of a restored state, unless the task would mount only copies that were chosen since. */
+  awaitingNodes(place: VolumePlace, names: readonly string[]): VolumePlace {
+    const view = this.#view;
+    const [awaited] = awaitedNodes(view);
+    if (awaited === undefined || place.wait !== undefined) return place;
+    for (const name of names) {
+      const { all, byNode } = sameNameVolumes(view, name);
+      if (!this.#stays && !all.some((volume) => mayHaveBackups(view, volume))) continue;
+      const { copy, volume } = (place.nodeId && byNode.get(place.nodeId)) ?? {};
+      if (volume !== undefined && copy?.role === "current" && !mayBeOutdated(view, volume))
+        continue;
+      const reason = describeAwaited(view, name, volume);
+      return { ...place, ...waitFor(isDown(awaited) ? "user" : "backup", reason) };
+    }
+    return place;
+  }
+
   #ownOf({ bySlot }: SameNameVolumes): Volume | undefined {
     const volume = bySlot.get(slotName(this.#user));
     if (volume === undefined || !this.#binds(volume)) return undefined;
@@ -112,12 +130,6 @@ export class SlotPlacement {
     const copy = currentCopy(volume);
     const node = currentNode(view, volume);
     if (copy !== undefined && node !== undefined) {
-      const unconfirmed = volume.copies.find(
-        (copy) =>
-          copy.nodeId !== node.id && copy.name === name && isUnconfirmed(view.node(copy.nodeId)),
-      );
-      if (unconfirmed !== undefined)
-        return waitFor("backup", describeUnconfirmed(name, unconfirmed.hostname));
       const isThere =
         copy.name === name &&
         (node.description?.Volumes === undefined || reportOf(node, name) !== undefined);

@@ -7,14 +7,16 @@ import { describeNodeState } from "../../../../shared/model/node.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
-import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { isTerminal, observedRank, shouldRun } from "../../../../shared/model/task-state.js";
 import {
   hasOneCopy,
   localVolumes,
   volumesStay,
 } from "../../../../shared/model/volumes/local-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { awaitedNodes } from "../lookup/awaited-nodes.js";
 import { blockingOperationOf, sameNameVolumes } from "../lookup/read-volumes.js";
+import { namesOfSlot } from "../lookup/volume-users.js";
 import { namesOfTask, slotName, sourcesOf, userOfTask, type VolumeUser } from "../model/mounts.js";
 import { currentCopy } from "../model/volume-state.js";
 import { oneOffPlace } from "./one-off-place.js";
@@ -24,6 +26,32 @@ import { volumePeers } from "./volume-peers.js";
 import { stopReason } from "./volume-stops.js";
 
 export function volumePlace(
+  view: StoreView,
+  service: Service,
+  slot: VolumeUser["slot"],
+  revision: number,
+): VolumePlace {
+  const place = recordedPlace(view, service, slot, revision);
+  if (typeof slot !== "number" || awaitedNodes(view).length === 0) return place;
+  const user = { service, slot };
+  const sources = isOneOff(service.frame)
+    ? localVolumes(view.revision(service.id, revision)?.template ?? {})
+    : sourcesOf(view, service, revision);
+  const names = namesOfSlot(view, user, revision, sources);
+  return new SlotPlacement(view, user, revision).awaitingNodes(place, names);
+}
+
+/** Whether the task has a node, but must not start there yet. Only a restored state has such tasks. */
+export function startsTooEarly(view: StoreView, task: Task): boolean {
+  if (awaitedNodes(view).length === 0 || !isPlaced(task)) return false;
+  if (observedRank(task.status.state) >= observedRank("running")) return false;
+  const user = userOfTask(view, task);
+  if (user === undefined || isOneOff(user.service.frame)) return false;
+  const { nodeId, wait } = volumePlace(view, user.service, user.slot, task.revision);
+  return nodeId !== undefined && wait !== undefined;
+}
+
+function recordedPlace(
   view: StoreView,
   service: Service,
   slot: VolumeUser["slot"],

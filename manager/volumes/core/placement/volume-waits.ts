@@ -1,9 +1,11 @@
 /** Why a task cannot start on its volumes, with the commands by which a user chooses. */
 import { docsCommand } from "../../../../shared/model/docs-command.js";
-import { isUnconfirmed, type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { isDown, isUnconfirmed, type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { shortCopyId } from "../../../../shared/model/volumes/volume-words.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { lastKeptCopy, moveBeforeRevert, moveCommand, revertCommand } from "../lookup/advice.js";
+import { awaitedNodes } from "../lookup/awaited-nodes.js";
 import { volumesNamed } from "../lookup/read-volumes.js";
 import { isNumbered } from "../model/mounts.js";
 import { reportOf } from "../model/reports.js";
@@ -56,8 +58,29 @@ export function describeUndecided({ hostname, name }: VolumeCopy): string {
   return `the copy of volume "${name}" on ${hostname} may have the data of another replica: see ${page}`;
 }
 
-export function describeUnconfirmed(name: string, hostname: string): string {
+function describeUnconfirmed(name: string, hostname: string): string {
   return `volume "${name}" may be on ${hostname}, which has not connected since the cluster was restored`;
+}
+
+/**
+ * Why nothing starts on a volume, or reads it, while a restored state awaits nodes.
+ * @param volume undefined if the state knows no copy of that name
+ */
+export function describeAwaited(view: StoreView, name: string, volume?: Volume): string {
+  const [node, ...others] = awaitedNodes(view);
+  const hostname = node === undefined ? "a node" : nodeHostname(node);
+  const more = others.length === 0 ? "" : " (nor have other nodes)";
+  const reason = `volume "${name}" may have a newer copy on ${hostname}, which has not connected since the cluster was restored${more}`;
+  if (node === undefined || !isDown(node)) return reason;
+  // The id names the node alone, also if another host has taken its name.
+  const choices = ["start that host", `give it up with \`skep node rm --force ${node.id}\``];
+  const copy = volume && currentCopy(volume);
+  const home = volume && currentNode(view, volume);
+  if (volume && copy && home?.status.state === "ready" && !isUnconfirmed(home))
+    choices.push(
+      `go on with the copy on ${copy.hostname}: \`skep volume revert --copy ${shortCopyId({ CopyID: copy.id })} ${volume.key}\``,
+    );
+  return `${reason}: ${choices.join(", or ")}`;
 }
 
 export function describeApart(view: StoreView, volumes: readonly Volume[]): string {

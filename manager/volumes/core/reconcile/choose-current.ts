@@ -30,11 +30,13 @@ function reviewCurrent(draft: Draft, volume: DraftVolume, node: Node): void {
   if (current === undefined || firstCandidate === undefined) return;
 
   // Rule 3b.
-  const sinceMs = currentSinceMs(current, node);
+  const sinceMs = Math.max(currentSinceMs(current, node), current.chosenAtMs ?? 0);
   const newer = volume.candidates.filter(({ report }) => report.restoredMs > sinceMs);
   const restoredLast = onlyOne(latest(newer, ({ report }) => report.restoredMs));
   if (restoredLast !== undefined) {
-    promote(draft, volume, restoredLast);
+    if (hasDiverged(draft, volume, node, restoredLast))
+      volume.copies = withCurrent(volume.copies, undefined, restoredLast.report.node.updatedAtMs);
+    else promote(draft, volume, restoredLast);
     return;
   }
 
@@ -44,6 +46,15 @@ function reviewCurrent(draft: Draft, volume: DraftVolume, node: Node): void {
   );
   if (current.doubt !== undefined && hasSlotStartedEmpty)
     volume.copies = withCurrent(volume.copies, undefined, firstCandidate.copy.origin.atMs);
+}
+
+/** Rule 3c. A restored state has started a task on the current copy although the newer one existed, so both have writes. */
+function hasDiverged(draft: Draft, volume: DraftVolume, node: Node, newer: Candidate): boolean {
+  if (volume.epoch === 0) return false;
+  return draft.claims
+    .onNode(node.id)
+    .filter(({ slot }) => draft.volumeOfSlot.get(slot) === volume)
+    .some(({ task }) => task.ranAtMs !== undefined && task.createdAtMs > newer.report.restoredMs);
 }
 
 /** A candidate replaces the current copy only if its label `skep.restored` (`restoredMs`) is later than this time. */

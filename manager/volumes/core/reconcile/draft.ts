@@ -117,8 +117,9 @@ export class Draft {
  */
 function inEpoch(volume: Volume, epoch: number): Volume {
   if (volume.epoch === epoch) return volume;
-  const copies = volume.copies.map(({ renameTo: _cancelled, ...copy }): VolumeCopy =>
-    copy.role === "current" ? { doubt: "earlier-epoch", ...copy } : { ...copy, role: "kept" },
+  const copies = volume.copies.map(
+    ({ chosenAtMs: _outdated, renameTo: _cancelled, ...copy }): VolumeCopy =>
+      copy.role === "current" ? { doubt: "earlier-epoch", ...copy } : { ...copy, role: "kept" },
   );
   return { ...volume, epoch, copies };
 }

@@ -30,6 +30,8 @@ export class CurrentCopies {
   readonly #completed = new Set<string>();
   /** The current copies that are newer than a restored state, until their hosts have connected to it. */
   #unheardOf: readonly Copy[] = [];
+  /** Those of them whose host the user has taken out of the cluster. */
+  readonly #abandoned = new Set<Copy>();
   #restoredMs = 0;
   /** The ids of the copies that moves have made current. */
   readonly #moved = new Set<string>();
@@ -55,9 +57,11 @@ export class CurrentCopies {
       this.#restoredMs = world.cluster.nowMs;
       const known = allVolumes(world.view).map((volume) => currentCopy(volume)?.id);
       this.#unheardOf = this.all.filter(({ id }) => !known.includes(id));
+      this.#abandonWithoutNode(world.view.nodes());
     });
     events.on("tick", () => {
       this.#unheardOf = this.#unheardOf.filter((copy) => !this.#isReported(copy));
+      for (const copy of this.#abandoned) if (this.#isReported(copy)) this.#abandoned.delete(copy);
     });
     events.on("diskLost", (host) => this.#diskLost(host));
     events.on("nodeRemoved", (node) => this.#nodeRemoved(node));
@@ -123,8 +127,6 @@ export class CurrentCopies {
   #replace(data: Data, copy: Copy, user: string): void {
     if (copy === data.current) return;
     this.#check(data, copy, user);
-    // It may still take precedence when its host returns.
-    if (this.#unheardOf.includes(data.current)) this.#choose(data.current);
     if (copy.content.root !== data.current.content.root) data.readers.clear();
     data.current = copy;
     data.mayBeEmpty = false;
@@ -134,19 +136,25 @@ export class CurrentCopies {
   #check({ current, mayBeEmpty, usedChoices }: Data, copy: Copy, user: string): void {
     const { chosenBy = "", writes } = copy.content;
     if (mayBeEmpty && writes.length === 0) return;
-    // A restored state has a member's volume on its former node, whose removal lets it start empty.
-    const isLostMember =
-      workloadOf(copy.name).distributed !== undefined && !this.#world.copies.includes(current);
-    if (isLostMember && this.#unheardOf.includes(current)) return;
-    // The user has chosen a state, and nothing that the cluster can reach contradicts it.
-    if (writes.length > 0 && this.#unheardOf.includes(current) && !this.#isReported(current))
-      return;
+    if (this.#isGivenUp(current, copy)) return;
     if (this.#choices.has(chosenBy) && !usedChoices.has(chosenBy)) return;
     if (missingFrom(copy.content, current.content).length === 0) return;
     this.#world.report(
       "no task starts on an empty or outdated copy",
       `${user} gets ${describeCopy(copy)} instead of ${describeCopy(current)}`,
     );
+  }
+
+  /** Whether the user has removed the host of a copy that is newer than a restored state, or its disk is gone. */
+  #isGivenUp(current: Copy, taken: Copy): boolean {
+    const isLost = this.#unheardOf.includes(current) && !this.#world.copies.includes(current);
+    if (!isLost && !this.#abandoned.has(current)) return false;
+    return taken.content.writes.length > 0 || workloadOf(taken.name).distributed !== undefined;
+  }
+
+  #abandonWithoutNode(nodes: readonly Node[]): void {
+    const hosts = nodes.map(({ description }) => description?.Hostname);
+    for (const copy of this.#unheardOf) if (!hosts.includes(copy.host)) this.#abandoned.add(copy);
   }
 
   #isReported(copy: Copy): boolean {
@@ -169,6 +177,7 @@ export class CurrentCopies {
   }
 
   #nodeRemoved({ description, id }: Node): void {
+    this.#abandonWithoutNode(this.#world.view.nodes().filter((node) => node.id !== id));
     for (const data of this.#byOwner.values()) {
       const { connectedMs, copies, name, worker } = this.#world.host(data.current.host);
       const hasJoinedAgain =
