@@ -8,7 +8,7 @@ import { BlobFolder } from "../images/blob-folder.js";
 import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
 import { chooseState, type StateChoice } from "./core/choose-state.js";
-import { describeSnapshot } from "./core/snapshots.js";
+import { describeSnapshot, goodSnapshotsOf } from "./core/snapshots.js";
 import { downloadImages } from "./image-snapshots.js";
 import { LocalRestic, type LocalResticOptions } from "./local-restic.js";
 import { putRepository, readRepository, type Repository } from "./repository.js";
@@ -48,7 +48,7 @@ export class RepositoryRestore implements AsyncDisposable {
   async list(): Promise<readonly Snapshot[]> {
     const restic = await this.#local.open();
     await restic.open(); // its errors are plain text, unlike those of a listing
-    return (await restic.snapshots()).get(CLUSTER_BACKUP) ?? [];
+    return goodSnapshotsOf(await restic.snapshots(), CLUSTER_BACKUP);
   }
 
   /** Yields the state in the form of `swarm backup`. restic starts only when the first chunk is requested. */

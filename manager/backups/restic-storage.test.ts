@@ -228,6 +228,12 @@ test.each([
   );
 });
 
+test("a backup is stored only once its completion mark is", async () => {
+  failing = "--stdin-filename=/complete-0123abcd";
+  await expect(storage.upload(JOB, FILES)).rejects.toThrow("restic backup failed");
+  expect(argumentsOf("backup")).toContain("--exclude=/needs-completion-mark");
+});
+
 test("a backup and its retention need one helper", async () => {
   await storage.upload(JOB, FILES);
   await storage.forget(JOB, ["0123abcd"]);
@@ -251,7 +257,7 @@ test.each(["1", "2"])(
     await storage.upload(JOB, FILES);
     execs = [];
     await newStorage().upload({ ...JOB, operationId }, FILES);
-    expect(verbs()).toEqual(["unlock", "unlock", "cat", "backup"]);
+    expect(verbs()).toEqual(["unlock", "unlock", "cat", "backup", "backup"]);
     expect(store.committed.services()).toHaveLength(2);
   },
 );

@@ -16,8 +16,13 @@ import { IMAGES_HOST, type ImageSnapshots, parseImageSnapshots } from "./core/im
 import { RepositoryError } from "./core/repository-error.js";
 import { forgettingIncomplete, storingConfirmedInput } from "./core/shell-command.js";
 import {
+  COMPLETE_HOST,
+  COMPLETE_PATH,
+  completionMarksOf,
   CONTENT_PATHS,
   describeSnapshot,
+  goodSnapshotsOf,
+  NEEDS_COMPLETION_MARK,
   parseExpired,
   parseSnapshots,
   SNAPSHOT_TAG,
@@ -44,6 +49,7 @@ const EXISTS = /already (?:exists|initialized)/;
 /** By itself, restic tries a server that does not answer for 15 minutes. */
 const OPEN_LIMIT_MS = MINUTE_MS;
 const DUMP_SIZE_FILE = "/dev/shm/size";
+const LIST_SNAPSHOTS = ["snapshots", "--json", `--tag=${SNAPSHOT_TAG}`];
 
 type ResticContext = Pick<JobContext, "clock" | "onStep" | "signal" | "tunnels">;
 
@@ -130,14 +136,22 @@ export class Restic {
   }
 
   async snapshots(): Promise<Snapshots> {
-    return parseSnapshots(await this.#read(["snapshots", "--json", `--tag=${SNAPSHOT_TAG}`]));
+    return parseSnapshots(await this.#read(LIST_SNAPSHOTS));
   }
 
-  backUp(upload: Upload): Promise<Uploaded> {
-    const backup = this.#backupCommand(upload, CONTENT_PATHS[upload.source.content]);
+  /** The snapshot counts only once this has stored its completion mark too. */
+  async backUp(upload: Upload): Promise<Uploaded> {
+    const source = [`--exclude=${NEEDS_COMPLETION_MARK}`, CONTENT_PATHS[upload.source.content]];
+    const backup = this.#backupCommand(upload, source);
     const command = forgettingIncomplete(upload.key, backup.command);
     this.#context.onStep("uploading");
-    return this.#store(() => ({ ...backup, command }));
+    const uploaded = await this.#store(() => ({ ...backup, command }));
+    if (uploaded.incomplete !== undefined) return uploaded;
+    const names = [`--host=${COMPLETE_HOST}`, `--tag=${SNAPSHOT_TAG}`];
+    const file = ["--stdin", `--stdin-filename=${COMPLETE_PATH}${uploaded.id}`];
+    const mark = this.#command(["backup", "--retry-lock=10s", ...names, ...file]);
+    await this.#store(() => ({ ...mark, input: [Buffer.from("\n")] }));
+    return uploaded;
   }
 
   /**
@@ -146,7 +160,7 @@ export class Restic {
    * @throws what the dump throws
    */
   async backUpDump(upload: Upload, dump: AsyncIterable<Uint8Array>): Promise<Uploaded | undefined> {
-    const backup = this.#backupCommand(upload, `--stdin-filename=${CONTENT_PATHS.dump}`);
+    const backup = this.#backupCommand(upload, [`--stdin-filename=${CONTENT_PATHS.dump}`]);
     const command = storingConfirmedInput(backup.command, DUMP_SIZE_FILE);
     const input = new DumpInput(dump, (bytes) =>
       this.writeFile(DUMP_SIZE_FILE, [Buffer.from(String(bytes))]),
@@ -221,11 +235,14 @@ export class Restic {
   /** @param keep the flags that say which backups are kept */
   async expired(key: string, keep: readonly string[]): Promise<readonly string[]> {
     const which = [`--host=${key}`, `--tag=${SNAPSHOT_TAG}`, "--group-by=host,tags"];
-    return parseExpired(await this.#read(["forget", "--dry-run", "--json", ...which, ...keep]));
+    const groups = await this.#read(["forget", "--dry-run", "--json", ...which, ...keep]);
+    const good = goodSnapshotsOf(await this.snapshots(), key);
+    return parseExpired(groups, new Set(good.map(({ id }) => id)));
   }
 
   async forget(ids: readonly string[]): Promise<void> {
-    const forget = this.#command(["forget", "--quiet", "--prune", ...ids]);
+    const marks = completionMarksOf(await this.#read(LIST_SNAPSHOTS), ids);
+    const forget = this.#command(["forget", "--quiet", "--prune", ...ids, ...marks]);
     try {
       await this.#run(forget);
     } catch (error) {
@@ -274,10 +291,10 @@ export class Restic {
     );
   }
 
-  #backupCommand(upload: Upload, source: string): ContainerCommand {
+  #backupCommand(upload: Upload, source: readonly string[]): ContainerCommand {
     const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
     const flags = ["--retry-lock=10s", `--host=${upload.key}`, timeFlag(upload.atMs), ...tags];
-    return this.#command(["backup", ...flags, source]);
+    return this.#command(["backup", ...flags, ...source]);
   }
 
   /** Repeats a backup for as long as the repository is locked. */

@@ -152,7 +152,7 @@ export const PARSERS: readonly ParserCase[] = [
   {
     name: "snapshots of restic",
     parts: `[ ] { } , null 1 "id": "time": "paths": "summary": "tags": "remove": "/volume"`,
-    parse: (text) => [parseSnapshots(text), parseExpired(text)],
+    parse: (text) => [parseSnapshots(text), parseExpired(text, new Set())],
   },
   { name: "CSV", parts: `" "" , a= = ⏎ ␣`, parse: csvFields },
   { name: "words of a shell", parts: `' " \\ ␣ a # ⏎ $`, parse: shellWords },

@@ -94,9 +94,9 @@ id=\${output##*snapshot }; id=\${id%% *}
 printf '%s\\n' "$output"; exit $status`;
 
 /**
- * restic stores a snapshot even if it could not read every file, and only its status says so. The leader
- * may be lost before it learns that, so the helper removes such a snapshot. The lock of another upload
- * prevents that, but not a further snapshot that marks it.
+ * restic stores a snapshot even if it could not read every file. Plain restic and the managers of earlier
+ * releases know no completion marks, so the helper removes such a snapshot at once. The lock of another upload
+ * prevents that, but not a further snapshot that marks it as incomplete.
  * @param backup the program, one flag for all of its commands, and the arguments of a backup
  */
 export function forgettingIncomplete(key: string, backup: readonly string[]): readonly string[] {

@@ -80,7 +80,7 @@ export class SimStorage implements BackupStorage {
       const { backups, quality } = this.#repository;
       const bytes = content.writes.length;
       const snapshot = { id, atMs, content: source.content, bytes, ...(lineage && { lineage }) };
-      // The helper forgets an incomplete snapshot by itself, or marks it if another upload has a lock.
+      // The helper forgets an incomplete snapshot, unless another upload has a lock. It gets no completion mark.
       if (quality !== "incomplete" || this.#uploads > 0)
         this.#repository.backups = [
           ...backups,
