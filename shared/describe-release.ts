@@ -14,6 +14,7 @@ export function authorOf({ By }: Pick<Release, "By">): string {
 /** Lists the services that a release has changed: `+cache` was added, and `-cache` removed. */
 export function changesOf(release: Release, previous: Release | undefined): string {
   const { IsTooLarge, Number: number, Outcome, RollbackOf, Stack } = release;
+  if (release.RetryOf !== undefined) return `automatic second try of ${release.RetryOf}`;
   if (RollbackOf !== undefined) {
     const rollback = `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
     const kept = release.Keeps?.map((name) => shortName(Stack, name));

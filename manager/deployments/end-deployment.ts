@@ -1,12 +1,14 @@
 /** Ends the operation of a deployment, stores its release, and begins what follows: an undo or a watch. */
 import type { Operation } from "../../shared/docker-api/operation.js";
 import { newId } from "../../shared/model/ids.js";
+import { goesBack } from "../../shared/model/release.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
 import { endOperation } from "../operations/operation-records.js";
 import { findRecord, listRecords } from "../records/core/read-records.js";
 import { releaseRecords } from "../releases/core/read-releases.js";
 import { endLease, historyOf } from "../releases/deployments.js";
+import { beginRetryWatch } from "../releases/watch/retry.js";
 import { beginWatch } from "../releases/watch/watch.js";
 import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
@@ -32,8 +34,16 @@ export function endDeploymentOperation(
     });
   }
 
+  if (
+    lease?.facts.id === id &&
+    lease.facts.release.UndoOf !== undefined &&
+    operation.IsCancelled !== true
+  )
+    beginRetryWatch(tx, newId(random), operation);
+
   if (outcome === "succeeded" || outcome === "detached") {
-    const isWatched = outcome === "succeeded" && operation.Kind === "deploy";
+    const isWatched =
+      outcome === "succeeded" && lease !== undefined && !goesBack(lease.facts.release);
     const stored = historyOf(tx.view, stack).find((entry) => entry.id === id);
     if (isWatched && stored !== undefined)
       beginWatch(tx, {

@@ -7,7 +7,7 @@ import { watchLoops } from "../releases/watch/watch.js";
 import type { StoreAccess } from "../store/store-access.js";
 import { explainFailure } from "./ask-nodes.js";
 import { type DeploymentOptions, Deployments } from "./deployments.js";
-import { failWatchedRelease } from "./undo-release.js";
+import { failWatchedRelease, retryRelease } from "./undo-release.js";
 
 export function releaseLoops(
   options: DeploymentOptions & { readonly store: StoreAccess },
@@ -20,6 +20,8 @@ export function releaseLoops(
       traffic: () => options.manager.routers?.traffic,
       explain: (failure, signal) => explainFailure(options, failure, signal),
       onFailed: (tx, failed) => failWatchedRelease(tx, failed, newId(options.random)),
+      retryRelease: (tx, { Number: number, Stack: stack }, by) =>
+        retryRelease(tx, { stack, id: newId(options.random), by }, number),
     }),
   ];
 }

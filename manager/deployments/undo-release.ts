@@ -13,6 +13,7 @@ import {
 import { releasedSpecs } from "../releases/release-records.js";
 import { guardRollback } from "../releases/rollback-guard.js";
 import { startDeployment } from "../releases/start-deployment.js";
+import type { RetryRelease } from "../releases/watch/retry.js";
 import type { FailedWatch } from "../releases/watch/watch.js";
 import type { Transaction } from "../store/store-access.js";
 import { chooseUndo, type FailedRelease } from "./core/choose-undo.js";
@@ -76,4 +77,22 @@ export function failWatchedRelease(tx: Transaction, failed: FailedWatch, undoId:
     { policy: undoes ? "default" : "never", failure },
     PROGRESS_TIMEOUT_MS,
   );
+}
+
+/** Begins the rollback that returns to an undone release. Like a deployment, it is watched, and undone if it fails. */
+export function retryRelease(
+  tx: Transaction,
+  deployer: Deployer,
+  number: number,
+): ReturnType<RetryRelease> {
+  const target = historyOf(tx.view, deployer.stack).find(
+    ({ release }) => release.Number === number,
+  );
+  if (target === undefined) return { refusal: "it is no longer stored" };
+  if (outdatedVolumesOf(tx, target.release).length > 0)
+    return { refusal: "its volumes are outdated" };
+  const rollback = { To: number };
+  beginDeployment(tx, deployer, { Rollback: rollback }, { RetryOf: number });
+  startDeployment(tx, deployer, { Rollback: rollback });
+  return { id: deployer.id };
 }

@@ -68,7 +68,7 @@ export function beginDeployment(
   tx: Transaction,
   deployer: Deployer,
   { OnlyPrepares, Rollback, Source }: DeploymentBegin,
-  undo: Pick<Release, "Keeps" | "UndoOf"> = {},
+  undo: Pick<Release, "Keeps" | "RetryOf" | "UndoOf"> = {},
 ): DeploymentLease {
   const { by, id, stack } = deployer;
   const running = findRecord(tx.view, "deployment", stack);

@@ -5,7 +5,7 @@ import {
   FailedPreconditionError,
   InvalidArgumentError,
 } from "../../shared/errors/cluster-error.js";
-import { PROGRESS_TIMEOUT_MS } from "../../shared/model/release.js";
+import { goesBack, PROGRESS_TIMEOUT_MS } from "../../shared/model/release.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
 import { findOperation } from "../operations/core/read-operations.js";
 import { beginOperation } from "../operations/operation-records.js";
@@ -38,7 +38,8 @@ export function startDeployment(
     throw new FailedPreconditionError(
       `another deployment of ${stack} is running: nothing was changed`,
     );
-  const isRollback = leaseOf(tx.view, deployer).facts.release.RollbackOf !== undefined;
+  const { release } = leaseOf(tx.view, deployer).facts;
+  const isRollback = release.RollbackOf !== undefined;
   if (isRollback !== (wanted === undefined))
     throw new InvalidArgumentError(
       "a deployment that began with Source starts with Wanted, and any other with Rollback",
@@ -49,7 +50,7 @@ export function startDeployment(
   }
   const deployment: DeploymentState = {
     timeoutMs,
-    undo: isRollback || wanted?.Detach === true ? "never" : undo,
+    undo: goesBack(release) || wanted?.Detach === true ? "never" : undo,
     allowsOutdatedVolumes: rollback?.AllowOutdatedVolumes === true,
     stage: 0,
     deployed: [],

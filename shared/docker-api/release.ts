@@ -89,6 +89,8 @@ export const Release = reply(
     RollbackOf: Uint64,
     /** The number of the failed release, if this rollback began by itself. */
     UndoOf: Uint64,
+    /** The number of the undone release to which this rollback has returned by itself, because the cause was elsewhere. */
+    RetryOf: Uint64,
     /** The services that such a rollback has left as they were. */
     Keeps: TextList,
     /** How the failed tasks ended and what they printed last, with the values of their variables masked. */

@@ -29,6 +29,11 @@ export function hasFailed({ Outcome }: Release): boolean {
   return Outcome === "failed" || Outcome === "interrupted";
 }
 
+/** Whether the release is a rollback that takes a change back. Such a rollback is neither watched nor undone. */
+export function goesBack({ RetryOf, RollbackOf }: Release): boolean {
+  return RollbackOf !== undefined && RetryOf === undefined;
+}
+
 /** A failed release that its user has left in place for this time is what the site now runs. */
 const ACCEPTED_AFTER_MS = HOUR_MS;
 

@@ -9,7 +9,7 @@ import { Operation } from "../docker-api/operation.js";
 import { DeploymentState } from "./deployment.js";
 import { AwaitedMove, HandoverState } from "./node-operations.js";
 import { ImageChange } from "./router-image.js";
-import { WatchState } from "./watch.js";
+import { RetryState, WatchState } from "./watch.js";
 
 /** Each kind of operation keeps its state in an optional field of its own. */
 export const OperationFacts = Type.Object({
@@ -22,6 +22,8 @@ export const OperationFacts = Type.Object({
   deployment: Type.Optional(DeploymentState),
   /** A watch judges a release after it has gone live. */
   watch: Type.Optional(WatchState),
+  /** The watch after an undo has this instead of `watch`, so that a leader of an earlier release leaves it alone. */
+  retry: Type.Optional(RetryState),
   /** The request of a drain, with the ids of its nodes. */
   drain: Type.Optional(DrainRequest),
   /** A handover moves the volumes of a node to the node that succeeds it. */

@@ -23,6 +23,13 @@ const WatchedHosts = Type.Object({
 });
 export type WatchedHosts = Static<typeof WatchedHosts>;
 
+/** How a release has failed its watch. `percentage` is the share of the route's requests that failed. */
+const Symptom = Type.Union([
+  Type.Object({ kind: Type.Literal("crashes"), service: Text }),
+  Type.Object({ kind: Type.Literal("errors"), address: Text, percentage: Type.Number() }),
+]);
+export type Symptom = Static<typeof Symptom>;
+
 /** The state of an operation of the kind `watch`. */
 export const WatchState = Type.Object({
   /** The number of the watched release. */
@@ -34,8 +41,22 @@ export const WatchState = Type.Object({
   /** When the release became live, or began to wait for its canaries, and the store's sequence number then. */
   sinceMs: Type.Number(),
   sequence: Uint64,
+  /** They are stored when a live release fails. */
+  symptoms: Type.Optional(Type.Array(Symptom)),
 });
 export type WatchState = Static<typeof WatchState>;
+
+/** The state of the watch that follows the undo of a watched release. */
+export const RetryState = Type.Object({
+  /** The number of the undone release. */
+  failed: Uint64,
+  symptoms: Type.Array(Symptom),
+  /** The store's sequence number when the undo ended. */
+  sequence: Uint64,
+  /** The former version has shown the same symptoms. */
+  failsToo: Type.Optional(Flag),
+});
+export type RetryState = Static<typeof RetryState>;
 
 /** The routes of a stack that answer with errors even without a new release. Most stacks have none. */
 export const BaselineFacts = Type.Object({

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { NotificationLog } from "../../manager/notifications/notification-log.js";
-import { runningOperations } from "../../manager/operations/core/read-operations.js";
+import { runningWatch } from "../../manager/releases/watch/core/watched-services.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 
 let shop: ReleasedProject;
@@ -118,7 +118,7 @@ describe("after a release is live", () => {
   ])("--watch waits for the verdict on %s %s", async (image, flags, status, stderr) => {
     const run = await shop.deploy(web(image, "x-watch: 1m"), `--watch ${flags}`);
     expect(run).toMatchObject({ status, stderr: expect.stringContaining(stderr) });
-    expect(runningOperations(shop.state, "watch")).toEqual([]);
+    expect(runningWatch(shop.state, "myshop")).toBeUndefined();
   });
 
   test("a repeated pipeline gets the verdict too", async () => {

@@ -12,6 +12,7 @@ import { RecentTraffic } from "../../manager/routes/traffic/recent-traffic.js";
 import type { Transaction } from "../../manager/store/store-access.js";
 import type { Operation } from "../../shared/docker-api/operation.js";
 import type { DeploymentEnd, ReleaseSource } from "../../shared/docker-api/release.js";
+import type { RouteTraffic } from "../../shared/model/traffic.js";
 import { spreadErrors } from "../samples/traffic.js";
 import { testLogger } from "../setup/bug-watch.js";
 import { runCommand } from "./commands.js";
@@ -29,12 +30,16 @@ const SOURCE: ReleaseSource = {
 };
 const PERIOD_MS = 5_000;
 
+/** A command of the transcripts, or a change of the visitors. */
+export type WatchStep = string | ((shop: WatchWorld) => void);
+
 export class WatchWorld {
   readonly world: World;
   readonly failures: FailedWatch[] = [];
   readonly notifications: string[] = [];
   /** The errors of each client, by route. Each route has 100 requests in a period. */
   readonly #visits = new Map<string, number[]>();
+  readonly #streams = new Map<string, RouteTraffic>();
   #traffic: RecentTraffic;
   #term = new AbortController();
   #deployments = 0;
@@ -44,6 +49,7 @@ export class WatchWorld {
     this.world = world;
     this.#traffic = this.#lead();
     this.#count();
+    this.#report();
     const events = new EventLog(world);
     new NotificationLog(events, world.store, world.clock).onAdded = ({ event, message }) => {
       if (event === "deployment.failed") this.notifications.push(message);
@@ -72,8 +78,10 @@ export class WatchWorld {
     return findOperation(this.world.view, this.#watchId)!.operation;
   }
 
-  async run(...commands: readonly string[]): Promise<void> {
-    for (const command of commands) await runCommand(this.world, command);
+  async run(...commands: readonly WatchStep[]): Promise<void> {
+    for (const command of commands)
+      if (typeof command === "string") await runCommand(this.world, command);
+      else command(this);
   }
 
   /** From now on, this percentage of the route's requests fails. */
@@ -86,17 +94,23 @@ export class WatchWorld {
     this.#traffic.add({ address, requests, errors, errorsByClient: [errors], latencies: [] });
   }
 
+  /** Adds these requests to the route in each second from now on, as routers do. */
+  stream(address: string, requests: number, errors: number, clients = 4): void {
+    const errorsByClient = spreadErrors(errors, clients);
+    this.#streams.set(address, { address, requests, errors, errorsByClient, latencies: [] });
+  }
+
   /** Ends the slot's task 8 s after each start. */
   async crash(slot: string, times: number, command = "fail"): Promise<void> {
     for (let crash = 0; crash < times; crash++)
       await this.run("wait 8s", `${command} ${slot}`, "wait 5200ms");
   }
 
-  async deploy(...commands: readonly string[]): Promise<void> {
+  async deploy(...commands: readonly WatchStep[]): Promise<void> {
     await this.deployWith({ Outcome: "succeeded" }, ...commands);
   }
 
-  async deployWith(end: DeploymentEnd, ...commands: readonly string[]): Promise<void> {
+  async deployWith(end: DeploymentEnd, ...commands: readonly WatchStep[]): Promise<void> {
     const deployer = { stack: "shop", id: `deployment${++this.#deployments}`, by: BY };
     await this.write((tx) => beginDeployment(tx, deployer, { Source: SOURCE }));
     await this.run(...commands, "wait 7s");
@@ -131,6 +145,7 @@ export class WatchWorld {
         message,
         lastLines: services.map((name) => `the last line of ${name}`),
       }),
+      retryRelease: () => ({ id: "retry" }),
       onFailed: (tx, failed) => {
         this.failures.push(failed);
         const record = releaseRecords(tx.view, failed.stack).at(-1)!;
@@ -142,6 +157,11 @@ export class WatchWorld {
     });
     for (const loop of loops) void loop.run({ signal: this.#term.signal });
     return traffic;
+  }
+
+  #report(): void {
+    for (const traffic of this.#streams.values()) this.#traffic.add(traffic);
+    this.world.clock.after(1_000, () => this.#report());
   }
 
   #count(): void {

@@ -4,6 +4,7 @@
  */
 import type { Release } from "../../../shared/docker-api/release.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
+import { goesBack } from "../../../shared/model/release.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
 import { isUpdatePaused, type Service, serviceName } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
@@ -42,8 +43,8 @@ export function describeFailedRelease(view: StoreView, release: Release): string
       ? (release.Message ?? "the cause is unknown")
       : failedUpdate(view, release);
   if (cause === undefined) return undefined;
-  if (release.RollbackOf !== undefined)
-    return `The rollback of ${release.Stack} to release ${release.RollbackOf} failed: ${cause}`;
+  if (goesBack(release))
+    return `The rollback of ${release.Stack} to release ${String(release.RollbackOf)} failed: ${cause}`;
   // The command that stores the failure also begins the undo.
   const target = findRecord(view, "deployment", release.Stack)?.facts.release.RollbackOf;
   const undo = target === undefined ? "is not undone" : `the stack returns to release ${target}`;

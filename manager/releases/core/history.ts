@@ -1,7 +1,7 @@
 /** Decides what the history of a stack stores and keeps, and to which release a rollback returns. */
 import type { Release, ReleasedService } from "../../../shared/docker-api/release.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
-import { hasFailed, hasWorked, RELEASES_KEPT } from "../../../shared/model/release.js";
+import { goesBack, hasFailed, hasWorked, RELEASES_KEPT } from "../../../shared/model/release.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
 import type { Facts } from "../../../shared/records/record.js";
 
@@ -53,7 +53,7 @@ export function undoTarget(history: History): Release | undefined {
   const failed = history.at(-1);
   const index = history.slice(0, -1).findLastIndex(({ digest }) => digest === failed?.formerDigest);
   const start = history[index]?.release;
-  if (start === undefined || failed?.release.RollbackOf !== undefined)
+  if (start === undefined || (failed !== undefined && goesBack(failed.release)))
     return defaultTarget(history, failed?.digest ?? "");
   if (history[index]?.isAccepted === true) return start;
   const untilStart = history.slice(0, index + 1);

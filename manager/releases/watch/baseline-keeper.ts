@@ -15,7 +15,7 @@ const PERIOD_MS = 5 * SECOND_MS;
 const KIND = "release-baseline";
 
 export interface BaselineKeeperOptions extends OperationKeeperOptions {
-  readonly traffic: () => Pick<RecentTraffic, "periods"> | undefined;
+  readonly traffic: () => Pick<RecentTraffic, "periods" | "seconds"> | undefined;
 }
 
 export class BaselineKeeper implements LeaderLoop {

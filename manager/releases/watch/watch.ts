@@ -14,6 +14,7 @@ import {
   findOperation,
   runningOperations,
 } from "../../operations/core/read-operations.js";
+import type { PlanningInput } from "../../operations/core/step.js";
 import { OperationKeeper } from "../../operations/operation-keeper.js";
 import type { OperationKind } from "../../operations/operation-kind.js";
 import {
@@ -31,15 +32,18 @@ import { releaseKey } from "../core/read-releases.js";
 import { servicesOf, stackContent } from "../core/stack-content.js";
 import { BaselineKeeper, type BaselineKeeperOptions } from "./baseline-keeper.js";
 import { absentNodes } from "./core/disturbances.js";
+import { planRetry, type RetryWrites, type RunningRetry } from "./core/plan-retry.js";
 import {
   type ExplainedFailure,
   type Failure,
   planWatch,
   type RunningWatch,
+  type WatchInput,
   type WatchWrites,
   withoutVerdict,
 } from "./core/plan-watch.js";
 import { runningWatch, servicesToWatch, WATCH_KIND } from "./core/watched-services.js";
+import { type RetryRelease, withdrawFailure, writeRetry } from "./retry.js";
 
 export interface NewWatch {
   readonly id: string;
@@ -62,6 +66,8 @@ export interface WatchOptions extends BaselineKeeperOptions {
     tx: Transaction,
     failed: FailedWatch,
   ) => { readonly undoId?: string | undefined; readonly notes: readonly string[] };
+  /** Is called only while the release's undo is the stack's newest release, and no deployment runs. */
+  readonly retryRelease: RetryRelease;
 }
 
 /** @returns false if there is nothing to watch, or a user must decide on canaries */
@@ -93,25 +99,61 @@ export function beginWatch(tx: Transaction, { by, id, release: key, undoes }: Ne
 
 /** Creates the loops for one term of a leader. */
 export function watchLoops(options: WatchOptions): LeaderLoop[] {
-  return [new OperationKeeper(watchKind(options), options), new BaselineKeeper(options)];
+  const termStartMs = options.clock.nowMs();
+  const withTraffic = (input: PlanningInput<ExplainedFailure>): WatchInput => {
+    const { periods = [], seconds = [] } = options.traffic() ?? {};
+    return { ...input, periods, seconds, leadsForMs: input.nowMs - termStartMs };
+  };
+  return [
+    new OperationKeeper(watchKind(options, withTraffic), options),
+    new OperationKeeper(retryKind(options, withTraffic), options),
+    new BaselineKeeper(options),
+  ];
 }
 
-function watchKind(options: WatchOptions): OperationKind<WatchWrites, Failure, ExplainedFailure> {
-  const termStartMs = options.clock.nowMs();
+type WithTraffic = (input: PlanningInput<ExplainedFailure>) => WatchInput;
+
+const WATCH_SUBJECTS: Pick<
+  OperationKind<never>,
+  "affectedSubjects" | "allSubjects" | "followsEveryCommit"
+> = {
+  allSubjects: (view) => runningOperations(view, WATCH_KIND).map(({ operation }) => operation.ID),
+  affectedSubjects: (_view, event) => changedOperations(event, WATCH_KIND),
+  followsEveryCommit: () => false,
+};
+
+function watchKind(
+  options: WatchOptions,
+  withTraffic: WithTraffic,
+): OperationKind<WatchWrites, Failure, ExplainedFailure> {
   return {
+    ...WATCH_SUBJECTS,
     name: "watches of releases",
-    allSubjects: (view) => runningOperations(view, WATCH_KIND).map(({ operation }) => operation.ID),
-    affectedSubjects: (_view, event) => changedOperations(event, WATCH_KIND),
-    followsEveryCommit: () => false,
     plan(input, id) {
       const facts = findWatch(input.view, id);
-      const periods = options.traffic()?.periods ?? [];
-      return (
-        facts && planWatch({ ...input, periods, leadsForMs: input.nowMs - termStartMs }, facts)
-      );
+      return facts && planWatch(withTraffic(input), facts);
     },
     write: (tx, step, id) => write(tx, step, id, options),
     carryOut: options.explain,
+  };
+}
+
+function retryKind(
+  { retryRelease }: WatchOptions,
+  withTraffic: WithTraffic,
+): OperationKind<RetryWrites, never, ExplainedFailure> {
+  return {
+    ...WATCH_SUBJECTS,
+    name: "watches of undos",
+    plan(input, id) {
+      const facts = findRetry(input.view, id);
+      return facts && planRetry(withTraffic(input), facts);
+    },
+    write(tx, step, id) {
+      const facts = findRetry(tx.view, id);
+      assert(facts !== undefined, "only a running watch has steps");
+      writeRetry(tx, step, facts, retryRelease);
+    },
   };
 }
 
@@ -126,6 +168,11 @@ function write(tx: Transaction, step: WatchWrites, id: string, { onFailed }: Wat
     case "hosts":
       return updateOperation(tx, id, { watch: { ...watch, hosts: step.hosts } });
     case "end":
+      if (step.ending.state === "succeeded")
+        withdrawFailure(
+          tx,
+          releaseRecord(tx.view, { Stack: stack, Number: watch.number }).facts.release,
+        );
       return endOperation(tx, id, step.ending);
     case "live": {
       const record = releaseRecord(tx.view, { Stack: stack, Number: watch.number });
@@ -137,6 +184,8 @@ function write(tx: Transaction, step: WatchWrites, id: string, { onFailed }: Wat
     }
     case "fail": {
       const { failure } = step;
+      const { symptoms } = failure;
+      if (symptoms !== undefined) updateOperation(tx, id, { watch: { ...watch, symptoms } });
       const { notes, undoId } = onFailed(tx, {
         ...failure,
         stack,
@@ -157,6 +206,12 @@ function findWatch(view: StoreView, id: string): RunningWatch | undefined {
   const facts = findOperation(view, id);
   if (facts?.watch === undefined || facts.operation.State !== "running") return undefined;
   return { ...facts, watch: facts.watch };
+}
+
+function findRetry(view: StoreView, id: string): RunningRetry | undefined {
+  const facts = findOperation(view, id);
+  if (facts?.retry === undefined || facts.operation.State !== "running") return undefined;
+  return { ...facts, retry: facts.retry };
 }
 
 function releaseRecord(view: StoreView, release: NewWatch["release"]): StoredRecord<"release"> {

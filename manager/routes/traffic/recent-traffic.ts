@@ -30,6 +30,8 @@ export class RecentTraffic {
   /** The ended periods that had requests, without their latencies. Oldest first. */
   #counted: readonly CountedPeriod[] = [];
 
+  #seconds: readonly (CountedPeriod & { readonly routes: Map<string, Counts> })[] = [];
+
   constructor(clock: Pick<Clock, "nowMs">) {
     this.#clock = clock;
     this.#current = { fromMs: clock.nowMs(), routes: new Map() };
@@ -38,6 +40,8 @@ export class RecentTraffic {
   add(traffic: RouteTraffic): void {
     const { routes } = this.#current;
     routes.set(traffic.address, addTraffic(routes.get(traffic.address) ?? NO_TRAFFIC, traffic));
+    const second = this.#currentSecond();
+    second.set(traffic.address, addCounts(second.get(traffic.address) ?? NO_COUNTS, traffic));
   }
 
   /**
@@ -57,6 +61,11 @@ export class RecentTraffic {
     return this.#counted;
   }
 
+  /** The seconds of the last minute that had reports, including the current second. Oldest first. */
+  get seconds(): readonly CountedPeriod[] {
+    return this.#seconds;
+  }
+
   of(address: string): NonNullable<RouteStatus["Traffic"]> {
     const { errors, latencies, requests } = [...this.#earlier, this.#current]
       .map(({ routes }) => routes.get(address))
@@ -65,6 +74,15 @@ export class RecentTraffic {
     const { fromMs } = this.#earlier[0] ?? this.#current;
     const seconds = Math.max(1, Math.round((this.#clock.nowMs() - fromMs) / SECOND_MS));
     return { Seconds: seconds, Requests: requests, Errors: errors, ...percentiles(latencies) };
+  }
+
+  #currentSecond(): Map<string, Counts> {
+    const nowMs = this.#clock.nowMs();
+    const latest = this.#seconds.at(-1);
+    if (latest !== undefined && nowMs < latest.toMs) return latest.routes;
+    const second = { fromMs: nowMs, toMs: nowMs + SECOND_MS, routes: new Map<string, Counts>() };
+    this.#seconds = [...this.#seconds, second].filter(({ fromMs }) => nowMs - fromMs <= MINUTE_MS);
+    return second.routes;
   }
 
   #keepCounts(ended: Period, toMs: number): void {

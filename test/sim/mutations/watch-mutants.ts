@@ -12,15 +12,15 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: "the watch ignores server errors",
     file: "manager/releases/watch/core/judge-services.ts",
-    find: "if (failing === undefined) continue;",
+    find: "if (route === undefined) continue;",
     replace: "continue;",
     caughtBy: "manager/releases/watch/watch.test.ts",
   },
   {
     name: "the watch fails a release without traffic",
-    file: "manager/releases/watch/core/judge-services.ts",
-    find: "const whole = periods",
-    replace: "if (periods.length === 0) return true; const whole = periods",
+    file: "manager/releases/watch/core/route-errors.ts",
+    find: "const whole = sumOf(periods);",
+    replace: "if (periods.length === 0) return true; const whole = sumOf(periods);",
     caughtBy: "manager/releases/watch/watch.test.ts",
   },
   {
@@ -47,7 +47,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: "the watch blames a release for an unchanged dependency",
     file: "manager/releases/watch/core/judge-services.ts",
-    find: "[...common, ...unchanged]",
+    find: "[...common, ...failing]",
     replace: "common",
     caughtBy: "manager/releases/watch/watch.test.ts",
   },

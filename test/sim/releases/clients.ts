@@ -59,11 +59,12 @@ export class Clients {
     return id;
   }
 
-  rollBack(): void {
+  rollBack(to?: number): void {
+    const Rollback = to === undefined ? {} : { To: to };
     void this.#run(`rollback-${++this.#count}`, async (deployer) => {
-      await this.#acquire(deployer, { Rollback: {} });
+      await this.#acquire(deployer, { Rollback });
       await this.write((tx) =>
-        startDeployment(tx, deployer, { Rollback: {}, TimeoutMs: this.#timeoutMs }),
+        startDeployment(tx, deployer, { Rollback, TimeoutMs: this.#timeoutMs }),
       );
     });
   }

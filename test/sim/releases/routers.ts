@@ -18,7 +18,10 @@ import { ADDRESS, withoutTag } from "./versions.js";
 
 const REQUESTS_PER_REPORT = 20;
 const CLIENTS = 4;
-const BROKEN_PAGE_SHARE = 0.4;
+const ERROR_SHARES: Readonly<Record<string, number>> = {
+  "web-breaks-a-page": 0.4,
+  "web-breaks-most-pages": 0.7,
+};
 
 /** What a task answers at the root of its route. */
 export function statusOf(context: ReleaseContext, image: string): number {
@@ -69,7 +72,7 @@ function errorShare(context: ReleaseContext, router: SimWorker): number {
   const shares = backendsOf(context, router).map((task): number => {
     const image = imageOf(context.view, task);
     if (statusOf(context, image) !== 200) return 1;
-    return withoutTag(image) === "web-breaks-a-page" ? BROKEN_PAGE_SHARE : 0;
+    return ERROR_SHARES[withoutTag(image)] ?? 0;
   });
   return shares.length === 0 ? 1 : shares.reduce((sum, share) => sum + share) / shares.length;
 }

@@ -1,4 +1,5 @@
 /** One run of the simulation of releases: rounds of concurrent commands and faults, each followed by the final checks. */
+import { stackContent } from "../../../manager/releases/core/stack-content.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
 import {
@@ -14,7 +15,7 @@ import { pick } from "../pick.js";
 import { consensusPlanOf } from "../whole/consensus-plan.js";
 import { cutPower, FAULTS } from "../whole/faults.js";
 import { MANAGER_FAULTS } from "../whole/manager-faults.js";
-import { FIRST_VERSION, nextVersion } from "./versions.js";
+import { FIRST_VERSION, nextVersion, STACK } from "./versions.js";
 import { World } from "./world.js";
 
 const ROUNDS = 2;
@@ -30,6 +31,9 @@ const OUTAGES = [
   FAULTS["a host loses power"]!,
 ];
 
+/** The groups are equally likely. */
+type FaultGroups = Readonly<Record<"elections" | "engines" | "outages", readonly Fault[]>>;
+
 export async function runSeed(seed: number, { only, print }: RunOptions = {}): Promise<RunReport> {
   const raft = consensusPlanOf(seed)?.settings;
   const world = await World.start({
@@ -41,10 +45,11 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
     ? Object.values(MANAGER_FAULTS)
     : [LEADER_LOST, LEADER_HANGS, FAULTS["another leads"]!];
   world.context.crashesWithoutDatabase = seed % 2 === 0;
-  const run = new Run(world, [OUTAGES, elections, LOSE_ENGINE], only);
+  const run = new Run(world, { outages: OUTAGES, elections, engines: LOSE_ENGINE }, only);
   for (let round = 0; round < ROUNDS; round++)
     await run.playRound(round, seededRandom(`releases ${seed}/round ${round}`));
   await world.deployWithoutFaults({ ...run.version, tag: run.version.tag + 1, defect: undefined });
+  await run.loseOutsideDatabase(seededRandom(`releases ${seed}/outside`));
   const { cluster, ended, violation } = world;
   return {
     seed,
@@ -62,12 +67,11 @@ class Run {
   /** The newest version that a client has tried to deploy. */
   version = FIRST_VERSION;
   readonly #world: World;
-  readonly #faults: readonly (readonly Fault[])[];
+  readonly #faults: FaultGroups;
   readonly #only: RunOptions["only"];
   readonly #repairs = new Set<() => void>();
 
-  /** @param faults groups that are equally likely */
-  constructor(world: World, faults: readonly (readonly Fault[])[], only: RunOptions["only"]) {
+  constructor(world: World, faults: FaultGroups, only: RunOptions["only"]) {
     this.#world = world;
     this.#faults = faults;
     this.#only = only;
@@ -89,13 +93,35 @@ class Run {
       world.context.log(`event ${number}`);
       if (index === 0 || laterCommands.includes(index)) this.#command(random);
       else if (index === lossIndex) returnHost = this.#loseHost(random);
-      else this.#fault(random);
+      else this.#fault(random, pick(random, Object.values(this.#faults)));
     }
     for (const repair of this.#repairs) repair();
     if (world.cluster.leader === undefined) world.cluster.elect(0);
     await world.awaitOperations();
     returnHost?.();
     await world.checkStack();
+  }
+
+  /**
+   * Lets the database outside the cluster fail during the watch of a good release, with an election meanwhile.
+   * An outage that ends during the undo looks like a release that the undo has cured, so none has that length.
+   */
+  async loseOutsideDatabase(random: Random): Promise<void> {
+    const world = this.#world;
+    const { cluster, context } = world;
+    const live = stackContent(cluster.view, STACK).digest;
+    const forMs = pick(random, [1_000, 120_000]) + random.below(25_000);
+    await world.advance(random.below(20_000));
+    context.log(`fault: the database outside the cluster is lost for ${forMs} ms`);
+    context.isOutsideDatabaseUp = false;
+    cluster.clock.after(forMs, () => void (context.isOutsideDatabaseUp = true));
+    await world.advance(random.below(60_000));
+    this.#fault(random, this.#faults.elections);
+    await world.until(() => context.isOutsideDatabaseUp && this.#repairs.size === 0);
+    if (cluster.leader === undefined) cluster.elect(0);
+    await world.awaitOperations();
+    if (world.violation === undefined && stackContent(cluster.view, STACK).digest !== live)
+      context.reportViolation("no good release is undone", "it has not returned after the outage");
   }
 
   #command(random: Random): void {
@@ -116,13 +142,13 @@ class Run {
     return cutPower(host);
   }
 
-  #fault(random: Random): void {
+  #fault(random: Random, faults: readonly Fault[]): void {
     const { cluster, context } = this.#world;
     const {
       begin,
       lastsMs: [leastMs, mostMs],
       name,
-    } = pick(random, pick(random, this.#faults));
+    } = pick(random, faults);
     const forMs = leastMs + random.below(mostMs - leastMs);
     context.log(`fault: ${name} for ${forMs} ms`);
     const repair = begin(cluster, random);

@@ -1,7 +1,9 @@
 // Faults at chosen moments of a deployment, under the checks of the seeds.
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
+import { isServing as isServingTask } from "../../../manager/networks/state/core/service-endpoints.js";
 import { requestCancellation } from "../../../manager/operations/operation-records.js";
+import { releasesOf } from "../../../manager/releases/core/read-releases.js";
 import { routeOwners } from "../../../manager/routes/core/claimed-routes.js";
 import { DEPLOYMENT_LEASE } from "../../../shared/model/lease.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
@@ -124,6 +126,70 @@ test("a release stays if the host of its database's volume is lost for longer th
   expect(await resultOf(id)).toBe("failed");
   expect(messageOf(id)).toContain(`Nothing was undone, because db waits for host ${host.name}`);
   await world.deployWithoutFaults(version);
+});
+
+/** The history after the first release. */
+function outcomes(): string[] {
+  return releasesOf(world.cluster.view, STACK)
+    .slice(1)
+    .map(({ Outcome, RollbackOf }) => (RollbackOf ? `${Outcome} to ${RollbackOf}` : Outcome));
+}
+
+async function loseOutsideDatabase(forMs: number): Promise<void> {
+  world.context.isOutsideDatabaseUp = false;
+  await world.advance(forMs);
+  world.context.isOutsideDatabaseUp = true;
+}
+
+describe("a database outside the cluster fails during the watch", () => {
+  test.each([
+    [28_000, ["succeeded"]],
+    [120_000, ["succeeded", "succeeded to 1", "succeeded to 2"]],
+  ])("after %i ms of that, a good release is live and has not failed", async (forMs, history) => {
+    await world.deployWithoutFaults(SECOND_VERSION);
+    await world.advance(5_000);
+    await loseOutsideDatabase(forMs);
+    await world.awaitOperations();
+    expect(outcomes()).toEqual(history);
+  });
+
+  test("a bad release gets one more try, and is then undone for good", async () => {
+    world.clients.deploy({ ...SECOND_VERSION, defect: "web-breaks-a-page" });
+    await world.until(() => outcomes().length > 0);
+    await loseOutsideDatabase(120_000);
+    await world.until(() => outcomes()[2]?.startsWith("failed") === true);
+    await loseOutsideDatabase(120_000);
+    await world.awaitOperations();
+    expect(outcomes()).toEqual(["failed", "succeeded to 1", "failed to 2", "succeeded to 3"]);
+  });
+
+  test("the release stays undone if a user has chosen the former version meanwhile", async () => {
+    await world.deployWithoutFaults(SECOND_VERSION);
+    await loseOutsideDatabase(120_000);
+    world.clients.rollBack(1);
+    await world.awaitOperations();
+    expect(outcomes()).toEqual(["failed", "succeeded to 1"]);
+  });
+});
+
+test("a release that fails by itself is not tried again", async () => {
+  world.clients.deploy({ ...SECOND_VERSION, defect: "web-breaks-a-page" });
+  await world.awaitOperations();
+  expect(outcomes()).toEqual(["failed", "succeeded to 1"]);
+});
+
+test("a release that fails most requests from its start serves for less than 15 s", async () => {
+  const { cluster, context } = world;
+  const isServing = (): boolean =>
+    runningTasks(context, "shop_web").some((task) => task.revision === 2 && isServingTask(task));
+  await world.advance(10_000);
+  world.clients.deploy({ ...SECOND_VERSION, defect: "web-breaks-most-pages" });
+  await world.until(isServing);
+  const sinceMs = cluster.nowMs;
+  await world.until(() => !isServing());
+  expect(cluster.nowMs - sinceMs).toBeLessThan(15_000);
+  expect(await resultOf("deploy-2")).toBe("succeeded");
+  expect(outcomes()).toEqual(["failed", "succeeded to 1"]);
 });
 
 test("a deployment without a client waits for the database's host for longer than a lease lasts", async () => {

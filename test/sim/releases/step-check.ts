@@ -9,12 +9,13 @@ import type { TaskId } from "../../../shared/model/ids.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { isReady, type Task } from "../../../shared/model/task.js";
-import type { Check, CheckContext } from "../whole/check-context.js";
+import type { Check } from "../whole/check-context.js";
+import type { ReleaseContext } from "./databases.js";
 import { currentLease, imageOf, runningTasks } from "./stack-state.js";
 import { DATABASE, MIGRATION, STACK, type Version, withoutTag } from "./versions.js";
 
 export class StepCheck implements Check {
-  readonly #context: CheckContext;
+  readonly #context: ReleaseContext;
   readonly #versions: ReadonlyMap<string, Version>;
   /** The tasks whose host was down or has killed them. */
   readonly #lost = new Set<TaskId>();
@@ -24,7 +25,7 @@ export class StepCheck implements Check {
   /** The tasks that got the route's requests after the last command. */
   #serving: readonly Task[] = [];
 
-  constructor(context: CheckContext, versions: ReadonlyMap<string, Version>) {
+  constructor(context: ReleaseContext, versions: ReadonlyMap<string, Version>) {
     this.#context = context;
     this.#versions = versions;
     for (const { engine } of context.workers)
@@ -74,10 +75,13 @@ export class StepCheck implements Check {
   }
 
   #checkUndo(number: number | undefined): void {
-    const undone = historyOf(this.#context.view, STACK).find(
-      ({ release }) => release.Number === number,
-    );
-    if (undone !== undefined && this.#versions.get(undone.id ?? "")?.defect === undefined)
+    // Only the undo can show that the cause is outside the cluster. The release must then return.
+    if (!this.#context.isOutsideDatabaseUp) return;
+    const history = historyOf(this.#context.view, STACK);
+    const undone = history.find(({ release }) => release.Number === number);
+    const deployed =
+      history.find(({ release }) => release.Number === undone?.release.RetryOf) ?? undone;
+    if (undone !== undefined && this.#versions.get(deployed?.id ?? "")?.defect === undefined)
       this.#context.reportViolation(
         "no good release is undone",
         `release ${undone.release.Number}: ${undone.release.Message ?? ""}`,

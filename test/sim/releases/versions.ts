@@ -8,7 +8,8 @@ import type {
   WantedService,
 } from "../../../shared/docker-api/deployment.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { withDefaultOrder } from "../../../shared/model/default-order.js";
+import { ORDER_KINDS, withDefaultOrder } from "../../../shared/model/default-order.js";
+import { withDefaultParallelism } from "../../../shared/model/default-parallelism.js";
 import { ROUTE_LABEL } from "../../../shared/model/route.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -31,6 +32,7 @@ const DEFECTS = [
   "web-crashes",
   "web-answers-500",
   "web-breaks-a-page",
+  "web-breaks-most-pages",
   "worker-crashes",
   "worker-crashes-later",
 ] as const;
@@ -122,12 +124,13 @@ export function wantedRelease(version: Version): WantedRelease {
     Mode: { ReplicatedJob: {} },
   };
   const web = specOf(version, "web");
-  const routed = withDefaultOrder({
+  const ordered = withDefaultOrder({
     ...web,
     Name: `${STACK}_${version.webName}`,
     Labels: { ...web.Labels, [ROUTE_LABEL]: `${ADDRESS}:80,tls=off` },
     Mode: { Replicated: { Replicas: 2 } },
   });
+  const routed = withDefaultParallelism(ordered, ORDER_KINDS);
   const file = { Name: "key", UID: "0", GID: "0", Mode: 0o444 };
   const worker = {
     ...specOf(version, "worker", {

@@ -3,6 +3,7 @@ import type { Release } from "../../../../shared/docker-api/release.js";
 import { hasFailed } from "../../../../shared/model/release.js";
 import { findRecord, listRecords } from "../../../records/core/read-records.js";
 import { allReleases, releaseKey } from "../../../releases/core/read-releases.js";
+import { runningRetry } from "../../../releases/watch/core/watched-services.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Finding, RuleInput } from "../finding.js";
 
@@ -31,13 +32,18 @@ function describeUndo(view: StoreView, undo: Release): Finding {
   const result = hasFailed(undo)
     ? `so did the return to release ${target}`
     : `Skep went back to release ${target}`;
+  const stay = `stay with the former one: \`skep rollback -p ${stack} ${target}\``;
+  const remedy =
+    runningRetry(view, stack)?.failsToo === true
+      ? `Check what the stack needs outside the cluster. If the former version recovers within an hour, Skep deploys release ${failedNumber} again. To prevent that, deploy another version, or ${stay}.`
+      : `Deploy a corrected version, or ${stay}.`;
   return {
     kind: "release.undone",
     subject: { Type: "stack", Name: stack },
     stacks: [stack],
     severity: "warning",
     cause: `Release ${failedNumber} of ${stack} failed, and ${result}: ${failed?.Message ?? "the cause is unknown"}`,
-    remedy: `Deploy a corrected version, or stay with the former one: \`skep rollback -p ${stack} ${target}\`.`,
+    remedy,
     opensAfterMs: 0,
     closesAfterMs: 0,
   };

@@ -22,7 +22,7 @@ import {
 import type { StoreView } from "../../../store/core/view.js";
 import { releasesOf } from "../../core/read-releases.js";
 import { servicesOf } from "../../core/stack-content.js";
-import { hasFailedVersion, runningWatch } from "./watched-services.js";
+import { hasFailedVersion, runningRetry, runningWatch } from "./watched-services.js";
 
 /** The latest errors are also counted by themselves, because errors that began just before a deployment are few in the total. */
 const LATEST_MS = 15 * SECOND_MS;
@@ -77,6 +77,7 @@ export function planBaseline(
 /** Whether a release is being compared with the baseline. The baseline then stays, or the release's errors would become their own baseline. */
 function isBeingCompared(view: StoreView, stack: string, atMs: number): boolean {
   if (findRecord(view, "deployment", stack) !== undefined) return true;
+  if (runningRetry(view, stack) !== undefined) return true;
   // A repeated pipeline would otherwise pass a failed version that has stayed.
   const newest = releasesOf(view, stack).at(-1);
   if (newest !== undefined && hasFailedVersion(newest) && !hasEndedLongAgo(newest, atMs))

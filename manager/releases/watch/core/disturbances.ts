@@ -115,7 +115,7 @@ function isUnavailable(view: StoreView, service: Service): boolean {
   return !activeTasks(view, service).some(isReady);
 }
 
-function activeTasks(view: StoreView, { id }: Service): Task[] {
+export function activeTasks(view: StoreView, { id }: Service): Task[] {
   return view.tasksOfService(id).filter(({ desired }) => shouldRun(desired));
 }
 

@@ -1,43 +1,39 @@
 /** Judges each watched service by what has happened since its last disturbance. Times are on the wall clock. */
-import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import { SECOND_MS } from "../../../../shared/core/time.js";
 import type { Release } from "../../../../shared/docker-api/release.js";
-import { routeAddress, routesOf } from "../../../../shared/model/route.js";
+import { writtenMount } from "../../../../shared/model/default-order.js";
+import { livenessLimits } from "../../../../shared/model/liveness-limits.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { WATCH } from "../../../../shared/model/settings/table/watch.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
-import { addCounts, type Counts, NO_COUNTS } from "../../../../shared/model/traffic.js";
-import type { WatchedService, WatchState } from "../../../../shared/records/watch.js";
-import {
-  errorPercentage,
-  isClearlyAbove,
-  limitAfter,
-  withoutWorstClient,
-} from "../../../orchestration/canaries/core/verdict.js";
+import type { Symptom, WatchedService, WatchState } from "../../../../shared/records/watch.js";
+import { errorPercentage } from "../../../orchestration/canaries/core/verdict.js";
 import { describeCrashes } from "../../../orchestration/orchestrator/core/crashes.js";
 import {
-  type CountedTraffic,
-  countsBetween,
-} from "../../../routes/traffic/core/counted-periods.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { baselineOf } from "./baseline.js";
-import {
+  activeTasks,
   dependencyDisturbance,
   type Disturbance,
   hostDisturbance,
   maintenanceDisturbance,
   RECOVERY_MS,
 } from "./disturbances.js";
-import { isScaledToZero, withDependents } from "./watched-services.js";
+import {
+  describeFailingRoute,
+  findOutageSinceStart,
+  hasErrorsSince,
+  OUTAGE_MIN_MS,
+  type ReleaseStart,
+  type RouteInput,
+  routesWithLastingErrors,
+  stillFails,
+} from "./route-errors.js";
+import { withDependents } from "./watched-services.js";
 
 /** Errors count only at this age, because the leader learns later of the lost host that has caused them. */
 const ERRORS_COUNT_AFTER_MS = 10 * SECOND_MS;
-/** Errors must last for this many periods, because a harmless burst of up to 10 s can span three. */
-const FAILING_PERIODS_MIN = 4;
 /** A service passes only after the leader has seen it undisturbed for as long as a verdict takes. */
-const OBSERVED_MS = 45 * SECOND_MS;
+export const OBSERVED_MS = 45 * SECOND_MS;
 
-export interface JudgingInput extends CountedTraffic {
-  readonly view: StoreView;
+export interface JudgingInput extends RouteInput {
   readonly release: Release;
   readonly watch: WatchState;
   readonly related: readonly Service[];
@@ -51,6 +47,15 @@ export interface Judgement {
   readonly kind: "watching" | "passed" | "disturbed" | "failed";
   /** The failure, or the disturbance that delays or prevents the verdict. */
   readonly reason?: string | undefined;
+  readonly symptom?: Symptom;
+}
+
+/** What may explain the failure of a watched service. */
+interface Surroundings {
+  /** The disturbance that has ended last. */
+  readonly latest: Disturbance | undefined;
+  /** The related services that the release has not changed, and that do not depend on the watched one. */
+  readonly unchanged: readonly Service[];
 }
 
 export function judgeServices(input: JudgingInput): Judgement[] {
@@ -60,37 +65,39 @@ export function judgeServices(input: JudgingInput): Judgement[] {
     ...related.map((service) => maintenanceDisturbance(view, service, watch)),
   ];
   const dependencies = related
-    .map((service) => ({ name: serviceName(service.frame), ...asDependency(input, service) }))
+    .map((service) => ({ service, ...asDependency(input, service) }))
     .filter(({ endedAtMs }) => endedAtMs > Date.parse(release.StartedAt));
   return watch.services.map((service) => {
     // A service that needs this service fails as a consequence, so its failure is no disturbance.
     const dependents = withDependents(release, service.name);
-    const unchanged = dependencies.filter(
-      ({ name }) =>
-        !dependents.has(name) &&
+    const unchanged = related.filter(
+      ({ frame }) =>
+        !dependents.has(serviceName(frame)) &&
         !watch.services.some(
-          (other) => other.name === name && other.changedIn >= service.changedIn,
+          (other) => other.name === frame.Name && other.changedIn >= service.changedIn,
         ),
     );
-    const latest = [...common, ...unchanged]
+    const failing = dependencies.filter((dependency) => unchanged.includes(dependency.service));
+    const latest = [...common, ...failing]
       .filter((disturbance) => disturbance !== undefined)
       .toSorted((a, b) => (a.endedAtMs < b.endedAtMs ? -1 : 1))
       .at(-1);
-    return judgeService(input, service, latest);
+    return judgeService(input, service, { latest, unchanged });
   });
 }
 
 function asDependency(input: JudgingInput, service: Service): Disturbance {
   const disturbance = dependencyDisturbance(input.view, service);
-  const errors = describeErrors(input, service, input.watch.sinceMs, input.atMs);
-  return errors === undefined ? disturbance : { ...disturbance, endedAtMs: Infinity };
+  const failing = routesWithLastingErrors(input, service, input.watch.sinceMs, input.atMs);
+  return failing.length === 0 ? disturbance : { ...disturbance, endedAtMs: Infinity };
 }
 
 function judgeService(
   input: JudgingInput,
   service: WatchedService,
-  disturbance: Disturbance | undefined,
+  surroundings: Surroundings,
 ): Judgement {
+  const { latest: disturbance } = surroundings;
   const { atMs, leadsForMs, watch } = input;
   const fromMs = Math.max(watch.sinceMs, (disturbance?.endedAtMs ?? -Infinity) + RECOVERY_MS);
   const observedAtMs = Math.max(fromMs, atMs - leadsForMs) + OBSERVED_MS;
@@ -100,8 +107,14 @@ function judgeService(
     watch.sinceMs + Math.max(2 * service.durationMs, OBSERVED_MS),
   );
   // A deployment may have put off the verdict until after the end.
-  const failure = describeFailure(input, service, { fromMs, toMs: Math.min(atMs, endsAtMs) });
-  if (failure !== undefined) return { service, kind: "failed", reason: failure };
+  const period = { fromMs, toMs: Math.min(atMs, endsAtMs) };
+  const failure = findFailure(
+    input,
+    service,
+    period,
+    undisturbedStart(input, service, surroundings),
+  );
+  if (failure !== undefined) return { service, kind: "failed", ...failure };
   const reason = fromMs > watch.sinceMs ? disturbance?.reason : undefined;
   if (atMs >= endsAtMs && endsAtMs === passesAtMs) return { service, kind: "passed" };
   if (atMs >= endsAtMs)
@@ -109,16 +122,18 @@ function judgeService(
   return { service, kind: "watching", reason: fromMs > atMs ? reason : undefined };
 }
 
-function describeFailure(
+function findFailure(
   input: JudgingInput,
   { former, name }: WatchedService,
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
-): string | undefined {
+  start: ReleaseStart | undefined,
+): Pick<Judgement, "reason" | "symptom"> | undefined {
   const { related, release, view, watch } = input;
   const own = related.find(({ frame }) => frame.Name === name);
   if (own === undefined) return undefined;
   const crashes = describeCrashes(view.tasksOfService(own.id), { fromMs, toMs });
-  if (crashes !== undefined) return `${name} ${crashes}`;
+  if (crashes !== undefined)
+    return { reason: `${name} ${crashes}`, symptom: { kind: "crashes", service: name } };
   if (former === undefined) return undefined;
   // Visitors may reach the service through an unchanged proxy. A watched dependent is judged by itself.
   const dependents = withDependents(release, name);
@@ -126,35 +141,49 @@ function describeFailure(
     dependents.has(serviceName(frame)) &&
     WATCH.read(frame.Labels).duration > 0 &&
     !watch.services.some((other) => other.name === frame.Name);
-  return [own, ...related.filter(isProxy)]
-    .map((service) => describeErrors(input, service, fromMs, toMs - ERRORS_COUNT_AFTER_MS))
-    .find((errors) => errors !== undefined);
-}
-
-function describeErrors(
-  input: JudgingInput,
-  service: Service,
-  fromMs: number,
-  toMs: number,
-): string | undefined {
-  if (isScaledToZero(service)) return undefined;
-  for (const address of routesOf(service.frame).map(routeAddress)) {
-    const baseline = baselineOf(input.view, service.frame.Labels?.[STACK_LABEL] ?? "", address);
-    // Errors that begin late are few in the total, so the last minute is judged too.
-    const failing = [fromMs, Math.max(fromMs, toMs - MINUTE_MS)]
-      .map((sinceMs) => countsBetween(input, address, sinceMs, toMs))
-      .find((periods) => keepsFailing(periods, limitAfter(baseline)));
-    if (failing === undefined) continue;
-    const counts = failing.reduce(addCounts, NO_COUNTS);
-    const shares = `${Math.round(errorPercentage(counts))}%, and ${Math.round(errorPercentage(baseline))}% before the release`;
-    return `${counts.errors} of ${counts.requests} requests to ${address} got a server error (${shares})`;
+  for (const service of [own, ...related.filter(isProxy)]) {
+    const lasting = routesWithLastingErrors(input, service, fromMs, toMs - ERRORS_COUNT_AFTER_MS);
+    const route =
+      lasting.find((failing) => stillFails(input, failing)) ??
+      (start && findOutageSinceStart(input, service, start));
+    if (route === undefined) continue;
+    const percentage = Math.round(errorPercentage(route.counts));
+    return {
+      reason: describeFailingRoute(route),
+      symptom: { kind: "errors", address: route.address, percentage },
+    };
   }
   return undefined;
 }
 
-function keepsFailing(periods: readonly Counts[], limit: number): boolean {
-  const whole = periods.reduce(addCounts, NO_COUNTS);
-  const counted = periods.map((period) => withoutWorstClient(period, whole));
-  const failing = counted.filter((period) => errorPercentage(period) > limit);
-  return failing.length >= FAILING_PERIODS_MIN && isClearlyAbove(counted.reduce(addCounts), limit);
+/**
+ * Finds when the release's tasks began to serve.
+ * @returns undefined if anything else may explain an outage since then
+ */
+function undisturbedStart(
+  input: JudgingInput,
+  { name }: WatchedService,
+  { latest, unchanged }: Surroundings,
+): ReleaseStart | undefined {
+  const { related, view, watch } = input;
+  let createdAtMs = Infinity;
+  let readyAtMs = -Infinity;
+  for (const service of related) {
+    if (!watch.services.some((other) => other.name === service.frame.Name)) continue;
+    const template = view.revision(service.id, service.revision)?.template;
+    const isRestartedDatabase = service.frame.Name !== name && writtenMount(template) !== undefined;
+    for (const task of activeTasks(view, service)) {
+      if (task.updatedAtMs > watch.sinceMs) return undefined;
+      createdAtMs = Math.min(createdAtMs, task.createdAtMs);
+      readyAtMs = Math.max(readyAtMs, task.updatedAtMs + (isRestartedDatabase ? RECOVERY_MS : 0));
+    }
+  }
+  if ((latest?.endedAtMs ?? -Infinity) + RECOVERY_MS > readyAtMs) return undefined;
+  if (unchanged.some((service) => hasErrorsSince(input, service, readyAtMs))) return undefined;
+  const { silenceMs } = livenessLimits(view.cluster()?.spec.Dispatcher);
+  return {
+    createdAtMs,
+    readyAtMs,
+    outageMinMs: Math.max(OUTAGE_MIN_MS, silenceMs + 2 * SECOND_MS),
+  };
 }

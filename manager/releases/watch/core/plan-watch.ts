@@ -8,7 +8,7 @@ import { isUpdatePaused, type Service, serviceName } from "../../../../shared/mo
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import type { OperationFacts } from "../../../../shared/records/operation.js";
 import type { Facts } from "../../../../shared/records/record.js";
-import type { WatchedHosts, WatchState } from "../../../../shared/records/watch.js";
+import type { Symptom, WatchedHosts, WatchState } from "../../../../shared/records/watch.js";
 import type { Ending } from "../../../operations/core/progress.js";
 import type { PlanningInput, Step } from "../../../operations/core/step.js";
 import { isRollback } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
@@ -28,6 +28,8 @@ export interface Failure {
   readonly services: string[];
   /** Whether Skep rolls the release back because of this failure. */
   readonly undoes: boolean;
+  /** They are absent if the release has failed before it was live. */
+  readonly symptoms?: Symptom[];
 }
 
 /** The cause of a failure with the errors of the failed tasks, and their last lines. */
@@ -49,6 +51,7 @@ type WatchStep = Step<WatchWrites, Failure>;
 
 export interface WatchInput extends PlanningInput<ExplainedFailure> {
   readonly periods: readonly CountedPeriod[];
+  readonly seconds: readonly CountedPeriod[];
   readonly leadsForMs: number;
 }
 
@@ -87,10 +90,10 @@ export function withoutVerdict({ number }: WatchState, reason: string): Ending {
 }
 
 /** Whether another command has changed the stack. The costly digest is computed only after a write or a removal. */
-function isStackChanged(
+export function isStackChanged(
   view: StoreView,
   { digest, release }: Facts<"release">,
-  watch: WatchState,
+  watch: Pick<WatchState, "sequence">,
 ): boolean {
   const services = servicesOf(view, release.Stack);
   const isWritten = [...services, ...view.secrets(), ...view.configs()].some(
@@ -123,6 +126,7 @@ function failureOf({ operation, watch }: RunningWatch, failed: readonly Judgemen
   return {
     message: [...new Set(causes)].join("; "),
     services: failed.map(({ service }) => service.name),
+    symptoms: failed.map(({ symptom }) => symptom).filter((symptom) => symptom !== undefined),
     // Undoing this release would not repair a service that an earlier one has broken.
     undoes: watch.undoes && failed.some(({ service }) => service.changedIn === watch.number),
   };
