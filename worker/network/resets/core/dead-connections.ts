@@ -60,6 +60,9 @@ export interface Flow {
   readonly backend: string;
 }
 
+/** The states of conntrack in which a client still waits for the task. */
+export const OPEN_STATES = ["SYN_SENT", "ESTABLISHED"] as const;
+
 const FLOW = / src=(\S+) dst=(\S+) sport=(\d+) dport=(\d+) .*?src=(\S+) /;
 
 /** Closed connections are left out: their clients know already. */
@@ -67,15 +70,12 @@ export function parseFlows(listing: string): Flow[] {
   const flows: Flow[] = [];
   for (const line of listing.split("\n")) {
     const [, client = "", address = "", clientPort, port, backend] = FLOW.exec(line) ?? [];
-    if (backend === undefined || backend === address || !/ (ESTABLISHED|SYN_SENT) /.test(line))
-      continue;
+    const isOpen = OPEN_STATES.some((state) => line.includes(` ${state} `));
+    if (backend === undefined || backend === address || !isOpen) continue;
     flows.push({ client, clientPort: Number(clientPort), address, port: Number(port), backend });
   }
   return flows;
 }
-
-/** The states of conntrack in which a client still waits for the task. */
-export const OPEN_STATES = ["SYN_SENT", "ESTABLISHED"] as const;
 
 /**
  * An entry in one of these states would lead the next connection from its client's port to the same
