@@ -7,9 +7,11 @@ import { spawnSync } from "node:child_process";
 import { hasApt } from "../deploy/provision/apt.mjs";
 import { ENGINE_PACKAGES, installMissing } from "../deploy/provision/packages.mjs";
 import { PATH } from "../test/network/namespaces.js";
+import { probeNetwork } from "../worker/network/probe/capability.js";
+import { measureEncryption } from "./network/encryption.js";
 import { measurePaths } from "./network/paths.js";
 import { measureProgramming } from "./network/programming.js";
-import type { Peer, Progress, Report } from "./report.js";
+import type { Figure, Peer, Progress, Report } from "./report.js";
 
 const LOCAL_TASKS = 30;
 /** Programs that the measurement and the networks need. */
@@ -27,6 +29,7 @@ export async function benchNetwork(progress: Progress): Promise<Report> {
   progress(`programming a node with ${LOCAL_TASKS} tasks`);
   const many = await measureProgramming(LOCAL_TASKS);
   const paths = await measurePaths(progress);
+  const encryption = await encryptionFigures(progress);
   const straight = `straight: ${Math.round(paths.straightPerS)} requests/s`;
   const byHand = (value: number): Peer[] => [{ name: "rules made by hand", value, target: 0.95 }];
   return {
@@ -56,6 +59,7 @@ export async function benchNetwork(progress: Progress): Promise<Report> {
         peers: byHand(paths.byHand.overlay),
         note: `underlay: ${paths.underlayGbitS.toFixed(1)} Gbit/s`,
       },
+      ...encryption,
       {
         name: "program_1000_services_ms",
         value: one.wholeMs,
@@ -67,6 +71,18 @@ export async function benchNetwork(progress: Progress): Promise<Report> {
       { name: "program_one_change_ms", value: many.changeMs, unit: "ms", target: 100 },
     ],
   };
+}
+
+async function encryptionFigures(progress: Progress): Promise<Figure[]> {
+  const capability = await probeNetwork(PATH);
+  const problem =
+    capability.kind === "available" ? capability.encryptionProblem : capability.reason;
+  if (problem !== undefined) {
+    progress(`the cost of encryption is not measured on this machine: ${problem}`);
+    return [];
+  }
+  progress("an encrypted network against one in clear text");
+  return await measureEncryption();
 }
 
 /** @throws Error with the names of missing programs */

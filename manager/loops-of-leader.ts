@@ -15,6 +15,7 @@ import { RecordMigrator } from "./earlier-releases/record-migrator.js";
 import type { ImageStore } from "./images/image-store.js";
 import type { LeaderLoop } from "./loops/leader-loops.js";
 import { TaskStartMeter } from "./monitoring/metrics/task-start-meter.js";
+import { EncryptionSwitcher } from "./networks/encryption/encryption-switcher.js";
 import { KeyRotator } from "./networks/keys/key-rotator.js";
 import type { NodeAccess } from "./node-access/node-access.js";
 import { runCommand } from "./node-access/tunnels/container-commands.js";
@@ -75,6 +76,7 @@ export function loopsOfLeader(
     new RecordMigrator({ store, clock, logger }),
     ...releaseLoops({ store, manager, clock, random: random.fork("deployments"), logger }),
     new KeyRotator({ store, clock, random: random.fork("network keys"), logger }),
+    new EncryptionSwitcher({ store, clock, logger }),
     new RouterKeeper({ store, clock, random: random.fork("router"), logger }),
     imageChangeKeeper(forUsers),
     drainKeeper({ ...forUsers, random: random.fork("drains") }),

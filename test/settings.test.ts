@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 
 import { updateCommand } from "../cli/commands/router/update.js";
 import { CREATE_FLAGS } from "../cli/commands/service/create-flags.js";
+import { updateCommand as swarmUpdateCommand } from "../cli/commands/swarm/update.js";
 import type { Shape } from "../cli/stack/core/shape.js";
 import { composeFile } from "../cli/stack/schema/compose-file.js";
 import { labelWarnings } from "../shared/model/settings/check-labels.js";
@@ -27,7 +28,8 @@ test.each(SETTINGS)("$label is known in its place, and only there", (setting) =>
 });
 
 test.each(SETTINGS.filter(({ flag }) => flag))("a command takes $flag", ({ flag, heading }) => {
-  const flags = heading.place === "cluster" ? updateCommand.flags : CREATE_FLAGS;
+  const clusterFlags = { ...updateCommand.flags, ...swarmUpdateCommand.flags };
+  const flags = heading.place === "cluster" ? clusterFlags : CREATE_FLAGS;
   expect(Object.keys(flags).map((name) => name.replace(/-add$/, ""))).toContain(flag);
 });
 

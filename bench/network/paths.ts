@@ -29,7 +29,7 @@ import { installHandWrittenRules, removeHandWrittenRules } from "./hand-written-
 /**
  * All paths are measured in every round, so that other load on the machine affects them equally.
  */
-const ROUNDS = 5;
+export const ROUNDS = 5;
 const ROUND_S = 2;
 const CONNECTIONS = 32;
 const VIP = "10.250.1.2";
@@ -142,7 +142,7 @@ async function programVip({ hosts }: TestHosts, pid: number): Promise<void> {
   keeper.closeIdle();
 }
 
-async function requestsPerS(from: string, host: string, port: number): Promise<number> {
+export async function requestsPerS(from: string, host: string, port: number): Promise<number> {
   const url = `http://${host}:${port}/`;
   const argv = ["wrk", "-t1", `-c${CONNECTIONS}`, `-d${ROUND_S}s`, url];
   const { stdout } = await resultInside(from, argv);
@@ -160,7 +160,7 @@ async function streamsOf(world: TestHosts): Promise<{ overlay: number; underlay:
 }
 
 /** @returns bits per second */
-async function stream(from: string, to: string, address: string): Promise<number> {
+export async function stream(from: string, to: string, address: string): Promise<number> {
   const argv = [
     `--net=${namespacePath(to)}`,
     "--",

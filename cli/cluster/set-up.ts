@@ -2,10 +2,13 @@
  * `cluster up` and `cluster add`: check all hosts, show the plan, install, and form the cluster. Until
  * the plan is accepted, hosts get only a temporary folder.
  */
+import { isDeepStrictEqual } from "node:util";
+
 import { Limiter } from "../../shared/async/limiter.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { TRUST } from "../../shared/model/settings/table/trust.js";
 import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import {
@@ -15,6 +18,7 @@ import {
   storeContext,
   useContext,
 } from "../daemon/contexts.js";
+import { type RangeFlags, withRanges } from "../flags/trusted-ranges.js";
 import { managersWarning, nodeProblem } from "./core/cluster-health.js";
 import { groupProblems, newHostProblems, systemProblems } from "./core/host-facts.js";
 import {
@@ -61,6 +65,7 @@ export interface SetUpOptions {
   readonly name: string | undefined;
   readonly managers: number | undefined;
   readonly advertise: string | undefined;
+  readonly ranges: RangeFlags;
   /** Shows the plan. @returns whether to carry it out */
   readonly accept: (plan: readonly string[]) => Promise<boolean>;
 }
@@ -104,6 +109,7 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
   const lines = [
     ...abandoned.map((id) => `${id}: remove this node, which an interrupted join has left`),
     ...pending.map((planned) => describe(planned, name)),
+    ...rangeLines(found, options.ranges),
     ...warningsOf(plan, found, options.managers),
   ];
   if (!(await options.accept(lines))) return undefined;
@@ -112,6 +118,7 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
   await fleet.forEach(pending, (planned) => prepare(fleet, planned, installer));
   if (found !== undefined) await removeAbandoned(fleet, found.managers, abandoned);
   const { managers, nodeIds } = await form(fleet, plan, found);
+  await storeRanges(fleet, managers, options.ranges);
   const joined = hosts.map(({ facts, nodeId = "", ssh }) => ({
     name: facts.hostname,
     nodeId: nodeIds.get(ssh.address) ?? nodeId,
@@ -168,6 +175,29 @@ function warningsOf(
       found?.cluster,
     );
   return added === 0 && wanted === undefined ? [] : managersWarning(count, wanted ?? count);
+}
+
+function rangeLines(found: FoundCluster | undefined, flags: RangeFlags): string[] {
+  const present = TRUST.read(found?.cluster.swarm.Spec.Labels);
+  const added = (kind: "trusted" | "untrusted"): string[] =>
+    (flags[`${kind}-range`] ?? [])
+      .filter((range) => !present[kind].includes(range))
+      .map((range) => `${range}: mark this range as ${kind}`);
+  return [...added("trusted"), ...added("untrusted")];
+}
+
+async function storeRanges(
+  fleet: Fleet,
+  managers: readonly Host[],
+  flags: RangeFlags,
+): Promise<void> {
+  const { Spec, Version } = (await fleet.readCluster(managers)).swarm;
+  const labels = withRanges(Spec.Labels ?? {}, flags);
+  if (isDeepStrictEqual(labels, Spec.Labels ?? {})) return;
+  await managers[0]?.ssh.client.request("POST /swarm/update", {
+    query: { version: Version.Index },
+    body: { ...Spec, Labels: labels },
+  });
 }
 
 /** A node that has reported its name since the plan was made was only slow to join, so it stays. */

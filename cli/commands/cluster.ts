@@ -36,6 +36,7 @@ import { positiveDuration } from "../flags/amounts.js";
 import { namesOf, words } from "../flags/completion-sources.js";
 import { type FlagSet, type FlagValues, single, text } from "../flags/flag.js";
 import { parseUint, toggle } from "../flags/numbers.js";
+import { RANGE_FLAGS } from "../flags/trusted-ranges.js";
 import { warnIfOverridden } from "./context.js";
 
 const PLAN_FLAGS = {
@@ -53,6 +54,7 @@ const PACKAGE_FLAGS = { ...PLAN_FLAGS, ...RUNTIME_FLAGS } satisfies FlagSet;
 
 const SET_UP_FLAGS = {
   ...PACKAGE_FLAGS,
+  ...RANGE_FLAGS,
   "advertise-addr": text(
     "Interface, subnet or address that each new host advertises (default: one that all hosts reach, private ones first)",
   ),
@@ -272,6 +274,7 @@ async function setUpHosts(
     name: flags.name,
     managers: flags.managers,
     advertise: flags["advertise-addr"],
+    ranges: flags,
     accept: (plan) => accept(fleet, plan, flags),
   });
 }

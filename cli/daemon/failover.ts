@@ -69,6 +69,7 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /skep/v1/secrets/:id/rotate",
   "POST /networks/create",
   "POST /skep/v1/networks/:id/update",
+  "POST /skep/v1/networks/:id/encryption",
   "DELETE /networks/:id",
   "POST /auth",
   "POST /skep/v1/registries/login",

@@ -30,6 +30,11 @@ const REFUSALS = {
     message:
       "these managers cannot take volumes along by themselves: run `skep cluster upgrade` first, or move each volume with `skep volume move --stop --to NODE VOLUME`",
   },
+  "switches of encryption": {
+    ErrorClass: FailedPreconditionError,
+    message:
+      "these managers cannot switch the encryption of a network: run `skep cluster upgrade` first",
+  },
   drills: { ErrorClass: UsageError, message: "this manager has no drills yet: update its skepd" },
   "live drills": {
     ErrorClass: UsageError,

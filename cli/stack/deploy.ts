@@ -5,6 +5,7 @@ import { type CommandContext, printLine } from "../context.js";
 import { explainMissingRoute } from "../earlier-releases/missing-routes.js";
 import { UsageError } from "../errors.js";
 import { secretValuesOf } from "../flags/show-values.js";
+import { switchEncryption } from "../operations/switch-encryption.js";
 import { commitOf } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
@@ -77,6 +78,9 @@ export async function deploy(
     await attempt?.update({ release: release.Number });
     const planned = await plan();
     report.planned(planned);
+    // Every host is on the ingress network, so its switch also shows that encryption works.
+    if (planned.encryptsIngress !== undefined)
+      await switchEncryption(context, planned.encryptsIngress, "on");
     for (const file of changedFiles(planned.plan)) {
       const { Data = "" } =
         planned.stack[`${file.Kind}s`].find(({ Name }) => Name === file.Name) ?? {};

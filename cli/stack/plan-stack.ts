@@ -8,6 +8,7 @@ import { moveLines } from "../../shared/plan-text/route-moves.js";
 import { changesInFull, changesInShort } from "../../shared/plan-text/service-changes.js";
 import type { CommandContext } from "../context.js";
 import { planPage } from "../output/plan-page.js";
+import { type EncryptionPlan, hasEncryption, planEncryption } from "./core/default-encryption.js";
 import { withGeneratedSecrets } from "./generated-secrets.js";
 import { interruptionLines, withModeChange } from "./interruptions.js";
 import type { StackSpec } from "./specs/stack-spec.js";
@@ -19,6 +20,8 @@ export interface PlannedDeployment {
   readonly stack: StackSpec;
   readonly wanted: WantedRelease;
   readonly plan: DeploymentPlan;
+  /** The name of the ingress network, if its encryption is switched on before the deployment. */
+  readonly encryptsIngress?: string | undefined;
 }
 
 /** @throws DaemonResponseError with the first change that the cluster would refuse */
@@ -31,7 +34,9 @@ export async function planStack(
     client.request("GET /services", ofStack(read.stack.name)),
     withGeneratedSecrets(client, read.stack),
   ]);
-  const wanted = await wantedRelease(context, { ...read, stack }, existing);
+  const written = await wantedRelease(context, { ...read, stack }, existing);
+  const encryption = await encryptionOf(context, read, written);
+  const wanted = { ...written, Networks: [...encryption.networks] };
   const plan = await client.request("POST /skep/v1/stacks/:id/deployments/plan", {
     id: stack.name,
     body: wanted,
@@ -43,23 +48,47 @@ export async function planStack(
       ? withModeChange(step, before.Spec, after.Spec)
       : step;
   });
-  return { stack, wanted, plan: { ...plan, Services: steps } };
+  const warnings = [...plan.Warnings, ...encryption.warnings];
+  return {
+    stack,
+    wanted,
+    plan: { ...plan, Services: steps, Warnings: warnings },
+    encryptsIngress: encryption.ingress,
+  };
 }
 
-export function stackPlanPage({ plan, wanted }: PlannedDeployment, values: SecretValues): string {
+async function encryptionOf(
+  { client }: CommandContext,
+  { project, stack }: ReadStack,
+  { Networks: missing = [] }: WantedRelease,
+): Promise<EncryptionPlan> {
+  const declared = stack.networks.created;
+  // `stack deploy` keeps Swarm's default.
+  if (project.readAs !== "compose" || (missing.length === 0 && !declared.some(hasEncryption)))
+    return { networks: missing, warnings: [] };
+  const [{ Swarm }, nodes, networks] = await Promise.all([
+    client.request("GET /info"),
+    client.request("GET /nodes"),
+    client.request("GET /networks"),
+  ]);
+  const existing = networks.filter(({ Scope }) => Scope === "swarm");
+  const clusterLabels = Swarm?.Cluster?.Spec.Labels;
+  return planEncryption({ declared, missing, existing, nodes, clusterLabels });
+}
+
+export function stackPlanPage(planned: PlannedDeployment, values: SecretValues): string {
+  const { plan } = planned;
   const pages = plan.Services.filter(({ Do }) => Do !== "keep").map(({ Plan }) => planPage(Plan));
   const steps = plan.Services.map((step) => ({ ...step, Changes: changesInFull(step, values) }));
-  const lines = ["This deployment would:", "", ...linesOf(wanted, { ...plan, Services: steps })];
+  const lines = ["This deployment would:", "", ...linesOf(planned, { ...plan, Services: steps })];
   const interruptions = plan.Services.flatMap(interruptionLines);
   if (interruptions.length > 0) pages.push(`${interruptions.join("\n")}\n`);
   return [`${lines.join("\n")}\n`, ...pages].join("\n");
 }
 
 /** Summarizes the plan for a deployment that starts at once. It names only what changes. */
-export function stackPlanSummary(
-  { plan, wanted }: PlannedDeployment,
-  values: SecretValues,
-): string {
+export function stackPlanSummary(planned: PlannedDeployment, values: SecretValues): string {
+  const { plan } = planned;
   const steps = plan.Services.filter(({ Do }) => Do !== "keep").map((step) => ({
     ...step,
     Changes: changesInShort(step, values),
@@ -69,7 +98,7 @@ export function stackPlanSummary(
   const joined = rebuilt.length > 1 ? rebuilt : [];
   const names = joined.map(({ Plan }) => Plan.Name).join(", ");
   const lines = [
-    ...linesOf(wanted, { ...plan, Services: steps.filter((step) => !joined.includes(step)) }),
+    ...linesOf(planned, { ...plan, Services: steps.filter((step) => !joined.includes(step)) }),
     ...(joined.length > 0 ? [`update services ${names} to their new images`] : []),
     ...steps.flatMap(interruptionLines),
   ];
@@ -87,11 +116,18 @@ function isOnlyRebuilt({ Changes, Differences = [] }: ServiceStep): boolean {
   );
 }
 
-function linesOf({ Networks = [] }: WantedRelease, plan: DeploymentPlan): string[] {
+function linesOf({ encryptsIngress, wanted }: PlannedDeployment, plan: DeploymentPlan): string[] {
+  const { Networks = [] } = wanted;
   const removals = plan.Remove.map(({ Name }) => `remove service ${Name}`);
   return [
+    ...(encryptsIngress === undefined
+      ? []
+      : [`encrypt network ${encryptsIngress}, which carries the traffic of all published ports`]),
     ...(hasSwitch(plan) ? [] : removals),
-    ...Networks.map(({ Name: name = "" }) => `create network ${name}`),
+    ...Networks.map(
+      (network) =>
+        `create network ${network.Name ?? ""}${hasEncryption(network) ? " (encrypted)" : ""}`,
+    ),
     ...plan.Secrets.flatMap((step) => fileLines("secret", step)),
     ...plan.Configs.flatMap((step) => fileLines("config", step)),
     ...plan.Services.flatMap(({ Changes, Do, Plan }) => [

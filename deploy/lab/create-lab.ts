@@ -9,7 +9,7 @@ import { bootHost } from "./boot-host.js";
 import { SKEP, SKEPD } from "./built-programs.js";
 import { LabCgroups } from "./cgroups.js";
 import type { HostDaemons } from "./daemons.js";
-import { formCluster } from "./form-cluster.js";
+import { formCluster, UNTRUSTED } from "./form-cluster.js";
 import { startInitProcess } from "./init-processes.js";
 import { hostsOf, type LabHost, labName, SWITCH } from "./layout.js";
 import { makeSwitch } from "./network.js";
@@ -60,7 +60,7 @@ export async function createLab(
   );
   if (record.managers > 0) {
     await step(
-      () => formCluster(hosts, record.managers, wait),
+      () => formCluster(hosts, record.managers, wait, record.untrusted ? UNTRUSTED : {}),
       () =>
         `cluster formed: ${counted(record.managers, "manager")}, ${counted(hosts.length, "node")} ready`,
     );

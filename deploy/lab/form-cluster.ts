@@ -2,10 +2,16 @@
 import { Client } from "../../cli/daemon/client.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
+import { TRUST } from "../../shared/model/settings/table/trust.js";
 import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { LabError } from "./lab-error.js";
 import type { LabHost } from "./layout.js";
 import { pollUntil, type WaitOptions } from "./poll-until.js";
+
+/** The settings of a cluster that treats the laboratory's switch like the internet. */
+export const UNTRUSTED: SwarmInitRequest = {
+  Spec: { Labels: { [TRUST.labels.untrusted]: "192.168.77.0/24" } },
+};
 
 export function apiOf({ skepSocket }: LabHost, signal: AbortSignal): Client {
   const endpoint = {

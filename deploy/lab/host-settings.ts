@@ -47,6 +47,8 @@ export interface HostSettings {
   readonly dataSize: number;
   /** The memory of each host in MiB, for its daemons and containers. 0: no limit. */
   readonly memory: number;
+  /** The cluster does not trust the hosts' range, as if it were the internet. */
+  readonly untrusted: boolean;
   /** The program of `skepd`, to run another release. */
   readonly skepd: string;
 }
@@ -60,6 +62,7 @@ export const DEFAULT_SETTINGS: HostSettings = {
   data: "folder",
   dataSize: 16,
   memory: 0,
+  untrusted: false,
   skepd: SKEPD,
 };
 

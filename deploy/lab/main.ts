@@ -99,6 +99,7 @@ program
     wholeNumber,
     DEFAULT_SETTINGS.memory,
   )
+  .option("--untrusted", "the cluster does not trust the hosts' range, as if it were the internet")
   .option("--skepd <file>", "program of skepd, to run another release", DEFAULT_SETTINGS.skepd)
   .action(up);
 program

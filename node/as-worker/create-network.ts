@@ -59,5 +59,5 @@ export async function listHostRoutes({
   readonly programPath: string;
 }): Promise<readonly string[]> {
   if (network.kind === "unavailable") return [];
-  return hostRoutes(await new Kernel({ path: programPath }).routes());
+  return hostRoutes(await new Kernel({ path: programPath }).routing());
 }

@@ -336,7 +336,7 @@ export class Worker {
       },
       hostname,
       ...(genericResources && { generics: genericResources }),
-      release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT },
+      release: { Version: SKEP_VERSION, StateFormat: STATE_FORMAT, SwitchesEncryption: true },
       disk: () => this.#disk.monitor.description,
       rebootDueSince: () => this.#disk.reboot.dueSince,
       ports: () => ({

@@ -58,6 +58,8 @@ import type {
   Network,
   NetworkCreateRequest,
   NetworkCreateResponse,
+  NetworkEncryption,
+  NetworkEncryptionRequest,
   NetworkInspect,
   NetworkPruneResponse,
   NetworkUpdateRequest,
@@ -281,6 +283,8 @@ export interface ServedRoutes {
   "POST /networks/prune": { response: NetworkPruneResponse };
   "DELETE /networks/:id": { response: undefined };
   "POST /skep/v1/networks/:id/update": { body: NetworkUpdateRequest; response: undefined };
+  "GET /skep/v1/networks/:id/encryption": { response: NetworkEncryption };
+  "POST /skep/v1/networks/:id/encryption": { body: NetworkEncryptionRequest; response: undefined };
 
   "GET /skep/v1/volumes": { response: readonly ClusterVolume[] };
   "GET /skep/v1/volumes/:id": { response: VolumeStatus };

@@ -131,6 +131,21 @@ export type NetworkCreateRequest = Static<typeof NetworkCreateRequest>;
 export const NetworkUpdateRequest = struct({ AddSubnets: Type.Array(IPAMConfig) });
 export type NetworkUpdateRequest = Static<typeof NetworkUpdateRequest>;
 
+/** The body of `POST /skep/v1/networks/{id}/encryption`, which begins a switch. */
+export const NetworkEncryptionRequest = Type.Object({ Encrypted: Flag });
+export type NetworkEncryptionRequest = Static<typeof NetworkEncryptionRequest>;
+
+export interface NetworkEncryption {
+  readonly Encrypted: boolean;
+  readonly Switching: boolean;
+  /** The hosts of the network that a switch does not wait for. */
+  readonly DownNodes: readonly string[];
+  /** What the switch waits for. */
+  readonly Waiting?: string;
+  /** Why the last switch was given up. */
+  readonly Failure?: string;
+}
+
 export const NetworkCreateResponse = reply({ Id: Text, Warning: Text }, {});
 export type NetworkCreateResponse = Static<typeof NetworkCreateResponse>;
 

@@ -78,6 +78,15 @@ export const NetworkFault = reply(
 );
 export type NetworkFault = Static<typeof NetworkFault>;
 
+/** Extension to Docker's API. A host that reports this also sends probes to its encrypted peers. */
+export const EncryptionDescription = struct({
+  /** The step that the host has applied, for each network whose encryption is being switched. */
+  Steps: TextMap,
+  /** The addresses of the peers from which no encrypted packets arrive. */
+  Unheard: TextList,
+});
+export type EncryptionDescription = Static<typeof EncryptionDescription>;
+
 /** Extension to Docker's API. */
 export const NetworkDescription = struct({
   /** Address for the overlay traffic of this host, if it differs from the node's address. */
@@ -88,6 +97,8 @@ export const NetworkDescription = struct({
   Addresses: Type.Array(struct({ Interface: Text, Addr: Text })),
   /** Number of a key for encrypted networks that has to be replaced before its time. */
   SpentKey: Uint32,
+  /** Releases up to 0.5.0 do not report it. */
+  Encryption: EncryptionDescription,
   /**
    * The node's tasks look a name up in their networks in the order that the managers give. Releases
    * up to 0.4.0 use the order of the network ids.
@@ -105,6 +116,8 @@ export const ReleaseDescription = struct({
   Version: Text,
   /** The newest format of the replicated state that it can read. */
   StateFormat: Uint32,
+  /** Whether it can switch the encryption of a network, as a host and as the leader. */
+  SwitchesEncryption: Flag,
 });
 export type ReleaseDescription = Static<typeof ReleaseDescription>;
 

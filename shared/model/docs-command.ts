@@ -7,6 +7,8 @@ export const CITED_TOPICS = [
   "availability",
   "aws",
   "concepts/backups when-a-host-is-lost",
+  "encryption",
+  "encryption trusted-addresses",
   "firewall",
   "floating-address",
   "from-swarm",

@@ -82,7 +82,7 @@ function isPredefined(target: string): boolean {
 }
 
 /** Docker's overlay driver encrypts if the option is present, whatever its value. */
-const ENCRYPTED_OPTION = "encrypted";
+export const ENCRYPTED_OPTION = "encrypted";
 
 /** Whether packets of the network are encrypted between hosts. */
 export function isEncrypted({ spec }: Pick<Network, "spec">): boolean {

@@ -3,6 +3,7 @@
  * published ports. The node computes its kernel configuration and its DNS records from this alone.
  * Addresses are plain text, IPv4 or IPv6.
  */
+import type { Encryption } from "./encryption-switch.js";
 import type { NodeId, ServiceId, TaskId } from "./ids.js";
 import type { NetworkKey } from "./network-key.js";
 import type { PortProtocol } from "./task.js";
@@ -33,8 +34,17 @@ export interface OverlayNetwork {
   readonly kind: "overlay" | "ingress";
   /** `closed`: no access to networks outside the cluster (Docker's `--internal`). */
   readonly exit: "open" | "closed";
-  /** Packets between hosts are encrypted with IPsec ESP; absent: not encrypted. */
+  /** This host encrypts its packets to other hosts with IPsec ESP; absent: it does not. */
   readonly encryption?: "esp";
+  /** During a switch, the host accepts packets with and without encryption. */
+  readonly accepts?: "both";
+  /** During a switch, the host reports this text once it has applied this state. */
+  readonly switchStep?: string;
+  /**
+   * Whether a network that has been switched was created with encryption. It keeps the MTU of its
+   * creation, because running containers keep theirs.
+   */
+  readonly createdWith?: Encryption;
   /** The node only shows this and the labels in `network inspect`. The managers decide who may attach. */
   readonly access?: "attachable";
   readonly labels?: Readonly<Record<string, string>>;
@@ -156,6 +166,13 @@ export function versionOf({ firstRevision, revision }: RoutedTask): number {
 
 export function isIpv6(address: string): boolean {
   return address.includes(":");
+}
+
+export function usesIpsec({
+  accepts,
+  encryption,
+}: Pick<OverlayNetwork, "accepts" | "encryption">): boolean {
+  return encryption !== undefined || accepts !== undefined;
 }
 
 export function hasIpv6(networks: NodeNetworks["networks"]): boolean {

@@ -111,18 +111,30 @@ export const ENCRYPTION_LABEL = "skep.network.encrypted";
 /** Precedes the reason in the value of such a label. */
 export const UNAVAILABLE_PREFIX = "unavailable: ";
 
+/** The remedy for an `encryptionProblem`. */
+export const ENABLE_ESP =
+  "Give that host a kernel with the modules esp4 and gcm, and restart skepd there";
+
 /** Why the node cannot have encrypted networks, as a phrase that follows its name. */
-export function encryptionProblem(node: Node): string | undefined {
+export function encryptionProblem(node: Pick<Node, "description">): string | undefined {
   if (hasNetworkPlugin(node, ENCRYPTION_PLUGIN)) return undefined;
   const label = node.description?.Engine?.Labels?.[ENCRYPTION_LABEL];
   return `cannot encrypt networks: ${label?.replace(UNAVAILABLE_PREFIX, "") ?? "its release of Skep does not support it"}`;
+}
+
+/** Releases up to 0.5.0 cannot take part in a switch. */
+export function canSwitchEncryption(description: NodeDescription | undefined): boolean {
+  return description?.Release?.SwitchesEncryption === true;
 }
 
 /**
  * Whether the node lists this network plugin; `overlay` means that its kernel supports overlay
  * networks.
  */
-export function hasNetworkPlugin({ description }: Node, name: string): boolean {
+export function hasNetworkPlugin(
+  { description }: Pick<Node, "description">,
+  name: string,
+): boolean {
   const known = description?.Engine?.Plugins ?? [];
   return known.some((plugin) => plugin.Type === "Network" && plugin.Name === name);
 }

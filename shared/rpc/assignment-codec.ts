@@ -16,6 +16,7 @@ const NETWORK_RULES: ObjectRules = {
       ingress: flag("kind", "ingress", "overlay"),
       closed: flag("exit", "closed", "open"),
       encrypted: flag("encryption", "esp", undefined),
+      acceptsBoth: flag("accepts", "both", undefined),
       attachable: flag("access", "attachable", undefined),
     },
   },

@@ -2,6 +2,7 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
+import { EncryptionSwitcher } from "../../manager/networks/encryption/encryption-switcher.js";
 import { Allocator } from "../../manager/orchestration/allocator/allocator.js";
 import { RecentlyReleased } from "../../manager/orchestration/allocator/core/recently-released.js";
 import {
@@ -269,6 +270,7 @@ export function lead(store: StoreAccess, clock: ManualClock, random: Random): Te
     new Allocator({ ...options, recentlyReleased: new RecentlyReleased() }),
     new Scheduler(options),
     new VolumeKeeper(options),
+    new EncryptionSwitcher(options),
   ];
   const ended = Promise.all(loops.map((loop) => loop.run({ signal: stop.signal })));
   return { orchestrator, stop, ended };

@@ -74,7 +74,8 @@ function boot(root: string, initramfs: string): Promise<string> {
   const hardware = ["-machine", "pc", "-cpu", "max", "-smp", "2", "-m", "1536", "-no-reboot"];
   const console = ["-nodefaults", "-display", "none", "-serial", "stdio"];
   const kernel = ["-kernel", join(root, "boot", `vmlinuz-${kernelVersion(root)}`)];
-  const system = ["-initrd", initramfs, "-append", "console=ttyS0 quiet panic=-1 mitigations=off"];
+  const parameters = "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests";
+  const system = ["-initrd", initramfs, "-append", parameters];
   const emulation = ["-accel", "tcg,thread=multi"];
   const args = [...hardware, ...emulation, ...console, ...kernel, ...system];
   const child = spawn(program, [...options, ...args], {

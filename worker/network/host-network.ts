@@ -17,21 +17,22 @@ import { Wakeup } from "../../shared/async/wakeup.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { NetworkDescription } from "../../shared/docker-api/node-spec.js";
 import { EngineUnavailableError } from "../../shared/errors/engine-errors.js";
-import type { Measurements } from "../../shared/metrics/measurements.js";
-import type { NodeId, TaskId } from "../../shared/model/ids.js";
+import type { TaskId } from "../../shared/model/ids.js";
 import type { NodeNetworks } from "../../shared/model/node-networks.js";
-import type { Clock, Timer } from "../../shared/ports/clock.js";
+import type { Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { DriftCheckSchedule } from "./core/drift-check-schedule.js";
 import { dnsState, networkNames } from "./dns/core/dns-state.js";
 import { withRouterNames } from "./dns/core/router-names.js";
 import type { DnsServerSupervisor } from "./dns/dns-server-supervisor.js";
 import { DriftRepairer } from "./drift-repairer.js";
+import { EncryptionMonitor } from "./encryption/encryption-monitor.js";
 import { FirewallKeeper } from "./firewall/firewall-keeper.js";
+import type { HostNetworkOptions } from "./host-network-options.js";
 import { HostTasks } from "./host-tasks.js";
 import { IngressReconciler } from "./ingress/ingress-reconciler.js";
 import { HostRoutes } from "./kernel/host-routes.js";
-import { type Kernel, namespaceOf } from "./kernel/kernel.js";
+import { namespaceOf } from "./kernel/kernel.js";
 import { KernelTables } from "./kernel/kernel-tables.js";
 import { watchHost } from "./kernel/monitors.js";
 import type { NetworkPlane, TaskDnsConfig, TaskNetwork } from "./network-plane.js";
@@ -50,22 +51,6 @@ const NAMESPACE_RETRY_MS = 1_000;
 /** How long a task waits for its networks, which arrive with its assignment or just before. */
 const NETWORKS_LIMIT_MS = 10_000;
 const HOST_RESOLV_CONF = "/etc/resolv.conf";
-
-export interface HostNetworkOptions {
-  readonly nodeId: NodeId;
-  /** A folder that nothing else uses. */
-  readonly folder: string;
-  readonly kernel: Kernel;
-  /** `--data-path-addr`: the address that other hosts send overlay traffic to. */
-  readonly dataPath?: string;
-  readonly ownPorts?: readonly string[];
-  readonly dnsServer: DnsServerSupervisor;
-  /** The file whose search domains apply to tasks without their own. Default: `/etc/resolv.conf`. */
-  readonly hostResolvConf?: string;
-  readonly measurements?: Measurements;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
 
 export class HostNetwork implements NetworkPlane {
   readonly #options: HostNetworkOptions;
@@ -87,6 +72,7 @@ export class HostNetwork implements NetworkPlane {
   #isPassDue = false;
   #slowTasks: ReadonlySet<TaskId> = new Set();
   readonly #firewall: FirewallKeeper;
+  readonly #encryption: EncryptionMonitor;
   readonly #checks: DriftCheckSchedule;
   readonly #failures: PassFailures;
   #retry: Timer | undefined;
@@ -99,7 +85,8 @@ export class HostNetwork implements NetworkPlane {
     this.#logger = logger.child({ part: "network" });
     this.#file = new NetworkStateFile(folder, this.#logger);
     this.#overlay = new OverlayReconciler(kernel);
-    this.#ingress = new IngressReconciler(kernel, nodeId, options.ownPorts);
+    const mtuOf = this.#overlay.mtuOf.bind(this.#overlay);
+    this.#ingress = new IngressReconciler(kernel, nodeId, options.ownPorts, mtuOf);
     this.#addresses = new VipReconciler(kernel, (taskId, cause) => {
       this.#logger.debug({ taskId, error: cause }, "failed to program a task's network namespace");
     });
@@ -125,6 +112,7 @@ export class HostNetwork implements NetworkPlane {
     const onFaultChanged = (): void => this.#routes.markChanged();
     const reporting = { ...options, logger: this.#logger, onFaultChanged };
     this.#failures = new PassFailures(reporting);
+    this.#encryption = new EncryptionMonitor({ ...reporting, onChanged: onFaultChanged });
     this.#firewall = new FirewallKeeper({
       ...reporting,
       repairOwnChains: (applied) => this.#driftRepair.repairFirewall(applied),
@@ -188,6 +176,7 @@ export class HostNetwork implements NetworkPlane {
       onRules: () => this.#firewall.markChanged(),
       onHostRoute: () => this.#routes.markChanged(),
     });
+    const monitoring = this.#encryption.run(signal);
     this.#isPassDue = true;
     this.#firewall.markChanged();
     while (!signal.aborted) {
@@ -201,9 +190,8 @@ export class HostNetwork implements NetworkPlane {
       else await this.#waitForRequest(Math.min(waitMs, lookMs), signal);
     }
     this.#retry?.cancel();
-    this.#firewall.stop();
     this.#resets.stop();
-    await watchingHost;
+    await Promise.all([watchingHost, monitoring, this.#firewall.stop()]);
     this.#overlay.closeIdle();
     this.#ingress.closeIdle();
     this.#addresses.closeIdle();
@@ -234,6 +222,7 @@ export class HostNetwork implements NetworkPlane {
     return {
       ...routes,
       ...(spentKey !== undefined && { SpentKey: spentKey }),
+      Encryption: this.#encryption.description,
       LookupOrder: true,
       ...(fault && { Fault: fault }),
       ...(firewallFault && { FirewallFault: firewallFault }),
@@ -330,6 +319,7 @@ export class HostNetwork implements NetworkPlane {
     this.#onApplied.get(node)?.();
     this.#onApplied.delete(node);
     this.#resets.observe(node);
+    this.#encryption.observe(node);
     await this.#ingress.applyDeferred(node, [...this.#addresses.pids().values()]);
     this.#passes.wake();
     await this.#addresses.applyDeferred();

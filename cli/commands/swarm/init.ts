@@ -5,6 +5,7 @@ import { printLine } from "../../context.js";
 import { DEFAULT_LISTEN_ADDRESS, listenAddress, parseSubnets } from "../../flags/addresses.js";
 import { type Flag, type FlagSet, text } from "../../flags/flag.js";
 import { toggle, uint } from "../../flags/numbers.js";
+import { RANGE_FLAGS, withRanges } from "../../flags/trusted-ranges.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { AVAILABILITY_FLAG } from "./availability.js";
 import { printJoinCommands } from "./join-instructions.js";
@@ -21,6 +22,7 @@ const subnetsFlag: Flag<string[]> = {
 
 const FLAGS = {
   ...SPEC_FLAGS,
+  ...RANGE_FLAGS,
   "advertise-addr": text('Advertised address (format: "<ip|interface>[:port]")'),
   availability: AVAILABILITY_FLAG,
   "data-path-addr": text(
@@ -44,6 +46,7 @@ export const initCommand = defineCommand({
   arguments: NO_ARGUMENTS,
   flags: FLAGS,
   async run({ client, stdout }, { flags }) {
+    const labels = withRanges({}, flags);
     const body: SwarmInitRequest = omitUndefined({
       ListenAddr: flags["listen-addr"] ?? DEFAULT_LISTEN_ADDRESS,
       AdvertiseAddr: flags["advertise-addr"] ?? "",
@@ -53,7 +56,7 @@ export const initCommand = defineCommand({
       SubnetSize: flags["default-addr-pool-mask-length"] ?? SUBNET_BITS,
       ForceNewCluster: flags["force-new-cluster"] ?? false,
       AutoLockManagers: flags.autolock ?? false,
-      Spec: withSettings({}, flags),
+      Spec: withSettings(Object.keys(labels).length === 0 ? {} : { Labels: labels }, flags),
       Availability: flags.availability,
     });
     const nodeId = await client.request("POST /swarm/init", { body });

@@ -1,7 +1,9 @@
 /** `skep swarm update`: changes the swarm's settings. */
+import { TRUST } from "../../../shared/model/settings/table/trust.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
+import { settingFlags, withSettingFlags } from "../../flags/settings.js";
 import { SPEC_FLAGS, withSettings } from "./spec-flags.js";
 import { printUnlockKey } from "./unlock-instructions.js";
 
@@ -10,13 +12,14 @@ export const updateCommand = defineCommand({
   summary: "Update the swarm",
   synopsis: "[OPTIONS]",
   arguments: NO_ARGUMENTS,
-  flags: SPEC_FLAGS,
-  async run({ client, stdout }, { flags }) {
+  flags: { ...SPEC_FLAGS, ...settingFlags(TRUST.settings) },
+  async run(context, { flags }) {
+    const { client, stdout } = context;
     if (Object.keys(flags).length === 0) {
       throw new UsageError("nothing to change (see 'skep swarm update --help')");
     }
     const { Version: version, Spec: before } = await client.request("GET /swarm");
-    const body = withSettings(before, flags);
+    const body = withSettingFlags(context, withSettings(before, flags), TRUST.settings, flags);
     await client.request("POST /swarm/update", { query: { version: version.Index }, body });
     printLine(stdout, "Swarm updated.");
     const wasLocked = before.EncryptionConfig?.AutoLockManagers === true;

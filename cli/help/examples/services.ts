@@ -46,6 +46,7 @@ export const SERVICE_EXAMPLES = [
   ["Encrypt the traffic between hosts", "skep network create --opt encrypted vault"],
   ["Show a network's subnets and options", "skep network inspect backend"],
   ["Remove a network that no service uses", "skep network rm backend"],
+  ["Encrypt a network while it serves", "skep network update --encrypted backend"],
   ["Give a full network more addresses", "skep network update --subnet-add 10.20.0.0/22 backend"],
   ["Store a random password", "openssl rand -hex 32 | skep secret create db-password -"],
   ["Replace it in all services that use it", "skep secret rotate db-password new-password.txt"],

@@ -34,6 +34,7 @@ import { isForwarded } from "../forwarding.js";
 import { idempotent, pathId, queryText, readJson } from "../request-input.js";
 import { RawResponse, serve } from "../route-handler.js";
 import { checkFreeInCluster, checkFreeInEngine } from "./check-name-free.js";
+import { serveNetworkEncryption } from "./encryption-routes.js";
 import { inspectServed, withoutRemovedContainers } from "./host-networks.js";
 import { clusterNetworks, engineNetworks, predefinedNetworks } from "./list-networks.js";
 import { serveNetworkPrune } from "./prune-route.js";
@@ -45,6 +46,7 @@ export function serveNetworks(app: FastifyInstance, context: ApiContext): void {
   serveNetworkList(app, context);
   serveNetworkInspect(app, context);
   serveMoreSubnets(app, context);
+  serveNetworkEncryption(app, context);
   serveNetworkPrune(app, context);
 
   serve(app, "POST /networks/create", async (request, reply) => {

@@ -12,6 +12,7 @@ import {
   UnimplementedError,
 } from "../../../shared/errors/cluster-error.js";
 import { type Cluster, dataPathOf } from "../../../shared/model/cluster.js";
+import { withoutSwitchOptions } from "../../../shared/model/encryption-switch.js";
 import type { NetworkId } from "../../../shared/model/ids.js";
 import {
   addressAt,
@@ -149,7 +150,13 @@ export function makeNetwork(input: NetworkInput): Network {
     version: 0,
     createdAtMs: atMs,
     updatedAtMs: atMs,
-    spec: { Labels: {}, ...request, Driver: "overlay", Scope: "swarm" },
+    spec: {
+      Labels: {},
+      ...request,
+      ...(request.Options && { Options: withoutSwitchOptions(request.Options) }),
+      Driver: "overlay",
+      Scope: "swarm",
+    },
     vni,
     subnets,
   };

@@ -6,6 +6,7 @@ import type {
   SubnetStatus,
 } from "../../../shared/docker-api/network.js";
 import type { NetworkAttachment } from "../../../shared/docker-api/task.js";
+import { withoutSwitchOptions } from "../../../shared/model/encryption-switch.js";
 import { formatTime } from "../../../shared/model/format-time.js";
 import type { NetworkId } from "../../../shared/model/ids.js";
 import { offsetIn, rangeOf, rangeOfAddress } from "../../../shared/model/ip-address.js";
@@ -51,7 +52,7 @@ export function showNetwork(view: StoreView, network: Network): NetworkInspect {
     ConfigFrom: { Network: "" },
     ConfigOnly: false,
     Options: {
-      ...spec.Options,
+      ...withoutSwitchOptions(spec.Options),
       [VNI_OPTION]: `${network.vni}`,
     },
     Containers: attachedContainers(view, network),

@@ -3,7 +3,7 @@
  * is one command: hosts then send with the key that they have known since the rotation before.
  */
 import { HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
-import { isEncrypted } from "../../../shared/model/network.js";
+import { needsIpsec } from "../../../shared/model/encryption-switch.js";
 import { sendingKey } from "../../../shared/model/network-key.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Clock } from "../../../shared/ports/clock.js";
@@ -66,7 +66,7 @@ export class KeyRotator implements LeaderLoop {
   async #rotateIfDue(): Promise<number | undefined> {
     const { random, store } = this.#options;
     const { committed } = store;
-    if (!committed.networks().some(isEncrypted)) return undefined;
+    if (!committed.networks().some(needsIpsec)) return undefined;
     // The age is measured by the wall clock, which also runs while no manager does.
     return await store.update((tx) => {
       const waitMs = untilRotation(tx.view, tx.atMs);

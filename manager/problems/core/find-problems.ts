@@ -8,6 +8,11 @@ import { findDownNodes, findWeakQuorum } from "./rules/down-nodes.js";
 import { findDueReboots } from "./rules/due-reboots.js";
 import { findFailingRoutes } from "./rules/failing-routes.js";
 import { findFullDisks } from "./rules/full-disks.js";
+import {
+  findBlockedEncryption,
+  findExposedNetworks,
+  findHostsWithoutEncryption,
+} from "./rules/network-encryption.js";
 import { findMemoryKills } from "./rules/node-memory.js";
 import { findNetworkFaults } from "./rules/node-network.js";
 import { findFailingCertificates } from "./rules/route-certificates.js";
@@ -23,6 +28,9 @@ const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding
   findWeakQuorum,
   findMemoryKills,
   findNetworkFaults,
+  findBlockedEncryption,
+  findHostsWithoutEncryption,
+  findExposedNetworks,
   findFailingServices,
   findFailingRoutes,
   findScalingLimits,

@@ -9,6 +9,8 @@ import type {
 import { InvalidArgumentError, UnimplementedError } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { DataPath } from "../../../shared/model/cluster.js";
+import { valueProblem } from "../../../shared/model/settings/setting.js";
+import { TRUST } from "../../../shared/model/settings/table/trust.js";
 import { checkSettings } from "./check-settings.js";
 
 const CLUSTER_NAME = "default";
@@ -50,6 +52,10 @@ export function checkInit(request: SwarmInitRequest): void {
   checkPools(request.DefaultAddrPool ?? [], request.SubnetSize || DEFAULT_SUBNET_BITS);
   const { Name: _empty, ...spec } = request.Spec ?? {};
   checkSwarmSpec(spec);
+  for (const setting of TRUST.settings) {
+    const problem = valueProblem(setting, spec.Labels?.[setting.label]);
+    if (problem) throw new InvalidArgumentError(`invalid label ${setting.label}: ${problem}`);
+  }
   const { ExternalCAs = [], SigningCACert = "", SigningCAKey = "" } = spec.CAConfig ?? {};
   if (SigningCAKey !== "" && SigningCACert === "") {
     throw new InvalidArgumentError(

@@ -28,7 +28,12 @@ export const MARKS: Readonly<Record<LabelPlace, readonly string[]>> = {
   cluster: ["skep.cluster.hosts"],
   config: FILE_MARKS,
   container: [...AGENT_MARKS.container, "skep.commit", "skep.disk-guard", "skep.one-off"],
-  network: ["skep.import.subnets", "skep.network.id", "skep.network.name"],
+  network: [
+    "skep.import.subnets",
+    "skep.network.clear-text",
+    "skep.network.id",
+    "skep.network.name",
+  ],
   node: [
     "skep.aws.archives",
     "skep.aws.successor",

@@ -18,6 +18,7 @@ import { ROUTE } from "./table/route.js";
 import { ROUTE_LIMITS } from "./table/route-limits.js";
 import { ROUTER } from "./table/router.js";
 import { CRONJOB, SCHEDULE } from "./table/schedule.js";
+import { TRUST } from "./table/trust.js";
 import { ANONYMOUS_VOLUMES, SHARED, VOLUMES } from "./table/volumes.js";
 import { WATCH } from "./table/watch.js";
 
@@ -39,6 +40,7 @@ export const GROUPS: readonly Group[] = [
   BACKUP,
   OPTION,
   ROUTER,
+  TRUST,
   NODE,
   PUBLIC_ADDRESS,
 ];

@@ -10,10 +10,14 @@ import { eventuallyPasses } from "../../e2e/eventually.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { describeIf, describeWithEngine, describeWithLab } from "../../setup/requirements.js";
 import type { EncryptedOverlayResult } from "../../virtual-machine/encrypted-overlay.js";
+import type { SwitchedOverlayResult } from "../../virtual-machine/switched-overlay.js";
 import { machineObstacle, runInMachine } from "../../virtual-machine/virtual-machine.js";
 
 const PROGRAM = fileURLToPath(
   new URL("../../virtual-machine/encrypted-overlay.ts", import.meta.url),
+);
+const SWITCH_PROGRAM = fileURLToPath(
+  new URL("../../virtual-machine/switched-overlay.ts", import.meta.url),
 );
 /** For downloads of about 100 MB, and machines without virtualization. */
 const WITH_DOWNLOADS = { timeout: 600_000 };
@@ -39,6 +43,20 @@ describeIf("in a virtual machine", machineObstacle(), () => {
     expect(inTheClear).toEqual({ pings: NONE_ANSWERED, packets: { "vxlan 4097": 3 } });
     expect(result.repaired).toEqual(ALL_ANSWERED);
     expect(result.left).toEqual({ associations: 1, policies: 1 });
+  });
+
+  test("a network is switched on and off while it serves", WITH_DOWNLOADS, async () => {
+    const result = (await runInMachine(SWITCH_PROGRAM)) as SwitchedOverlayResult;
+    expect(result).toEqual({
+      unheardWhenBlocked: [[], ["192.0.2.1"]],
+      requests: {
+        answered: expect.toSatisfy((count: number) => count >= 48) as unknown,
+        failed: 0,
+      },
+      packets: { before: ["vxlan 4097"], encrypted: ["esp"], after: ["vxlan 4097"] },
+      learntMtu: { lastingConnection: true, newFromHost: false },
+      mtus: [1_450, 1_450],
+    });
   });
 });
 

@@ -109,12 +109,24 @@ describeWithLab("a host", () => {
     await expectBackends(HOSTS);
   });
 
-  test("asks for a restart of Docker after a flush that skepd did not see", async () => {
+  test("restores Docker's rules after a flush that skepd did not see", async () => {
+    const dockersRules = `(${RULES}) | grep -v SKEP`;
+    const before = await shell("host2", dockersRules);
     await cluster.lab.stop("host2", "skepd");
     await shell("host2", "nft flush ruleset");
     await cluster.lab.start("host2", "skepd");
+    await eventuallyPasses(async () => expect(await shell("host2", dockersRules)).toBe(before));
     await expectOutside();
     await serveOnNewNetwork("third", ["--constraint=node.hostname==host2"]);
+    await cluster.converged();
+    await expectNoFirewallFault();
+  });
+
+  test("asks for a restart of Docker if a container has ended during such a flush", async () => {
+    await cluster.lab.stop("host2", "skepd");
+    await shell("host2", "docker kill $(docker ps --quiet --filter name=third)");
+    await shell("host2", "nft flush ruleset");
+    await cluster.lab.start("host2", "skepd");
     const { Remedy } = await eventually(
       "a fault",
       async () => (await networkOf("host2")).FirewallFault,

@@ -2,6 +2,8 @@
  * Follows the changes that others make to the host's firewall. It remembers Docker's rules, restores
  * them after a flush, and reports what it cannot repair. While nothing changes, it runs no program.
  */
+import { isDeepStrictEqual } from "node:util";
+
 import type { NetworkFault } from "../../../shared/docker-api/node-spec.js";
 import type { Measurements } from "../../../shared/metrics/measurements.js";
 import type { NodeId } from "../../../shared/model/ids.js";
@@ -17,6 +19,7 @@ import {
   parseEngineRules,
   restoreCommands,
 } from "./core/engine-rules.js";
+import { EngineRulesFile } from "./engine-rules-file.js";
 
 /** A check waits this long after a change, because an engine changes many rules at once. */
 const SETTLE_MS = 100;
@@ -24,10 +27,13 @@ const SETTLE_MS = 100;
  * A fault is checked again at this interval, because its end does not always cause a notification.
  */
 const RECHECK_MS = 5_000;
+const LOST_PORTS =
+  "the firewall was flushed and a container ended while skepd was stopped, so the ports that containers publish have no rules";
 const BRIDGE_FILTERING = "/proc/sys/net/bridge/bridge-nf-call-iptables";
 
 export interface FirewallKeeperOptions {
   readonly nodeId: NodeId;
+  readonly folder: string;
   readonly kernel: Kernel;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -40,11 +46,9 @@ export interface FirewallKeeperOptions {
 
 export class FirewallKeeper {
   readonly #options: FirewallKeeperOptions;
-  /**
-   * Docker's rules for `iptables` and for `ip6tables`. They are not stored, because they would be
-   * outdated after a time without skepd.
-   */
-  readonly #engineRules = new Map<string, EngineRules>();
+  readonly #file: EngineRulesFile;
+  /** Docker's rules for `iptables` and for `ip6tables`; undefined until the file has been read. */
+  #engineRules: Map<string, EngineRules> | undefined;
   #settling: Timer | undefined;
   #recheck: Timer | undefined;
   #isDue = false;
@@ -53,6 +57,7 @@ export class FirewallKeeper {
 
   constructor(options: FirewallKeeperOptions) {
     this.#options = options;
+    this.#file = new EngineRulesFile(options.folder, options.kernel, options.logger);
   }
 
   get isDue(): boolean {
@@ -89,17 +94,26 @@ export class FirewallKeeper {
     if (found) this.#recheck = this.#options.clock.after(RECHECK_MS, () => this.markChanged());
   }
 
-  stop(): void {
+  /** Stores the rules with the containers that run now. */
+  async stop(): Promise<void> {
     this.#settling?.cancel();
     this.#recheck?.cancel();
+    // A change that has not been read may be the end of a container, whose rules must not return.
+    const isCurrent = this.#settling === undefined && !this.#isDue;
+    if (this.#engineRules !== undefined && isCurrent) await this.#file.write(this.#engineRules);
   }
 
   async #repairOrExplain(applied: NodeNetworks | undefined): Promise<NetworkFault | undefined> {
     const { nodeId, repairOwnChains } = this.#options;
     try {
-      await this.#keepEngineRules("iptables");
+      const stored = this.#engineRules === undefined ? await this.#file.read() : undefined;
+      const rules = (this.#engineRules ??= new Map(stored?.programs));
+      const before = new Map(rules);
+      const outcome = await this.#keepEngineRules(rules, "iptables");
       if (applied !== undefined) await repairOwnChains(applied);
-      await this.#keepEngineRules("ip6tables");
+      await this.#keepEngineRules(rules, "ip6tables");
+      if (outcome === "restored" && stored?.lacksPorts === true) this.reportEngine(LOST_PORTS);
+      if (!isDeepStrictEqual(rules, before)) await this.#file.write(rules);
     } catch (cause) {
       if (!(cause instanceof KernelRefusedError)) throw cause;
       return refusedRulesFault(cause.message);
@@ -111,22 +125,26 @@ export class FirewallKeeper {
     return hasTasks === true ? await this.#findBlockingChain() : undefined;
   }
 
-  async #keepEngineRules(program: "iptables" | "ip6tables"): Promise<void> {
+  async #keepEngineRules(
+    rules: Map<string, EngineRules>,
+    program: "iptables" | "ip6tables",
+  ): Promise<"restored" | undefined> {
     const { kernel, logger, measurements } = this.#options;
     const { status, stdout } = await kernel.run([`${program}-save`]);
-    if (status !== 0) return;
+    if (status !== 0) return undefined;
     const present = parseEngineRules(stdout);
-    const known = this.#engineRules.get(program);
+    const known = rules.get(program);
     if (!isFlushed(present, known)) {
-      this.#engineRules.set(program, present);
-      return;
+      rules.set(program, present);
+      return undefined;
     }
-    if (known === undefined) return;
+    if (known === undefined) return undefined;
     const input = [...restoreCommands(known, present), ""].join("\n");
     await kernel.runOrThrow([`${program}-restore`, "-w", "--noflush"], { input });
     measurements?.networkRepairs.inc({ part: "ingress" });
     logger.warn({ program }, "the firewall was flushed; restored the rules of Docker");
     this.reportEngine(undefined);
+    return "restored";
   }
 
   async #findBlockingChain(): Promise<NetworkFault | undefined> {

@@ -18,12 +18,14 @@ import {
   removedPortBackends,
   servedPorts,
 } from "./core/ingress-rules.js";
+import type { MtuOf } from "./core/segment-size.js";
 import { repairFirewall } from "./host-firewall.js";
 
 export class IngressReconciler {
   readonly #kernel: Kernel;
   readonly #nodeId: NodeId;
   readonly #ownPorts: readonly string[];
+  readonly #mtuOf: MtuOf | undefined;
   readonly #rules: NftRuleset;
   readonly #tables: Readonly<Record<NftTable["family"], NftTableReconciler<NftTable>>>;
   /** Families whose table we created. */
@@ -34,7 +36,8 @@ export class IngressReconciler {
   /** The ingress bridges, and the tasks that had ports on them. */
   #hairpinPorts: ReadonlySet<number | string> = new Set();
 
-  constructor(kernel: Kernel, nodeId: NodeId, ownPorts: readonly string[] = []) {
+  constructor(kernel: Kernel, nodeId: NodeId, ownPorts: readonly string[] = [], mtuOf?: MtuOf) {
+    this.#mtuOf = mtuOf;
     this.#ownPorts = ownPorts;
     this.#kernel = kernel;
     this.#nodeId = nodeId;
@@ -104,7 +107,7 @@ export class IngressReconciler {
 
   /** The kernel may lack IPv6, so it is only used if a network or the hosts have such addresses. */
   #desiredTables(node: NodeNetworks): NftTable[] {
-    const table = hostTable(node, this.#nodeId, this.#ownPorts);
+    const table = hostTable(node, this.#nodeId, this.#ownPorts, this.#mtuOf);
     const usesIpv6 = hasIpv6(node.networks) || isIpv6(node.underlay.address);
     return usesIpv6 ? [table, hostTable6(node)] : [table];
   }

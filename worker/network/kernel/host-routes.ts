@@ -33,7 +33,7 @@ export class HostRoutes {
   async describe(): Promise<NetworkDescription> {
     const { dataPath, kernel } = this.#options;
     return {
-      Routes: [...hostRoutes(await kernel.routes())],
+      Routes: [...hostRoutes(await kernel.routing())],
       Addresses: hostAddresses(await kernel.links()),
       ...(dataPath !== undefined && { DataPathAddr: dataPath }),
     };

@@ -6,6 +6,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
 
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import type { IpRule, Routing } from "./core/host-routes.js";
 import type {
   FdbEntry,
   IpLink,
@@ -71,6 +72,11 @@ export class Kernel {
     this.#host = namespace;
   }
 
+  /** The host's network namespace. */
+  get namespace(): Namespace {
+    return this.#host ?? namespaceOf(process.pid);
+  }
+
   /**
    * From now on runs `nft` through a symlink in this folder, if `nft` is installed, so that
    * monitors recognize our own changes.
@@ -92,15 +98,20 @@ export class Kernel {
       this.links(),
       this.#listJson<FdbEntry>(["bridge", "-json", "fdb", "show"]),
       this.#listJson<NeighbourEntry>(["ip", "-json", "neighbour", "show", "nud", "permanent"]),
-      this.routes(),
+      this.#listJson<IpRoute>(["ip", "-json", "route", "show"]),
       families === "both" ? this.#listJson<IpRoute>(["ip", "-6", "-json", "route", "show"]) : [],
     ]);
     return { links, forwarding, neighbours, routes: [...routes, ...routes6] };
   }
 
-  /** IPv4 routes of the main table. */
-  routes(): Promise<readonly IpRoute[]> {
-    return this.#listJson(["ip", "-json", "route", "show"]);
+  /** The IPv4 routes of all tables, and the rules that choose a table. */
+  async routing(): Promise<Routing> {
+    const [routes, rules] = await Promise.all([
+      this.#listJson<IpRoute>(["ip", "-4", "-json", "route", "show", "table", "all"]),
+      this.run(["ip", "-4", "-json", "rule", "show"]),
+    ]);
+    // A kernel without policy routing has no rules.
+    return { routes, rules: rules.status === 0 ? (JSON.parse(rules.stdout) as IpRule[]) : [] };
   }
 
   links(namespace?: Namespace): Promise<readonly IpLink[]> {

@@ -37,7 +37,7 @@ const HOST_MONITORS: readonly Monitor[] = [
     hintsAtDrift: (lines) => FOREIGN_CHANGE.test(lines),
   },
   {
-    command: ["ip", "monitor", "label", "link", "address", "neigh", "route"],
+    command: ["ip", "monitor", "label", "link", "address", "neigh", "route", "rule"],
     hintsAtDrift: hintsAtLinks,
     hintsAtHostRoute: hintsAtHostRoutes,
   },

@@ -79,11 +79,16 @@ export async function openNetlink(place: Place, protocol: NetlinkProtocol): Prom
   return fd;
 }
 
-/** @returns a descriptor that is bound to a free port @throws KernelRefusedError, or that the namespace is gone */
+/**
+ * @param port 0: a free one
+ * @returns a descriptor that is bound to the port
+ * @throws KernelRefusedError, or that the namespace is gone
+ */
 export async function openBound(
   namespace: Namespace,
   protocol: "tcp" | "udp",
   address: string,
+  port = 0,
 ): Promise<number> {
   const libc = await (loading ??= loadLibc());
   const bytes = addressBytes(address);
@@ -91,6 +96,7 @@ export async function openBound(
   // `sockaddr_in` and `sockaddr_in6`, which begin with the domain and the port.
   const rest = domain === DOMAINS.inet ? [bytes, new Uint8Array(8)] : [uint32(0), bytes, uint32(0)];
   const name = joined([uint32(domain), ...rest]);
+  new DataView(name.buffer, name.byteOffset).setUint16(2, port);
   const fd = openSocket(libc, namespace, domain, TYPES[protocol], 0);
   try {
     checked(libc, `bind to ${address}`, libc.bind(fd, name, name.length));

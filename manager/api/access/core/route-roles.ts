@@ -124,6 +124,9 @@ const ROUTE_ROLES: RouteRoles = {
   "POST /networks/create": "operator",
   "DELETE /networks/:id": "operator",
   "POST /skep/v1/networks/:id/update": "operator",
+  "GET /skep/v1/networks/:id/encryption": "viewer",
+  // Only an administrator may switch it off: the route checks that.
+  "POST /skep/v1/networks/:id/encryption": "operator",
   "GET /skep/v1/volumes": "viewer",
   "GET /skep/v1/volumes/:id": "viewer",
   "GET /skep/v1/volume-status": "viewer",

@@ -13,9 +13,9 @@ import type {
   DetachRequest,
   ObserveRequest,
 } from "../../../../shared/model/attachment.js";
+import { needsIpsec } from "../../../../shared/model/encryption-switch.js";
 import type { NetworkId, NodeId, TaskId } from "../../../../shared/model/ids.js";
 import {
-  isEncrypted,
   isIngress,
   isRemoved,
   type Network,
@@ -122,7 +122,7 @@ function attachableNetwork(
 }
 
 function checkEncryption(network: Network, node: Node | undefined): void {
-  const reason = node && isEncrypted(network) ? encryptionProblem(node) : undefined;
+  const reason = node && needsIpsec(network) ? encryptionProblem(node) : undefined;
   if (reason === undefined || node === undefined) return;
   throw new FailedPreconditionError(
     `network ${networkName(network.spec)} is encrypted, and node ${nodeHostname(node)} ${reason}`,

@@ -1,9 +1,14 @@
 /** The parts of a network's state that follow from a node's own addresses on it. */
+import {
+  createdWith,
+  stageOf,
+  stepOf,
+  switchOf,
+} from "../../../../shared/model/encryption-switch.js";
 import type { NetworkId } from "../../../../shared/model/ids.js";
 import { offsetIn, rangeOf } from "../../../../shared/model/ip-address.js";
 import { macOf } from "../../../../shared/model/mac-address.js";
 import {
-  isEncrypted,
   isIngress,
   MTU_OPTION,
   type Network,
@@ -37,12 +42,24 @@ export function ownPart(
     vni: network.vni,
     kind: isIngress(network) ? "ingress" : "overlay",
     exit: network.spec.Internal === true ? "closed" : "open",
-    ...(isEncrypted(network) && { encryption: "esp" }),
+    ...encryptionPart(network),
     ...(network.spec.Attachable === true && { access: "attachable" }),
     ...(labelCharacters > 0 && labelCharacters <= LABEL_CHARACTERS_MAX && { labels }),
     subnets,
     ...(mtu > 0 && { mtu }),
     gatewayMac: macOf(gateways),
+  };
+}
+
+function encryptionPart(network: Network): Partial<OverlayNetwork> {
+  const stage = stageOf(network);
+  const running = switchOf(network);
+  const created = createdWith(network);
+  return {
+    ...((stage === "sent" || stage === "required") && { encryption: "esp" }),
+    ...((stage === "accepted" || stage === "sent") && { accepts: "both" }),
+    ...(running !== undefined && { switchStep: stepOf(running) }),
+    ...(created !== undefined && { createdWith: created }),
   };
 }
 

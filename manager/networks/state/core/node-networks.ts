@@ -21,11 +21,12 @@ import {
   type Node,
   underlayAddress,
 } from "../../../../shared/model/node.js";
-import type {
-  IngressPort,
-  NodeNetworks,
-  OverlayNetwork,
-  Peer,
+import {
+  type IngressPort,
+  type NodeNetworks,
+  type OverlayNetwork,
+  type Peer,
+  usesIpsec,
 } from "../../../../shared/model/node-networks.js";
 import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
 import type { StoreEvent } from "../../../store/core/change.js";
@@ -279,7 +280,7 @@ export class NodeNetworksIndex {
       .map((gateways) => this.#overlayOf(gateways, view))
       .filter((overlay) => overlay !== undefined);
     const hasIngress = networks.some(({ kind }) => kind === "ingress");
-    const isEncrypting = networks.some(({ encryption }) => encryption !== undefined);
+    const isEncrypting = networks.some(usesIpsec);
     const cluster = view.cluster();
     return {
       underlay: { address, port: dataPathOf(cluster).port },

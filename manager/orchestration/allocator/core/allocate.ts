@@ -6,9 +6,9 @@
 import type { EndpointPortConfig } from "../../../../shared/docker-api/endpoint.js";
 import { isAllocated } from "../../../../shared/model/attachment.js";
 import { wantedRevisions } from "../../../../shared/model/canary.js";
+import { needsIpsec } from "../../../../shared/model/encryption-switch.js";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import {
-  isEncrypted,
   isIngress,
   isRemoved,
   isSameAddresses,
@@ -189,7 +189,7 @@ function networksServedBy(view: StoreView, node: Node): readonly Network[] {
     .sort()
     .map((id) => view.network(id))
     .filter((network) => network !== undefined)
-    .filter((network) => canEncrypt || !isEncrypted(network));
+    .filter((network) => canEncrypt || !needsIpsec(network));
 }
 
 /**

@@ -2,8 +2,9 @@
  * Nodes that a task may move to, according to the scheduler's own filters. The scheduler still
  * decides on each placement; a node that it rejects is not tried again.
  */
+import { needsIpsec } from "../../../../shared/model/encryption-switch.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { isEncrypted, type Network } from "../../../../shared/model/network.js";
+import type { Network } from "../../../../shared/model/network.js";
 import type { Node } from "../../../../shared/model/node.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
@@ -35,7 +36,7 @@ export class Destinations {
   ) {
     this.#isIgnored = isIgnored;
     this.#view = view;
-    this.#encryptedNetworks = view.networks().filter(isEncrypted);
+    this.#encryptedNetworks = view.networks().filter(needsIpsec);
     this.#serviceId = serviceId;
     this.#demand = this.#demandOf(serviceId, revision);
   }

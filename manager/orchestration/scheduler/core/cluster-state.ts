@@ -6,8 +6,9 @@
 import type { PlacementStrategy } from "../../../../shared/docker-api/swarm-spec.js";
 import { assert } from "../../../../shared/errors/assert.js";
 import type { Cluster } from "../../../../shared/model/cluster.js";
+import { needsIpsec } from "../../../../shared/model/encryption-switch.js";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
-import { isEncrypted, type Network } from "../../../../shared/model/network.js";
+import type { Network } from "../../../../shared/model/network.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { holdsResources } from "../../../../shared/model/resources.js";
 import type { Revision } from "../../../../shared/model/revision.js";
@@ -262,9 +263,11 @@ export class ClusterState {
   }
 
   #observeNetwork(before: Network | undefined, after: Network | undefined): void {
-    if (after === undefined && before !== undefined) this.#encryptedNetworks.delete(before.id);
-    else if (after !== undefined && isEncrypted(after))
-      this.#encryptedNetworks.set(after.id, after);
+    if (before !== undefined) this.#encryptedNetworks.delete(before.id);
+    if (after !== undefined && needsIpsec(after)) this.#encryptedNetworks.set(after.id, after);
+    if (!before || !after || needsIpsec(before) === needsIpsec(after)) return;
+    for (const state of [...this.#revisions.values()].flat()) state.forgetDemand();
+    this.retryBlocked();
   }
 
   #observeTask(before: Task | undefined, after: Task | undefined): void {

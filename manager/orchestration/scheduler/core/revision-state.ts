@@ -57,6 +57,11 @@ export class RevisionState {
     return (this.#demand = isBackupHelper(frame) ? asBackupHelper(demand) : demand);
   }
 
+  /** The encryption of a network has been switched. */
+  forgetDemand(): void {
+    this.#demand = undefined;
+  }
+
   /**
    * The demand of the tasks in `waiting`. A member among them must create its volumes, because a
    * member that already has them is bound to their node.

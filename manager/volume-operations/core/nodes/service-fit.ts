@@ -1,8 +1,8 @@
 /** Why the services of some volumes could not run together on a node. The scheduler's filters decide. */
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
+import { needsIpsec } from "../../../../shared/model/encryption-switch.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import { isEncrypted } from "../../../../shared/model/network.js";
 import {
   isDown,
   type Node,
@@ -46,7 +46,7 @@ export function roomRefusal(
   volumes: readonly Volume[],
   node: Node,
 ): string | undefined {
-  const encrypted = view.networks().filter(isEncrypted);
+  const encrypted = view.networks().filter(needsIpsec);
   // The operation waits for a node that has yet to connect to a new leader.
   const load = new NodeLoad({ ...node, status: { ...node.status, state: "ready" } }, 0);
   const demandOfRevision = (id: ServiceId, number: number): Demand | undefined => {

@@ -3,6 +3,7 @@ import { REQID, UDP, type XfrmState } from "./xfrm-state.js";
 
 const ASSOCIATION = /^src (?<source>\S+) dst (?<destination>\S+)\s+proto esp spi (?<spi>\S+) /;
 const SENT = /\boseq (?<sent>0x[0-9a-f]+)/;
+const PACKETS = /lifetime current:\s+\d+\(bytes\), (?<packets>\d+)\(packets\)/;
 const KEY = /\n\s+aead \S+ 0x(?<key>[0-9a-f]+) /;
 const POLICY =
   /^(?<ends>src \S+ dst \S+) proto (?:udp|17) (?<ports>sport \d+ dport \d+)\s+dir (?<dir>\w+)/;
@@ -38,6 +39,21 @@ export function parseXfrm(states: string, policies: string): PresentXfrm {
     present.policies.set(selector, TEMPLATE.exec(text)?.groups?.["spi"] ?? "");
   }
   return present;
+}
+
+/**
+ * Counts the packets that have arrived from each peer, and were authentic.
+ * @param states output of `ip -statistics xfrm state list`
+ */
+export function parseReceived(states: string, ownAddress: string): ReadonlyMap<string, number> {
+  const received = new Map<string, number>();
+  for (const text of entriesOf(states)) {
+    const { source, destination } = ASSOCIATION.exec(text)?.groups ?? {};
+    if (source === undefined || destination !== ownAddress) continue;
+    const packets = Number(PACKETS.exec(text)?.groups?.["packets"] ?? 0);
+    received.set(source, (received.get(source) ?? 0) + packets);
+  }
+  return received;
 }
 
 /** Each entry begins with a line that is not indented. */

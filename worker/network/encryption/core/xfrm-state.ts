@@ -7,7 +7,7 @@
  * to send with, so that a rotation is one change of that policy.
  */
 import { type NetworkKey, sendingKey } from "../../../../shared/model/network-key.js";
-import { isIpv6, type NodeNetworks } from "../../../../shared/model/node-networks.js";
+import { isIpv6, type NodeNetworks, usesIpsec } from "../../../../shared/model/node-networks.js";
 import { stableHash } from "../../../../shared/model/stable-hash.js";
 import { ENCRYPTED_SOURCE_PORT } from "../../kernel/core/parse-overlay.js";
 
@@ -92,7 +92,7 @@ export function desiredXfrm(
  * The other hosts on encrypted networks of this one, sorted; undefined if it is on no such network.
  */
 export function encryptedPeers({ networks }: NodeNetworks): readonly string[] | undefined {
-  const encrypted = networks.filter(({ encryption }) => encryption !== undefined);
+  const encrypted = networks.filter(usesIpsec);
   if (encrypted.length === 0) return undefined;
   const peers = encrypted.flatMap((network) => network.peers.map(({ underlay }) => underlay));
   return [...new Set(peers)].sort();

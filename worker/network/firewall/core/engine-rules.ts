@@ -4,7 +4,7 @@
  * not forwarded, and it cannot create a network.
  */
 
-interface TableRules {
+export interface TableRules {
   readonly chains: readonly string[];
   /** Each begins with `-A CHAIN`. */
   readonly rules: readonly string[];

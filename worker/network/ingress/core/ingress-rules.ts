@@ -21,6 +21,7 @@ import { GATEWAY_PORT } from "../../dns/core/dns-state.js";
 import { proxiedPorts, PROXY_TARGET } from "../../ipv6/core/proxied-ports.js";
 import { bridgeName } from "../../kernel/core/link-names.js";
 import type { NftChain, NftSet, NftTable } from "../../kernel/core/nft-table.js";
+import { type MtuOf, segmentSizeChains } from "./segment-size.js";
 
 export const HOST_TABLE = "skep";
 
@@ -58,6 +59,7 @@ export function hostTable(
   node: NodeNetworks,
   nodeId: NodeId,
   ownPorts: readonly string[] = [],
+  mtuOf: MtuOf = () => undefined,
 ): NftTable {
   const ports = servedPorts(node, nodeId, ownPorts);
   const ingress = node.networks.filter(({ kind }) => kind === "ingress");
@@ -98,6 +100,7 @@ export function hostTable(
         },
       ],
       ...vxlanChains("ip", node),
+      ...segmentSizeChains(node, mtuOf),
       ["forward", { hook: FORWARD_HOOK, rules: [...vxlanForwardRules("ip", node), ...ISOLATION] }],
     ]),
   };
@@ -168,12 +171,12 @@ function isUnderlay(family: NftTable["family"], { underlay }: NodeNetworks): boo
   return isIpv6(underlay.address) === (family === "ip6");
 }
 
-/** Matches packets of encrypted networks; none if there are no such networks. */
+/** Matches packets of the networks that require encryption; none if there are no such networks. */
 function encryptedVnis({
   networks,
   underlay,
 }: Pick<NodeNetworks, "networks" | "underlay">): string[] {
-  const encrypted = networks.filter(({ encryption }) => encryption !== undefined);
+  const encrypted = networks.filter(({ accepts, encryption }) => encryption && !accepts);
   return encrypted.length === 0 ? [] : [vxlanMatch(underlay, encrypted)];
 }
 

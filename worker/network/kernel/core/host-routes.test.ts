@@ -12,5 +12,9 @@ test("includes unicast routes that are not ours, the widest first", () => {
     { dst: "10.0.0.0/8", dev: "tun1" },
     { dst: "198.51.100.0/24", type: "blackhole" },
   ];
-  expect(hostRoutes(shown)).toEqual(["10.0.0.0/8", "192.168.77.0/24", "192.0.2.7/32"]);
+  expect(hostRoutes({ routes: shown, rules: [] })).toEqual([
+    "10.0.0.0/8",
+    "192.168.77.0/24",
+    "192.0.2.7/32",
+  ]);
 });

@@ -34,11 +34,16 @@ test.each([
 test.each([
   ["10.20.0.0/16 via 192.0.2.1 dev eth0", true],
   ["Deleted 10.20.0.0/16 dev wg0", true],
+  ["10.20.0.0/16 dev wg0 table 52", true],
   ["fe80::/64 dev veth1a2b proto kernel metric 256", false],
   ["local 192.0.2.5 dev eth0 table local", false],
   ["10.240.0.0/24 dev skep4097", false],
 ])("%s is a route of the host: %s", (route, hint) => {
   expect(hintsAtHostRoutes(`[ROUTE]${route}\n[NEIGH]192.0.2.2 dev eth0\n`)).toBe(hint);
+});
+
+test("a rule for a destination changes the routes of the host", () => {
+  expect(hintsAtHostRoutes("[RULE]32765:\tfrom all to 10.244.0.0/16 lookup 100\n")).toBe(true);
 });
 
 test.each([

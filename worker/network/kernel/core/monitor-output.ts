@@ -16,13 +16,14 @@ const FORWARDING = /^(?<gone>Deleted )?(?<key>\S+) dev (?<device>\S+) dst (?<val
 const OF_CONTAINER = /^\[LINK\](?:Deleted )?\d+: veth|^\[NEIGH\].*\bdev veth|event FEATURE CHANGE/;
 /** IPv4 only, as in the node's description: every container brings link-local IPv6 routes. */
 const HOST_ROUTE = /^\[ROUTE\](?=.*\d\.\d)(?!.* table local\b)(?!.*\b(?:skep|skvx)\d)/m;
+const HOST_RULE = /^\[RULE\].* to \d/m;
 const HOST_ADDRESS = /^\[ADDR\](?=.* scope global\b)(?!.*\b(?:skep|skvx)\d)/m;
 /** The host has lost an address. That matters because the tunnels may have used it. */
 const LOST_ADDRESS = /^\[ADDR\]Deleted .* scope global\b/m;
 
 /** @param lines of `ip monitor label` */
 export function hintsAtHostRoutes(lines: string): boolean {
-  return HOST_ROUTE.test(lines) || HOST_ADDRESS.test(lines);
+  return HOST_ROUTE.test(lines) || HOST_RULE.test(lines) || HOST_ADDRESS.test(lines);
 }
 
 /**

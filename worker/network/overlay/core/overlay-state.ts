@@ -37,7 +37,7 @@ const OVERHEAD_BYTES = { ipv4: 50, ipv6: 70 } as const;
  * ESP with AES-GCM: header (8), initialization vector (8), padding (up to 3), trailer (2), integrity
  * check value (16); RFC 4303 and 4106.
  */
-const ESP_OVERHEAD_BYTES = 37;
+export const ESP_OVERHEAD_BYTES = 37;
 
 /** @param underlayMtu of the device with the underlay address */
 export function desiredOverlay(node: NodeNetworks, underlayMtu: number): OverlayState {
@@ -83,12 +83,13 @@ const USUAL_PATH_MTU = 1_500;
 
 /** @param network `mtu`: of the path between the hosts, as in Docker */
 export function overlayMtu(
-  network: Pick<OverlayNetwork, "mtu" | "encryption">,
+  network: Pick<OverlayNetwork, "mtu" | "encryption" | "createdWith">,
   { underlay }: Pick<NodeNetworks, "underlay">,
   underlayMtu: number,
 ): number {
   const vxlan = isIpv6(underlay.address) ? OVERHEAD_BYTES.ipv6 : OVERHEAD_BYTES.ipv4;
-  const esp = network.encryption === undefined ? 0 : ESP_OVERHEAD_BYTES;
+  const createdWith = network.createdWith ?? (network.encryption === undefined ? "off" : "on");
+  const esp = createdWith === "on" ? ESP_OVERHEAD_BYTES : 0;
   return Math.min(network.mtu ?? USUAL_PATH_MTU, underlayMtu) - vxlan - esp;
 }
 

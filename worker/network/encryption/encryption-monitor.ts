@@ -1,0 +1,128 @@
+/**
+ * Tells the managers which step of each switch this host has applied, and from which peers no
+ * encrypted packets arrive. Every host sends its peers a probe, so silence means that ESP is blocked.
+ */
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { isDeepStrictEqual } from "node:util";
+
+import { Wakeup } from "../../../shared/async/wakeup.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
+import type { EncryptionDescription } from "../../../shared/docker-api/node-spec.js";
+import { isIpv6, type NodeNetworks, type Underlay } from "../../../shared/model/node-networks.js";
+import type { Clock } from "../../../shared/ports/clock.js";
+import type { Logger } from "../../../shared/ports/logger.js";
+import { ENCRYPTED_SOURCE_PORT } from "../kernel/core/parse-overlay.js";
+import type { Kernel } from "../kernel/kernel.js";
+import { openBound } from "../netlink/system-calls.js";
+import {
+  type HeardPeers,
+  PROBE_PERIOD_MS,
+  unheardPeers,
+  withCounters,
+  withPeers,
+} from "./core/heard-peers.js";
+import { parseReceived } from "./core/parse-xfrm.js";
+import { encryptedPeers } from "./core/xfrm-state.js";
+
+/** A command waits for the switch. */
+const SWITCH_PROBE_PERIOD_MS = SECOND_MS / 2;
+/** As a VXLAN header this belongs to no network, so the peer's kernel decrypts, counts and drops it. */
+const PROBE = new Uint8Array(16);
+
+export interface EncryptionMonitorOptions {
+  readonly kernel: Kernel;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly onChanged: () => void;
+}
+
+export class EncryptionMonitor {
+  readonly #options: EncryptionMonitorOptions;
+  readonly #wakeup = new Wakeup();
+  #underlay: Underlay | undefined;
+  #peers: HeardPeers = new Map();
+  #steps: Record<string, string> = {};
+  #description: EncryptionDescription = {};
+
+  constructor(options: EncryptionMonitorOptions) {
+    this.#options = options;
+  }
+
+  get description(): EncryptionDescription {
+    return this.#description;
+  }
+
+  /** @param applied is in the kernel */
+  observe(applied: NodeNetworks): void {
+    const peers = encryptedPeers(applied);
+    // A state from the disk has no keys, so its steps are not complete.
+    const lacksKeys = peers !== undefined && applied.keys === undefined;
+    const steps: Record<string, string> = {};
+    for (const { networkId, switchStep } of applied.networks)
+      if (switchStep !== undefined && !lacksKeys) steps[networkId] = switchStep;
+    if (!isDeepStrictEqual(steps, this.#steps)) this.#wakeup.wake();
+    this.#steps = steps;
+    this.#underlay = applied.underlay;
+    this.#peers = withPeers(this.#peers, peers ?? [], this.#options.clock.nowMs());
+    this.#describe();
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, logger } = this.#options;
+    while (!signal.aborted) {
+      await this.#check().catch((error: unknown) => {
+        logger.warn({ error }, "cannot test the encrypted paths to other hosts");
+      });
+      const periodMs = this.#isSwitching() ? SWITCH_PROBE_PERIOD_MS : PROBE_PERIOD_MS;
+      await this.#wakeup.waitAtMost(clock, periodMs, signal);
+    }
+  }
+
+  #isSwitching(): boolean {
+    return Object.keys(this.#steps).length > 0;
+  }
+
+  async #check(): Promise<void> {
+    const { clock, kernel } = this.#options;
+    const underlay = this.#underlay;
+    if (underlay === undefined || this.#peers.size === 0) return;
+    const { stdout } = await kernel.run(["ip", "-statistics", "xfrm", "state", "list"]);
+    this.#peers = withCounters(this.#peers, parseReceived(stdout, underlay.address), clock.nowMs());
+    this.#describe();
+    await sendProbes(kernel, underlay, [...this.#peers.keys()]);
+  }
+
+  #describe(): void {
+    const { clock, onChanged } = this.#options;
+    const situation = this.#isSwitching() ? "switch" : "steady";
+    const unheard = unheardPeers(this.#peers, clock.nowMs(), situation);
+    const description = {
+      ...(this.#isSwitching() && { Steps: this.#steps }),
+      ...(unheard.length > 0 && { Unheard: unheard }),
+    };
+    if (isDeepStrictEqual(description, this.#description)) return;
+    this.#description = description;
+    onChanged();
+  }
+}
+
+/** The probes have the ports of encrypted networks, so the same policy encrypts them. */
+async function sendProbes(
+  kernel: Kernel,
+  { address, port }: Underlay,
+  peers: readonly string[],
+): Promise<void> {
+  const fd = await openBound(kernel.namespace, "udp", address, ENCRYPTED_SOURCE_PORT);
+  const socket = createSocket(isIpv6(address) ? "udp6" : "udp4");
+  try {
+    const listening = once(socket, "listening");
+    socket.bind({ fd });
+    await listening;
+    // A probe that this host refuses to send does not arrive, which the peer reports.
+    const sent = peers.map((peer) => new Promise((done) => socket.send(PROBE, port, peer, done)));
+    await Promise.all(sent);
+  } finally {
+    socket.close();
+  }
+}
