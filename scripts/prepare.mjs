@@ -18,6 +18,6 @@ await import("./bundle.mjs");
 function refuseGlobalBuild() {
   if (process.env["npm_config_global"] === "true" && !existsSync(join(ROOT, "node_modules")))
     throw new SetupError(
-      "npm cannot build Skep during a global installation. Run `npm pack` with the same git URL or directory, and then `npm install --global ./skep-*.tgz`.",
+      "npm cannot build Skep during a global installation. Run `npm pack --allow-git=all` with the same git URL or directory, and then `npm install --global ./skep-*.tgz`.",
     );
 }

@@ -63,8 +63,8 @@ try {
 function buildNpmPackage(folder: string): string {
   // The programs are already built.
   const args = ["pack", "--ignore-scripts", "--json", "--pack-destination", folder];
-  const [packed] = JSON.parse(execFileSync("npm", args, { cwd: ROOT, encoding: "utf8" })) as [
-    { readonly filename: string },
-  ];
+  const output = execFileSync("npm", args, { cwd: ROOT, encoding: "utf8" });
+  // npm 12 prints an object with the packages by name, and earlier releases print a list.
+  const [packed] = Object.values(JSON.parse(output) as object) as [{ readonly filename: string }];
   return join(folder, packed.filename);
 }

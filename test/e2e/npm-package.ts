@@ -31,23 +31,27 @@ export class NpmPackage implements Disposable {
   }
 
   /** @returns the folder of the programs */
-  installLocally(name: string, source = this.archive): string {
+  installLocally(name: string, source: readonly string[] = [this.archive]): string {
     const project = join(this.#folder, name);
     mkdirSync(project);
-    npm(["install", "--prefix", project, source], project);
+    npm(["install", "--prefix", project, ...source], project);
     return join(project, "node_modules", ".bin");
   }
 
-  installGlobally(name = "global", archive = this.archive): string {
+  installGlobally(
+    name = "global",
+    source: readonly string[] = [this.archive],
+    path?: string,
+  ): string {
     const prefix = join(this.#folder, name);
-    npm(["install", "--global", "--prefix", prefix, archive], this.#folder);
+    npm(["install", "--global", "--prefix", prefix, ...source], this.#folder, path);
     return join(prefix, "bin");
   }
 
   /** @returns the path of the package that npm builds from a git URL */
-  packFrom(url: string): string {
+  packFrom(source: readonly string[], path?: string): string {
     const folder = mkdtempSync(join(this.#folder, "packed-"));
-    npm(["pack", url], folder);
+    npm(["pack", ...source], folder, path);
     return join(folder, readdirSync(folder)[0] ?? "");
   }
 
@@ -71,10 +75,18 @@ export class NpmPackage implements Disposable {
   }
 }
 
-/** Fails on warnings about the version of Node too. */
-export function npm(args: readonly string[], cwd: string): SpawnSyncReturns<string> {
+/**
+ * Fails on warnings about the version of Node too.
+ * @param path the `PATH` in which npm and Node are found
+ */
+export function npm(
+  args: readonly string[],
+  cwd: string,
+  path = process.env["PATH"],
+): SpawnSyncReturns<string> {
   const env = {
     ...process.env,
+    PATH: path,
     NODE_EXTRA_CA_CERTS: process.env["SKEP_TEST_EXTRA_CA_CERTS"],
     // `npm run --silent` passes its level on, and tests read what npm prints.
     npm_config_loglevel: "notice",

@@ -1,22 +1,30 @@
 // The npm package: installed in the documented ways, and used by an ordinary user.
 import { spawnSync } from "node:child_process";
-import { rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
+import { ROOT } from "../../../deploy/package/package-error.js";
 import { SKEP_VERSION } from "../../../shared/skep-version.js";
 import { checked, npm, NpmPackage, startSkepd } from "../../e2e/npm-package.js";
 import { manifestIn } from "../../package/installed-packages.js";
 import { ProjectFolder } from "../../project-folder.js";
+import { condaObstacle } from "../../setup/conda.mjs";
+import { NODE_FOR_NPM_12, pathWithNpm12 } from "../../setup/npm-12.js";
+import { describeIf } from "../../setup/requirements.js";
 
 let npmPackage: NpmPackage;
-let gitUrl: string;
+/** The arguments of the guide's `npm pack`, with the URL of a local repository. */
+let fromGit: string[];
 
 beforeAll(() => {
   npmPackage = new NpmPackage();
-  gitUrl = `git+file://${npmPackage.repository()}`;
+  const guide = readFileSync(join(ROOT, "docs/guides/install.md"), "utf8");
+  const words = /^npm pack (.*?) +#/m.exec(guide)![1]!.split(" ");
+  const url = `git+file://${npmPackage.repository()}`;
+  fromGit = words.map((word) => (word.startsWith("git+") ? url : word));
 });
 
 afterAll(() => {
@@ -36,12 +44,12 @@ test("the package holds the programs and nothing else", () => {
 const INSTALLATIONS: readonly (readonly [name: string, install: () => string])[] = [
   ["npm install ./skep.tgz", () => npmPackage.installLocally("from-archive")],
   ["npm install --global ./skep.tgz", () => npmPackage.installGlobally()],
-  ["npm install git+file:///skep", () => npmPackage.installLocally("from-git-url", gitUrl)],
+  ["npm install git+file:///skep", () => npmPackage.installLocally("from-git-url", fromGit)],
   [
     "npm pack git+file:///skep, and npm install --global",
     () => {
-      const archive = npmPackage.packFrom(gitUrl);
-      return npmPackage.installGlobally("from-git", archive);
+      const archive = npmPackage.packFrom(fromGit);
+      return npmPackage.installGlobally("from-git", [archive]);
     },
   ],
 ];
@@ -59,8 +67,8 @@ test("the owner can publish it from a fresh clone", INSTALLED_WITHIN, () => {
 });
 
 test("a global installation straight from git fails, and says what to do instead", () => {
-  expect(() => npmPackage.installGlobally("refused", gitUrl)).toThrow(
-    "Run `npm pack` with the same",
+  expect(() => npmPackage.installGlobally("refused", fromGit)).toThrow(
+    "Run `npm pack --allow-git=all` with the same",
   );
 });
 
@@ -106,3 +114,22 @@ test.each(INSTALLATIONS)(
     skepd.skep("service", "rm", "sleeper");
   },
 );
+
+describeIf("npm 12", condaObstacle(NODE_FOR_NPM_12), () => {
+  test("builds the package from a git URL, and installs it", INSTALLED_WITHIN, async () => {
+    const path = await pathWithNpm12();
+    expect(npm(["--version"], ROOT, path).stdout).toMatch(/^12\./);
+    const archive = npmPackage.packFrom(fromGit, path);
+    await using skepd = await startSkepd(npmPackage.installGlobally("npm-12", [archive], path));
+    expect(skepd.skep("--version")).toContain(SKEP_VERSION);
+  });
+
+  test("writes the package of `npm run package`", async () => {
+    using folder = new ProjectFolder({});
+    // `npm run` could build the programs again, which other tests run meanwhile.
+    const args = [join(ROOT, "dist/deploy/package/main.js"), "--only=npm", "--dir", folder.path];
+    const env = { ...process.env, PATH: await pathWithNpm12() };
+    const result = spawnSync(process.execPath, args, { env, encoding: "utf8" });
+    expect(existsSync(checked(result, "npm run package").trim())).toBe(true);
+  });
+});
