@@ -40,6 +40,8 @@ export const LONG_SUBJECTS = [
   "engines",
 ];
 
+/** The oldest Node.js that `package.json` allows. */
+const OLDEST_NODE = "20.19";
 /** The line of Node.js that packages carry. */
 const PACKAGED_NODE = "24";
 /** The newest line of Node.js with long-term support. */
@@ -47,6 +49,8 @@ const NEWEST_NODE = "26";
 
 /** Two engines in each laboratory: this machine's and the newest. */
 const MIXED = { SKEP_TEST_HOSTS: "mixed" };
+/** Without micromamba, the tests run on this Node.js instead of being skipped. */
+const ANY_NODE = { SKEP_TEST_ANY_NODE: "true" };
 const RELEASE = { SKEP_TEST_TIER: "release" };
 
 const SOURCE_FOLDERS = ["cli", "deploy", "manager", "node", "scripts", "shared", "test", "worker"];
@@ -59,7 +63,7 @@ export function mainRuns() {
 /** @returns {TestRun[][]} what the gate adds to `npm test`; the runs of a stage run at the same time */
 export function gateStages() {
   return [
-    [projects(["unit"])],
+    [{ ...onNode(PACKAGED_NODE, projects(["unit"])), env: ANY_NODE }],
     // A database gives up a primary that gets no CPU time, so only one file at a time runs beside the journeys.
     [projects(["journeys"], MIXED), projects(["e2e", "seeds", "simulations"])],
   ];
@@ -74,6 +78,7 @@ export function releaseRuns() {
     { subject: "properties", ...vitest("properties", unitTestsWithFurtherInputs(), RELEASE) },
     { subject: "engines", ...vitest("engines", ["--config=vitest.matrix.config.ts"]) },
     { subject: "mutants", name: "npm run mutate", command: ["npm", "run", "mutate"] },
+    { subject: "lts", ...onNode(OLDEST_NODE, projects(["quick", "main-job", "unit"])) },
     { subject: "lts", ...onNode(PACKAGED_NODE, projects(["quick", "main-job", "e2e"])) },
     {
       subject: "lts",

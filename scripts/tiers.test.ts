@@ -47,6 +47,17 @@ test("the release tier gives unit tests further inputs, and repeats no end-to-en
   expect(files.filter((path) => path.startsWith("test/e2e/"))).toEqual([]);
 });
 
+test("the unit tests run on the packages' Node.js in the gate, and on the oldest before a release", () => {
+  const nodesOfUnitTests = (runs: readonly { name: string; command: readonly string[] }[]) =>
+    runs.filter(({ command }) => command.includes("--project=unit")).map(({ name }) => name);
+  const runtime = readFileSync(join(ROOT, "cli/cluster/package/node-runtime.ts"), "utf8");
+  const packaged = `Node.js ${/NODE_RELEASE = "v(\d+)/.exec(runtime)![1]!}`;
+  expect(nodesOfUnitTests(gateStages().flat())).toEqual([packaged]);
+  const manifest = readFileSync(join(ROOT, "package.json"), "utf8");
+  const { engines } = JSON.parse(manifest) as { engines: { node: string } };
+  expect(nodesOfUnitTests(releaseRuns())).toContain(engines.node.replace(">=", "Node.js "));
+});
+
 test("the files that run alone, and the subjects that are listed, exist", () => {
   const runs = releaseRuns();
   const alone = runs.filter(({ isAlone }) => isAlone).map(({ name }) => name);
