@@ -19,6 +19,7 @@ import {
   LIVE_RESTORE,
   NFTS,
 } from "./host-settings.js";
+import { listStandIns } from "./images/stand-ins.js";
 import { LabError } from "./lab-error.js";
 import { Laboratory } from "./laboratory.js";
 import type { Direction } from "./partitions.js";
@@ -117,10 +118,7 @@ program
   .command("status")
   .description("show the state of each host")
   .option("--json", "print JSON")
-  .action(async ({ json }: { readonly json?: true }) => {
-    const hosts = await inspectLab(lab());
-    say(json === true ? JSON.stringify(hosts) : formatStatusTable(hosts));
-  });
+  .action(showStatus);
 program
   .command("exec")
   .description("run a command, by default a shell, on a host or in the switch's network namespace")
@@ -218,6 +216,16 @@ async function up(flags: UpFlags): Promise<void> {
     if (signal.aborted) process.exitCode = EXIT_INTERRUPTED;
     throw error;
   }
+}
+
+async function showStatus({ json }: { readonly json?: true }): Promise<void> {
+  const laboratory = lab();
+  const hosts = await inspectLab(laboratory);
+  say(json === true ? JSON.stringify(hosts) : formatStatusTable(hosts));
+  if (json === true) return;
+  const answering = hosts.filter(({ containers }) => containers !== undefined);
+  const sockets = answering.map(({ name }) => laboratory.host(name).dockerSocket);
+  for (const sentence of await listStandIns(sockets)) say(sentence);
 }
 
 async function exec(host: string, command: readonly string[]): Promise<void> {

@@ -3,6 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
 import { installPrograms, writeArchive } from "../../deploy/demo/shop/archives.js";
+import { standInLabel } from "../../deploy/lab/images/stand-ins.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 import { DEFAULT_RESTIC_IMAGE } from "../../shared/model/backup.js";
 import type { CommandLine } from "../setup/command-line.js";
@@ -31,7 +32,11 @@ export async function importResticImage(engine: CommandLine): Promise<void> {
     await writeArchive(join(kept, "restic.tar"), join(scratch, "root"), recipe, packages);
     return kept;
   });
-  const settings = ["ENV PATH=/usr/local/bin:/bin", 'ENTRYPOINT ["restic"]'];
+  const settings = [
+    "ENV PATH=/usr/local/bin:/bin",
+    'ENTRYPOINT ["restic"]',
+    standInLabel(DEFAULT_RESTIC_IMAGE, "conda-forge's restic"),
+  ];
   const changes = settings.flatMap((setting) => ["--change", setting]);
   await engine.output(["import", ...changes, join(folder, "restic.tar"), DEFAULT_RESTIC_IMAGE]);
 }

@@ -2,6 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
+import { standInLabel } from "../../deploy/lab/images/stand-ins.js";
 import { runProgram } from "../../deploy/lab/run-program.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 import { provideDebianPackages } from "../../deploy/provision/debian-packages.mjs";
@@ -40,6 +41,7 @@ export async function importKeepalivedImage(socket: string): Promise<void> {
     "-H",
     `unix://${socket}`,
     "import",
+    `--change=${standInLabel(DEFAULT_FLOATING_IMAGE, "Debian's keepalived")}`,
     join(folder, "image.tar"),
     DEFAULT_FLOATING_IMAGE,
   ]);

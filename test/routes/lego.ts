@@ -3,6 +3,7 @@ import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 
 import { writeArchive } from "../../deploy/demo/shop/archives.js";
+import { standInLabel } from "../../deploy/lab/images/stand-ins.js";
 import { runProgram } from "../../deploy/lab/run-program.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 import { provideDebianPackages } from "../../deploy/provision/debian-packages.mjs";
@@ -39,6 +40,7 @@ export async function importLegoImage(socket: string): Promise<void> {
   const words = [
     "--change=ENV PATH=/bin",
     '--change=ENTRYPOINT ["/lego"]',
+    `--change=${standInLabel(DEFAULT_LEGO_IMAGE, "Debian's lego")}`,
     join(folder, "lego.tar"),
   ];
   await runProgram(["docker", "-H", `unix://${socket}`, "import", ...words, DEFAULT_LEGO_IMAGE]);

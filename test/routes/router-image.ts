@@ -2,13 +2,17 @@
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 
-import { CADDY_VERSION } from "../../deploy/demo/shop/recipes.js";
+import { CADDY_VERSION, IMAGE_CONTENTS } from "../../deploy/demo/shop/recipes.js";
+import { standInLabel } from "../../deploy/lab/images/stand-ins.js";
 import { runProgram } from "../../deploy/lab/run-program.js";
 import { provideCached } from "../../deploy/provision/cache.mjs";
 import { DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE } from "../../shared/model/router.js";
 import { provideConda } from "../setup/conda.mjs";
 
 export const CADDY = { name: `caddy-${CADDY_VERSION}`, packages: [`caddy=${CADDY_VERSION}`] };
+
+/** The flag of `docker import` that labels the archive's image. */
+export const ROUTER_LABEL = `--change=${standInLabel(DEFAULT_ROUTER_IMAGE, process.env["SKEP_TEST_CADDY"] ?? IMAGE_CONTENTS.router)}`;
 
 /** `SKEP_TEST_CADDY` names another program, which is then tested under the default image's name. */
 export async function provideCaddy(): Promise<string> {
@@ -36,6 +40,12 @@ export async function provideRouterArchive(): Promise<string> {
 export async function importRouterImage(socket: string): Promise<void> {
   const docker = ["docker", "-H", `unix://${socket}`] as const;
   if ((await runProgram([...docker, "images", "--quiet", DEFAULT_ROUTER_IMAGE])).trim() === "")
-    await runProgram([...docker, "import", await provideRouterArchive(), DEFAULT_ROUTER_IMAGE]);
+    await runProgram([
+      ...docker,
+      "import",
+      ROUTER_LABEL,
+      await provideRouterArchive(),
+      DEFAULT_ROUTER_IMAGE,
+    ]);
   await runProgram([...docker, "tag", DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE]);
 }

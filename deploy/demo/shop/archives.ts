@@ -14,10 +14,18 @@ import {
 import { basename, dirname, join, resolve } from "node:path";
 
 import { BUNDLE } from "../../lab/built-programs.js";
+import { standInLabel } from "../../lab/images/stand-ins.js";
 import { run } from "../../provision/apt.mjs";
 import { appletsOf, findStaticBusybox } from "../../provision/busybox.mjs";
 import { cachedFolder, provideCached } from "../../provision/cache.mjs";
-import { IMAGE_NAMES, type ImageKind, PACKAGES, type Recipe, RECIPES } from "./recipes.js";
+import {
+  IMAGE_CONTENTS,
+  IMAGE_NAMES,
+  type ImageKind,
+  PACKAGES,
+  type Recipe,
+  RECIPES,
+} from "./recipes.js";
 
 /** The example's folder in the sources, even when this code runs from `dist/`. */
 export const SHOP_FOLDER = join(BUNDLE, "../../deploy/examples/shop");
@@ -54,7 +62,12 @@ export async function importImage(
   const name = IMAGE_NAMES[kind];
   const label = `skep.recipe=${RECIPE_ID}`;
   if ((await docker(["images", "--quiet", `--filter=label=${label}`, name])) !== "") return;
-  const settings = ["ENV PATH=/usr/local/bin:/bin", `LABEL ${label}`, ...RECIPES[kind].settings];
+  const settings = [
+    "ENV PATH=/usr/local/bin:/bin",
+    `LABEL ${label}`,
+    standInLabel(name, IMAGE_CONTENTS[kind]),
+    ...RECIPES[kind].settings,
+  ];
   const changes = settings.flatMap((setting) => ["--change", setting]);
   await docker(["import", ...changes, join(await provideArchives(), `${kind}.tar`), name]);
 }

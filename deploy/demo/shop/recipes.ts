@@ -103,3 +103,13 @@ export const IMAGE_NAMES: Readonly<Record<ImageKind, string>> = {
   etcd: "gcr.io/etcd-development/etcd:v3.6.5",
   node: "node:24-alpine",
 };
+
+/** What the label of each stand-in names as its content. */
+export const IMAGE_CONTENTS: Readonly<Record<ImageKind, string>> = {
+  router: `conda-forge's Caddy ${CADDY_VERSION}`,
+  proxy: "conda-forge's Traefik",
+  db: "conda-forge's PostgreSQL",
+  cache: "conda-forge's Valkey",
+  etcd: "conda-forge's etcd",
+  node: `this machine's Node.js ${process.version}`,
+};

@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { formatFigure } from "../../../cli/report/core/figure-table.js";
 import { reportPage } from "../../../cli/report/core/report.js";
+import { listStandIns } from "../../lab/images/stand-ins.js";
 import { Laboratory } from "../../lab/laboratory.js";
 import { DemoFailure } from "../demo-failure.js";
 import {
@@ -42,6 +43,8 @@ export async function demonstrateShop(flags: RecoveryFlags, signal: AbortSignal)
   });
   log("Making the images from packages. The first time, this takes some minutes.");
   const shop = await LabShop.prepare(lab, signal);
+  for (const sentence of await listStandIns(lab.hosts.map((host) => host.dockerSocket)))
+    log(sentence);
   using _dashboard = await openDashboard(() => shop.socket);
   log("Deploying the shop.");
   await shop.deploy();

@@ -11,6 +11,12 @@ import type { LabHost } from "../layout.js";
 import { runProgram } from "../run-program.js";
 import { withBuildEngine } from "./build-engine.js";
 import { DEBIAN_BASE, provideDebianBase } from "./debian-base.js";
+import { standInLabel } from "./stand-ins.js";
+
+const BASE_CHANGES = [
+  '--change=CMD ["bash"]',
+  `--change=${standInLabel(DEBIAN_BASE, "Debian's packages")}`,
+];
 
 /**
  * Later builds of the same Dockerfile on these hosts need the classic builder, and `tag` in their `cache_from`.
@@ -42,7 +48,7 @@ async function provideBuildCache(context: string, name: string): Promise<string>
     mkdirSync(kept);
     await withBuildEngine(async (socket) => {
       if (!(await hasImage(socket, DEBIAN_BASE)))
-        await docker(socket, ["import", '--change=CMD ["bash"]', base, DEBIAN_BASE]);
+        await docker(socket, ["import", ...BASE_CHANGES, base, DEBIAN_BASE]);
       const flags = ["--quiet", "--force-rm", "--network=host", "--tag", name];
       await docker(socket, ["build", ...flags, context]);
       // The builder finds a step by its parent, which an archive names only if it contains it.

@@ -7,9 +7,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { DEBIAN_BASE } from "../../../deploy/lab/images/debian-base.js";
+import { standInLabel } from "../../../deploy/lab/images/stand-ins.js";
 import type { CommandLine } from "../../setup/command-line.js";
 
 const DOCKERFILE = `FROM skep/busybox:1
+${standInLabel(DEBIAN_BASE, "BusyBox and a script")}
 COPY stand-in /stand-in
 RUN mkdir -p /usr/local/bin /etc/dpkg/dpkg.cfg.d /etc/pam.d /data && ln -s /bin /usr/bin \\
  && echo postgres:x:5432:5432::/data:/bin/sh >>/etc/passwd && chown 5432 /data \\

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 
 import { packImage } from "../../../deploy/provision/image.mjs";
+import { shellWord } from "../../../shared/core/shell-word.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import {
   addressOf,
@@ -13,7 +14,7 @@ import {
   OUTSIDE,
 } from "../../e2e/debian-hosts/debian-hosts.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
-import { provideRouterArchive } from "../../routes/router-image.js";
+import { provideRouterArchive, ROUTER_LABEL } from "../../routes/router-image.js";
 
 export const NAMES = ["host1", "host2"];
 export const IMAGE = "registry.test/busybox:1";
@@ -72,7 +73,11 @@ export class Site {
     const { laptop } = this.#hosts.ssh;
     laptop.program(process.execPath).start(["-e", OUTSIDE_SERVER]);
     await this.#importImage(IMAGE, await packImage());
-    await this.#importImage(ROUTER_IMAGE, readFileSync(await provideRouterArchive()));
+    await this.#importImage(
+      ROUTER_IMAGE,
+      readFileSync(await provideRouterArchive()),
+      shellWord(ROUTER_LABEL),
+    );
     writeFileSync(join(laptop.share, "compose.yaml"), COMPOSE);
     writeFileSync(join(laptop.share, "page"), PAGE);
     writeFileSync(join(laptop.share, "word"), `${SECRET}\n`);
@@ -108,9 +113,9 @@ export class Site {
     return ids.split("\n").sort();
   }
 
-  async #importImage(image: string, archive: Buffer): Promise<void> {
+  async #importImage(image: string, archive: Buffer, flags = ""): Promise<void> {
     await Promise.all(
-      NAMES.map((name) => this.#hosts.on(name, `docker import - ${image}`, archive)),
+      NAMES.map((name) => this.#hosts.on(name, `docker import ${flags} - ${image}`, archive)),
     );
   }
 }

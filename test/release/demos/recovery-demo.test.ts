@@ -74,6 +74,7 @@ describeWithLab("with a laboratory", () => {
     test("the shop loses its primary, and no order", { timeout: SET_UP_TIMEOUT_MS }, async () => {
       const printed = await demo("failover", "--shop", "--engine=docker");
       console.log(printed);
+      expect(printed).toMatch(/^caddy:\S+ is a stand-in, made from conda-forge's Caddy [\d.]+$/m);
       expect(printed).toMatch(
         /The primary is on (host\d).*\1 is switched off.*primary is on (?!\1)/s,
       );
