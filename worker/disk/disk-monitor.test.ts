@@ -101,7 +101,11 @@ beforeEach(async () => {
     clock,
     logger: silentLogger,
     disks: {
-      find: () => Promise.resolve(["/data", "/skep"].map((at) => ({ folder: at, mountPoint: at }))),
+      find: () =>
+        Promise.resolve(
+          ["/data", "/skep"].map((at, device) => ({ folder: at, mountPoint: at, device })),
+        ),
+      isMounted: () => Promise.resolve(true),
       measure: (at) =>
         Promise.resolve({
           Path: at,

@@ -128,7 +128,16 @@ export class DiskMonitor {
     return removed;
   }
 
+  /** The folder of an unmounted disk would show the figures of another disk, as a second one. */
   async #measure(): Promise<MeasuredDisk[]> {
+    const measured = await this.#measureFound();
+    const mounted = await Promise.all(measured.map((disk) => this.#options.disks.isMounted(disk)));
+    if (!mounted.includes(false)) return measured;
+    this.#found.untilMs = 0;
+    return this.#measureFound();
+  }
+
+  async #measureFound(): Promise<MeasuredDisk[]> {
     const { clock, dataDir, disks, engineFolders } = this.#options;
     const volumes = engineFolders().map((folder) => `${folder}/volumes`);
     const folders = [...engineFolders(), ...volumes, dataDir];

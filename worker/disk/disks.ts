@@ -10,6 +10,7 @@ export interface Disk {
   /** The first of the given folders that is on this file system. */
   readonly folder: string;
   readonly mountPoint: string;
+  readonly device: number;
 }
 
 /** A folder that this process cannot see is left out: the engine may have its own mount namespace. */
@@ -17,6 +18,8 @@ export interface Disks {
   /** Lists each file system once, including those that are mounted as volumes within `folders`. */
   find(folders: readonly string[]): Promise<readonly Disk[]>;
   measure(folder: string): Promise<DiskUsage | undefined>;
+  /** Whether the folder is still on this file system. After an unmount, it is on the one below. */
+  isMounted(disk: Disk): Promise<boolean>;
 }
 
 export const hostDisks: Disks = {
@@ -26,7 +29,7 @@ export const hostDisks: Disks = {
     for (const folder of [...folders, ...volumeMounts(mounts, folders)]) {
       const device = await deviceOf(folder);
       if (device === undefined || byDevice.has(device)) continue;
-      byDevice.set(device, { folder, mountPoint: await mountPointOf(folder, device) });
+      byDevice.set(device, { folder, device, mountPoint: await mountPointOf(folder, device) });
     }
     return [...byDevice.values()];
   },
@@ -34,6 +37,10 @@ export const hostDisks: Disks = {
   async measure(folder) {
     const counts = await statfs(folder).catch(() => undefined);
     return counts && usageOf(folder, counts);
+  },
+
+  async isMounted({ device, folder }) {
+    return (await deviceOf(folder)) === device;
   },
 };
 
