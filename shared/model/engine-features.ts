@@ -28,6 +28,8 @@ const ENGINE_OF_API: Readonly<Record<number, string>> = {
 const DOCKER_MAJOR_MIN = 17;
 
 interface MountFeature extends EngineFeature {
+  /** A task must not run without the option: it would get another directory, or a writable one. */
+  readonly isEssential: boolean;
   readonly isUsed: (mount: Mount) => boolean;
 }
 
@@ -35,19 +37,27 @@ const MOUNT_FEATURES: readonly MountFeature[] = [
   {
     what: "a recursively read-only mount",
     apiMinor: 44,
+    isEssential: true,
     isUsed: ({ BindOptions: bind }) => bind?.ReadOnlyForceRecursive === true,
   },
   {
     what: "a volume subpath",
     apiMinor: 45,
+    isEssential: true,
     isUsed: ({ VolumeOptions: volume }) => (volume?.Subpath ?? "") !== "",
   },
   {
     what: "a tmpfs mount with options",
     apiMinor: 46,
+    isEssential: false,
     isUsed: ({ TmpfsOptions: tmpfs }) => (tmpfs?.Options ?? []).length > 0,
   },
-  { what: "an image mount", apiMinor: 48, isUsed: ({ Type: type }) => type === "image" },
+  {
+    what: "an image mount",
+    apiMinor: 48,
+    isEssential: true,
+    isUsed: ({ Type: type }) => type === "image",
+  },
 ];
 
 const START_INTERVAL: ContainerFeature = {
@@ -67,6 +77,11 @@ export function containerFeatures(
     ...ofMounts.map(({ what, apiMinor }) => ({ what, field: "Mounts", apiMinor })),
     ...(hasStartInterval ? [START_INTERVAL] : []),
   ];
+}
+
+/** The options in use without which a task must not start. */
+export function essentialFeatures(mounts: readonly Mount[]): readonly EngineFeature[] {
+  return MOUNT_FEATURES.filter(({ isEssential, isUsed }) => isEssential && mounts.some(isUsed));
 }
 
 /** "an image mount needs Docker Engine 28.0 (API 1.48)" */

@@ -3,7 +3,6 @@
  * such as mounting another directory or a writable one instead of a read-only one. Other
  * unsupported fields degrade harmlessly. Also rejects container options that this host lacks.
  */
-import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { NodeDescription } from "../../../shared/docker-api/node-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import type { ApiVersion } from "../../../shared/engine/engine-client.js";
@@ -12,42 +11,18 @@ import {
   containerOptions,
   containerOptionsProblem,
 } from "../../../shared/model/container-options.js";
+import { essentialFeatures } from "../../../shared/model/engine-features.js";
 import { missingSupport } from "../../../shared/model/option-support.js";
-
-interface Requirement {
-  readonly what: string;
-  /** Minor version of the API (major version 1) that introduced the field. */
-  readonly sinceMinor: number;
-  readonly used: (mount: Mount) => boolean;
-}
-
-const REQUIREMENTS: readonly Requirement[] = [
-  { what: "a cluster volume", sinceMinor: 42, used: (mount) => mount.Type === "cluster" },
-  {
-    what: "a recursively read-only mount",
-    sinceMinor: 44,
-    used: ({ BindOptions: bind }) => bind?.ReadOnlyForceRecursive === true,
-  },
-  {
-    what: "a volume subpath",
-    sinceMinor: 45,
-    used: ({ VolumeOptions: volume }) => (volume?.Subpath ?? "") !== "",
-  },
-  { what: "an image mount", sinceMinor: 48, used: (mount) => mount.Type === "image" },
-];
 
 /** @throws TaskRefusedError */
 export function requireApi(spec: TaskSpec, api: ApiVersion | undefined): void {
   if (api === undefined) return;
-  for (const mount of spec.ContainerSpec?.Mounts ?? []) {
-    const missing = REQUIREMENTS.find(({ sinceMinor, used }) => {
-      return api.minor < sinceMinor && used(mount);
-    });
-    if (missing === undefined) continue;
-    throw new TaskRefusedError(
-      `${missing.what} needs an engine with API 1.${missing.sinceMinor}, this one has ${api.major}.${api.minor}`,
-    );
-  }
+  const features = essentialFeatures(spec.ContainerSpec?.Mounts ?? []);
+  const missing = features.find(({ apiMinor }) => api.minor < apiMinor);
+  if (missing === undefined) return;
+  throw new TaskRefusedError(
+    `${missing.what} needs an engine with API 1.${missing.apiMinor}, this one has ${api.major}.${api.minor}`,
+  );
 }
 
 /** The host's consent must not depend on what a manager has checked. @throws TaskRefusedError */
