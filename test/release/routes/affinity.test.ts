@@ -1,6 +1,5 @@
 /** Visitors with cookies, whose requests alternate between two real Caddys. */
 import type { RequestListener } from "node:http";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import { expect, test } from "vitest";
 
@@ -29,17 +28,20 @@ const app: RequestListener = ({ socket, url = "" }, response) => {
   else response.writeHead(status, headers).end(version);
 };
 
+/** Caddy then looks up the tasks for each request, so that a change of them applies at once. */
+const withoutCache = (json: string) =>
+  json.replaceAll(`"refresh":"${REFRESH_MS}ms"`, '"refresh":"1ns"');
+
 async function startSite(options: string, first: Partial<ServedRoute> = {}) {
   const routers = [await startCaddy(), await startCaddy()];
   const [tasks, other] = [await startReplicas(ALL, app), await startReplicas(ALL, app)];
   const load = async (more: Partial<ServedRoute>, port = tasks.port) => {
     const ends = [`:${port}`, `/api:${port}`, `/other:${other.port}`];
     const routes = ends.map((end) => served(`shop.test${end}${options}`, more));
-    for (const router of routers) await router.load({ routes });
+    for (const router of routers) await router.load({ routes }, { edit: withoutCache });
   };
-  const serve = async (main: readonly string[]) => {
+  const serve = (main: readonly string[]) => {
     for (const { pools } of routers) Object.assign(pools, { main, canary: CANARIES });
-    await sleep(REFRESH_MS);
   };
   const visitor = () => {
     const jar = new Map<string | undefined, string>();
@@ -54,7 +56,7 @@ async function startSite(options: string, first: Partial<ServedRoute> = {}) {
   };
   const crowd = Array.from({ length: 100 }, visitor);
   const all = (path?: string, headers = {}) => Promise.all(crowd.map((ask) => ask(path, headers)));
-  await serve(STABLE);
+  serve(STABLE);
   await load(first);
   return {
     ...{ all, load, serve, tasks, visitor },
@@ -144,7 +146,7 @@ describeWithCaddy("a sticky route", () => {
     const { all, replicas, serve, tasks } = await startSite(",sticky");
     const first = await replicas();
     expect(distinct(first)).toEqual(STABLE);
-    await serve(ALL);
+    serve(ALL);
     await all("/other");
     await all("/drop");
     for (const path of ["/", "/api"]) expect(await replicas(path)).toEqual(first);
@@ -154,7 +156,7 @@ describeWithCaddy("a sticky route", () => {
     expect(distinct(moved)).toEqual(ALL.slice(1));
     expect(distinct(first.filter((task, at) => task !== moved[at]))).toEqual(["127.0.0.2"]);
     expect(await replicas()).toEqual(moved);
-    await serve(CANARIES);
+    serve(CANARIES);
     expect(distinct(await replicas())).toEqual(CANARIES);
   });
 
@@ -163,7 +165,7 @@ describeWithCaddy("a sticky route", () => {
     const first = await replicas();
     expect(distinct(first)).toEqual(ALL);
     expect(await replicas()).toEqual(first);
-    await serve(ALL);
+    serve(ALL);
     await load({});
     expect(await replicas()).toEqual(first);
   });
@@ -174,7 +176,7 @@ describeWithCaddy("a sticky route", () => {
     const { port } = await startReplicas(["127.0.0.6"], app);
     await load({ formerPorts: [tasks.port] }, port);
     expect(await replicas()).toEqual(first);
-    await serve(["127.0.0.3", "127.0.0.6"]);
+    serve(["127.0.0.3", "127.0.0.6"]);
     const moved = await replicas();
     expect(distinct(moved)).toEqual(["127.0.0.3", "127.0.0.6"]);
     expect(await replicas()).toEqual(moved);
