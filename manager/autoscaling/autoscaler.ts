@@ -7,6 +7,7 @@ import type { LoadCommandResult } from "../../shared/docker-api/node-load.js";
 import {
   type AutoscaleSettings,
   autoscaleSettings,
+  FULL_HOSTS_KEY,
   isAutoscaled,
   replicaCount,
 } from "../../shared/model/autoscaling.js";
@@ -16,6 +17,7 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { ControlLoop } from "../loops/control-loop.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
+import { createRecord } from "../records/write-records.js";
 import type { ChangeOf } from "../store/core/change.js";
 import type { State } from "../store/core/state.js";
 import type { StoreAccess } from "../store/store-access.js";
@@ -135,7 +137,7 @@ export class Autoscaler implements LeaderLoop {
     followed.streak = followLimit(followed.streak, plan.limit, time.nowMs);
     followed.observed = observe(followed.observed, plan, measurement, time.atMs);
     const change = scalingChange(service, plan, followed.streak, time.atMs);
-    if (change !== undefined) await this.#write(service, change, plan.reason);
+    if (change !== undefined) await this.#write(service, change, plan);
   }
 
   async #measure(
@@ -183,10 +185,20 @@ export class Autoscaler implements LeaderLoop {
   }
 
   /** A user's change that is not committed yet takes precedence over the plan. */
-  async #write(service: Service, change: ChangeOf<"scale-service">, reason: string): Promise<void> {
+  async #write(
+    service: Service,
+    change: ChangeOf<"scale-service">,
+    { fullHosts, reason }: Pick<ScalingPlan, "fullHosts" | "reason">,
+  ): Promise<void> {
     const isWritten = await this.#options.store.update((tx) => {
       if (tx.view.service(service.id)?.version !== service.version) return false;
       tx.apply(change);
+      if (fullHosts !== undefined)
+        createRecord(tx, {
+          kind: "full-hosts",
+          key: FULL_HOSTS_KEY,
+          facts: { nodeIds: [...fullHosts] },
+        });
       return true;
     });
     const from = replicaCount(service.frame);
@@ -210,7 +222,11 @@ export class Autoscaler implements LeaderLoop {
     if (service?.scaling?.limit === undefined) return;
     const replicas = replicaCount(service.frame);
     const scaling = { changes: service.scaling.changes };
-    await this.#write(service, { kind: "scale-service", serviceId, replicas, scaling }, "");
+    await this.#write(
+      service,
+      { kind: "scale-service", serviceId, replicas, scaling },
+      { reason: "" },
+    );
   }
 }
 

@@ -9,6 +9,9 @@ export const AUTOSCALING_FORMAT = 10;
 
 export type AutoscaleSettings = ReturnType<typeof AUTOSCALE.read>;
 
+/** The key of the only record of the kind `full-hosts`. */
+export const FULL_HOSTS_KEY = "latest";
+
 /** What the cluster remembers of a service's autoscaling. */
 export interface ScalingState {
   /** The last changes that the autoscaler has made, oldest first. */

@@ -10,6 +10,7 @@ import { AddressJobFacts } from "./address-job.js";
 import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
 import { DnsOrder } from "./dns-order.js";
+import { FullHostsFacts } from "./full-hosts.js";
 import { MonitorFacts } from "./monitor.js";
 import { OneOffFacts } from "./one-off.js";
 import { OperationFacts } from "./operation.js";
@@ -30,6 +31,7 @@ const RECORD_KINDS = {
   ...RELEASE_KINDS,
   "absent-tasks": AbsentTasks,
   "address-job": AddressJobFacts,
+  "full-hosts": FullHostsFacts,
   monitor: MonitorFacts,
   "one-off": OneOffFacts,
   operation: OperationFacts,

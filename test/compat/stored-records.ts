@@ -20,6 +20,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   deployment: "unfinished",
   "deployment-part": "unfinished",
   "dns-order": "site",
+  "full-hosts": "site",
   "local-certificate": "site",
   "local-root": "site",
   monitor: "site",

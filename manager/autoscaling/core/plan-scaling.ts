@@ -57,6 +57,8 @@ export interface ScalingDecision {
 
 export interface ScalingPlan extends ScalingDecision {
   readonly memory: ScalingMemory;
+  /** Set for an increase: the hosts that the new replicas should avoid. */
+  readonly fullHosts?: readonly NodeId[];
 }
 
 /** A load up to this multiple of the target adds no replicas. Kubernetes has the same tolerance. */
@@ -153,7 +155,7 @@ function planIncrease(input: ScalingInput, window: LoadWindow, load: Load): Scal
   }
   const shortage = limit === undefined ? "" : `; no more can run: ${limit.detail}`;
   const reason = `the load was ${describeLoad(load, ready)}${shortage}`;
-  return { replicas: room.replicas, reason, limit, memory: {} };
+  return { replicas: room.replicas, reason, limit, memory: {}, fullHosts: fullHosts(window) };
 }
 
 /** The tasks that are missing would take a part of the load, so the others' load is no reason for more. */

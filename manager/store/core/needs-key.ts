@@ -13,6 +13,7 @@ const AUTOMATIC_FORMAT = 9;
 const AUTOMATIC_KINDS: readonly string[] = [
   "absent-tasks",
   "deployment",
+  "full-hosts",
   "one-off",
   "operation",
   "reboot",

@@ -17,6 +17,7 @@ import type { TaskLookup } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import { hasMembers } from "../../../volumes/core/placement/members.js";
+import { AvoidedNodes } from "./avoided-nodes.js";
 import type { Demand } from "./demand.js";
 import { couldUnblock, freesCapacity, hasEnded, hasSameLoad, isWaiting } from "./event-effects.js";
 import { avoidanceSettings } from "./failure-log.js";
@@ -44,7 +45,7 @@ export interface PlacementFacts {
   readonly unboundDemand: Demand;
   readonly strategy: PlacementStrategy;
   readonly nodes: readonly NodeLoad[];
-  /** Nodes that are tried last because tasks of the revision failed there recently. */
+  /** Nodes that are tried last because of recent failures or full CPUs. */
   readonly avoided: ReadonlySet<NodeId>;
 }
 
@@ -61,6 +62,7 @@ interface PendingPlacement {
 }
 
 export class ClusterState {
+  readonly avoided = new AvoidedNodes();
   readonly #index = new NodeIndex();
   readonly #encryptedNetworks = new Map<NetworkId, Network>();
   readonly #services = new Map<ServiceId, Service>();
@@ -73,7 +75,6 @@ export class ClusterState {
    */
   readonly #blocked = new Set<RevisionState>();
   #strategy: PlacementStrategy = "spread";
-  #avoidance = avoidanceSettings(undefined);
   readonly #pendingPlacements = new Map<TaskId, PendingPlacement>();
   readonly #successions: Successions;
 
@@ -92,7 +93,7 @@ export class ClusterState {
   observe(event: SchedulerEvent): void {
     switch (event.type) {
       case "cluster":
-        this.#avoidance = avoidanceSettings(event.after);
+        this.avoided.settings = avoidanceSettings(event.after);
         this.#strategy = event.after?.spec.Orchestration?.PlacementStrategy ?? "spread";
         break;
       case "node":
@@ -183,7 +184,7 @@ export class ClusterState {
       unboundDemand,
       strategy: this.#strategy,
       nodes: [...this.#index.all()],
-      avoided: failures.avoided(wallMs, this.#avoidance),
+      avoided: this.avoided.of(failures, this.#services.get(serviceId), wallMs),
     };
   }
 
@@ -224,11 +225,11 @@ export class ClusterState {
   }
 
   #placeOn(nodes: TriedNodes, revision: RevisionState, count: number, wallMs: number): Placement[] {
-    const { unboundDemand: demand, waiting } = revision;
-    const avoided = revision.failures.avoided(wallMs, this.#avoidance);
+    const { failures, serviceId, unboundDemand: demand, waiting } = revision;
+    const avoided = this.avoided.of(failures, this.#services.get(serviceId), wallMs);
     const tasks = [...(count < waiting.size ? take(waiting.values(), count) : waiting.values())];
     const strategy = this.#strategy;
-    const preferred = nodesOfStackVolumes(revision.serviceId, this.#index, {
+    const preferred = nodesOfStackVolumes(serviceId, this.#index, {
       services: this.#services,
       templateOf: ({ id, revision: current }) =>
         this.#revisions.get(id)?.find(({ number }) => number === current)?.revision.template ?? {},

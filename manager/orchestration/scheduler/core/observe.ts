@@ -2,6 +2,8 @@
  * Updates the scheduler's state from the store: a full load at startup, then the events of each
  * command.
  */
+import { FULL_HOSTS_KEY } from "../../../../shared/model/autoscaling.js";
+import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { ClusterState } from "./cluster-state.js";
@@ -9,6 +11,7 @@ import type { ClusterState } from "./cluster-state.js";
 export function observeAll(state: ClusterState, view: StoreView, tasks = view.tasks()): void {
   const cluster = view.cluster();
   if (cluster !== undefined) state.observe({ type: "cluster", after: cluster });
+  state.avoided.fullHosts = findRecord(view, "full-hosts", FULL_HOSTS_KEY);
   // This order breaks ties. It is that of the events, so that every leader and every dry run agree.
   const nodes = view.nodes().toSorted((a, b) => a.createdAtMs - b.createdAtMs);
   for (const after of nodes) state.observe({ type: "node", after });
@@ -45,6 +48,8 @@ export function observeCommand(state: ClusterState, events: readonly StoreEvent[
   for (const event of events) if (event.type === "revision" && event.after) state.observe(event);
   for (const event of events) {
     if (event.type === "network" || event.type === "service") state.observe(event);
+    if (event.type === "record" && event.after?.kind === "full-hosts")
+      state.avoided.fullHosts = event.after;
   }
   for (const event of events) {
     if (event.type === "node" || event.type === "task" || event.type === "cluster") {
