@@ -1,6 +1,6 @@
 /** `skep problem`: what needs a person, now and in the last 30 days. */
 import type { JsonText } from "../../shared/docker-api/json-text.js";
-import type { Problem } from "../../shared/docker-api/problem.js";
+import type { AdvanceSilence, Problem } from "../../shared/docker-api/problem.js";
 import { printable } from "../../shared/printable-text.js";
 import {
   AT_LEAST_ONE_ARGUMENT,
@@ -77,8 +77,15 @@ const silenceCommand = defineCommand({
   async run({ client, stdout }, { args: [reference = ""], flags }) {
     if (flags.for === undefined)
       throw new UsageError("say how long the silence lasts, such as with --for 2h or --for 7d");
-    const { Cause, SilencedUntil = "" } = await silence(client, reference, flags.for);
-    printLine(stdout, `Silenced until ${SilencedUntil.replace(/\.\d+/, "")}: ${printable(Cause)}`);
+    const silenced = await silence(client, reference, flags.for);
+    const until = silenced.SilencedUntil?.replace(/\.\d+/, "") ?? "";
+    if ("Cause" in silenced)
+      printLine(stdout, `Silenced until ${until}: ${printable(silenced.Cause)}`);
+    else
+      printLine(
+        stdout,
+        `${reference} has no open problem. Its warnings are silenced until ${until}, but a critical problem is reported.`,
+      );
   },
 });
 
@@ -90,8 +97,9 @@ const unsilenceCommand = defineCommand({
   completion: namesOf("problem"),
   flags: {},
   async run({ client, stdout }, { args: [reference = ""] }) {
-    const { Cause } = await silence(client, reference, 0);
-    printLine(stdout, `No longer silenced: ${printable(Cause)}`);
+    const ended = await silence(client, reference, 0);
+    const subject = "Cause" in ended ? printable(ended.Cause) : `the warnings about ${reference}`;
+    printLine(stdout, `No longer silenced: ${subject}`);
   },
 });
 
@@ -117,9 +125,16 @@ async function listAll(client: Client): Promise<readonly Problem[]> {
   return [...open.filter(({ ID }) => !closedIds.has(ID)), ...closed];
 }
 
-function silence(client: Client, id: string, durationNs: number): Promise<Problem> {
+function silence(
+  client: Client,
+  id: string,
+  durationNs: number,
+): Promise<AdvanceSilence | Problem> {
   return client
-    .request("POST /skep/v1/problems/:id/silence", { id, body: { For: durationNs } })
+    .request("POST /skep/v1/problems/:id/silence", {
+      id,
+      body: { For: durationNs, InAdvance: true },
+    })
     .catch(explainMissingRoute("problems and operations"));
 }
 

@@ -70,7 +70,7 @@ test("a condition is pending, opens, recovers, closes, and leaves the history af
   const [closed] = (await swarm.api.get("/skep/v1/problems/history")).json as Problem[];
 
   const records = listRecords(swarm.api.store.committed, "problem");
-  const input = { records, groups: new Map(), damping: new Damping([], 0) };
+  const input = { records, silences: [], groups: new Map(), damping: new Damping([], 0) };
   const lastMs = Date.parse(closed!.ClosedAt!) + 30 * DAY_MS;
   expect(planProblems({ ...input, nowMs: lastMs })).toEqual([]);
   expect(planProblems({ ...input, nowMs: lastMs + 1 })).toMatchObject([{ kind: "forget" }]);
@@ -119,6 +119,41 @@ test("a silence covers the return of its problem, which is reported again when t
   await swarm.clock.advance(2 * MINUTE_MS);
   expect((await list()).Open[0]).not.toHaveProperty("SilencedUntil");
   expect(notified()).toEqual(["opened", "opened"]);
+});
+
+test("a host can be silenced before its problem opens, which is reported when the time is over", async () => {
+  expect((await swarm.skep("problem silence n1 --for 10m")).stdout).toMatch(
+    /^n1 has no open problem. Its warnings are silenced until /,
+  );
+  await hostIs("down", 8 * MINUTE_MS);
+  expect((await list()).Open[0]).toHaveProperty("SilencedUntil");
+  expect(notified()).toEqual([]);
+  await swarm.clock.advance(3 * MINUTE_MS);
+  expect(notified()).toEqual(["opened"]);
+  expect(listRecords(swarm.api.store.committed, "silence")).toEqual([]);
+});
+
+test("a silence in advance hides no outage", async () => {
+  await pinService();
+  expect((await swarm.skep("problem silence n1 --for 1d")).status).toBe(0);
+  await hostIs("down", MINUTE_MS);
+  expect(notified()).toEqual(["opened"]);
+});
+
+test.each(["before", "after"])(
+  "a silence in advance can be ended %s its problem opens",
+  async (when) => {
+    await swarm.skep("problem silence n1 --for 1d");
+    if (when === "after") await hostIs("down", MINUTE_MS);
+    expect((await swarm.skep("problem unsilence n1")).status).toBe(0);
+    await hostIs("ready", 2 * MINUTE_MS);
+    await hostIs("down", MINUTE_MS);
+    expect((await list()).Open[0]).not.toHaveProperty("SilencedUntil");
+  },
+);
+
+test.each(["silence n9 --for 1d", "unsilence n1"])("`problem %s` finds nothing", async (line) => {
+  expect((await swarm.skep(`problem ${line}`)).stderr).toContain("not found");
 });
 
 test("a silenced warning that becomes critical is reported", async () => {

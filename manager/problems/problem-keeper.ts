@@ -71,7 +71,8 @@ export class ProblemKeeper implements LeaderLoop {
     const groups = groupFindings(findProblems(input), open);
     this.#damping ??= new Damping([...open.values()], clock.nowMs());
     this.#damping.observe(groups.values(), new Set(open.keys()), clock.nowMs());
-    return planProblems({ records, groups, damping: this.#damping, nowMs: input.nowMs });
+    const silences = listRecords(input.view, "silence");
+    return planProblems({ records, silences, groups, damping: this.#damping, nowMs: input.nowMs });
   }
 
   async #withLastLines(change: ProblemChange, signal: AbortSignal): Promise<ProblemChange> {
@@ -118,6 +119,8 @@ function write(tx: Transaction, change: ProblemChange): void {
         updateRecord(tx, change.record, change.facts);
       return;
     case "forget":
-      removeRecord(tx, "problem", change.record.key);
+      // A user may have renewed a silence since the plan.
+      if (findRecord(tx.view, change.record.kind, change.record.key)?.uid === change.record.uid)
+        removeRecord(tx, change.record.kind, change.record.key);
   }
 }

@@ -69,7 +69,7 @@ import type { OneOffRequest, OneOffStatus } from "./one-off.js";
 import type { FollowedOperation, Operation, OperationSummary } from "./operation.js";
 import type { HostSummary, OverviewUpdate, StackSummary } from "./overview.js";
 import type { ServiceExplanation, ServicePlan, TaskExplanation } from "./plan-and-explain.js";
-import type { Problem, ProblemList, SilenceRequest } from "./problem.js";
+import type { AdvanceSilence, Problem, ProblemList, SilenceRequest } from "./problem.js";
 import type { RaftReport } from "./raft-report.js";
 import type { RegistryAuth, RegistryLogin } from "./registry.js";
 import type {
@@ -166,7 +166,10 @@ export interface ServedRoutes {
   "POST /skep/v1/operations/:id/cancel": { response: undefined };
   "GET /skep/v1/problems": { response: ProblemList };
   "GET /skep/v1/problems/history": { response: readonly Problem[] };
-  "POST /skep/v1/problems/:id/silence": { body: SilenceRequest; response: Problem };
+  "POST /skep/v1/problems/:id/silence": {
+    body: SilenceRequest;
+    response: AdvanceSilence | Problem;
+  };
   "GET /skep/v1/monitor": { response: MonitorStatus };
   "POST /skep/v1/monitor": { body: MonitorRequest; response: undefined };
   "DELETE /skep/v1/monitor": { response: undefined };

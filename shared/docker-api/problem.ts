@@ -54,5 +54,14 @@ export interface ProblemList {
 export const SilenceRequest = struct({
   /** The time from now. 0 ends the silence. */
   For: Nanoseconds,
+  /** Also accept a host or a service that has no open problem. The response is then an `AdvanceSilence`. */
+  InAdvance: Flag,
 });
 export type SilenceRequest = Static<typeof SilenceRequest>;
+
+/** A silence of the warnings about a host or a service that has no open problem yet. */
+export interface AdvanceSilence {
+  readonly Name: string;
+  /** Absent if the request has ended the silence. */
+  readonly SilencedUntil?: string;
+}

@@ -2,7 +2,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import { Problem } from "../docker-api/problem.js";
-import { Flag, TextList, Uint64 } from "../docker-api/schema.js";
+import { Flag, TextList, Timestamp, Uint64 } from "../docker-api/schema.js";
 
 export const ProblemFacts = Type.Object({
   problem: Problem,
@@ -14,3 +14,6 @@ export const ProblemFacts = Type.Object({
   hasBeenCritical: Flag,
 });
 export type ProblemFacts = Static<typeof ProblemFacts>;
+
+/** A silence of the warnings that open later. Its key is the name of their host or service. */
+export const SilenceFacts = Type.Object({ until: Timestamp });

@@ -14,7 +14,7 @@ import { FullHostsFacts } from "./full-hosts.js";
 import { MonitorFacts } from "./monitor.js";
 import { OneOffFacts } from "./one-off.js";
 import { OperationFacts } from "./operation.js";
-import { ProblemFacts } from "./problem.js";
+import { ProblemFacts, SilenceFacts } from "./problem.js";
 import { RebootFacts } from "./reboot.js";
 import { RELEASE_KINDS } from "./releases.js";
 import { RouteHealthFacts } from "./route-health.js";
@@ -41,6 +41,7 @@ const RECORD_KINDS = {
   "route-health": RouteHealthFacts,
   "route-maintenance": RouteMaintenanceFacts,
   "router-image": RouterImageFacts,
+  silence: SilenceFacts,
   volume: VolumeFacts,
   "volume-operation": VolumeOperation,
   webhook: WebhookFacts,

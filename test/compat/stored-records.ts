@@ -35,6 +35,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   "route-maintenance": "site",
   "route-owners": "unfinished",
   "router-image": "site",
+  silence: "site",
   volume: "shop",
   "volume-operation": "shop",
   webhook: "site",
@@ -59,6 +60,7 @@ export function lostRecords(
     const place = `record ${record.id}`;
     const found = now.find(({ id, uid }) => id === record.id && uid === record.uid);
     if (found !== undefined) return lostValues(lastingPart(record), lastingPart(found), place);
+    if (record.kind === "silence" && Date.parse(record.facts.until) <= Date.now()) return [];
     return now.some((other) => isOutcomeOf(record, other)) ? [] : [`${place} is gone`];
   });
 }

@@ -34,6 +34,7 @@ type ProblemRecord = StoredRecord<"problem">;
 
 export interface PlanningInput {
   readonly records: readonly ProblemRecord[];
+  readonly silences: readonly StoredRecord<"silence">[];
   readonly groups: ReadonlyMap<string, FindingGroup>;
   readonly damping: Damping;
   /** Wall clock. */
@@ -43,7 +44,7 @@ export interface PlanningInput {
 export type ProblemChange =
   | Opening
   | { readonly kind: "update"; readonly record: ProblemRecord; readonly facts: ProblemFacts }
-  | { readonly kind: "forget"; readonly record: ProblemRecord };
+  | { readonly kind: "forget"; readonly record: StoredRecord<"problem" | "silence"> };
 
 interface Opening {
   readonly kind: "open";
@@ -52,7 +53,7 @@ interface Opening {
 }
 
 export function planProblems(input: PlanningInput): ProblemChange[] {
-  const { damping, groups, nowMs, records } = input;
+  const { damping, groups, nowMs, records, silences } = input;
   const open = records.filter(isOpen);
   const closed = records
     .filter((record) => !isOpen(record))
@@ -71,6 +72,8 @@ export function planProblems(input: PlanningInput): ProblemChange[] {
   for (const [index, record] of closed.entries())
     if (index >= CLOSED_MAX || nowMs - closedAtMs(record.facts.problem) > HISTORY_MS)
       changes.push({ kind: "forget", record });
+  for (const record of silences)
+    if (Date.parse(record.facts.until) <= nowMs) changes.push({ kind: "forget", record });
   return changes.slice(0, CHANGES_MAX);
 }
 
@@ -84,10 +87,11 @@ export function openByKey(records: readonly ProblemRecord[]): Map<string, Proble
 }
 
 function planOpening(
-  { damping, nowMs }: PlanningInput,
+  input: PlanningInput,
   group: FindingGroup,
   closed: readonly ProblemRecord[],
 ): Opening {
+  const { damping, nowMs } = input;
   const key = keyOf(group.root);
   const earlier = closed
     .map(({ facts }) => facts)
@@ -100,8 +104,9 @@ function planOpening(
   const { closesAfterMs: firstMs = DAMPING_MS, failedTaskId } = group.root;
   const recurrences = earlier.filter((facts) => nowMs - closedAtMs(facts.problem) < HOUR_MS).length;
   const limitMs = Math.max(firstMs, FLAPPING_LIMIT_MS);
+  const returned = earlier[0] === undefined ? problem : withSilenceOf(earlier[0], problem, nowMs);
   const facts = {
-    problem: earlier[0] === undefined ? problem : withSilenceOf(earlier[0], problem, nowMs),
+    problem: withAdvanceSilence(input, returned),
     effectKeys: group.effects.map(keyOf),
     closesAfterMs: backOffMs({ firstMs, limitMs }, recurrences + 1),
     hasBeenCritical: problem.Severity === "critical",
@@ -147,6 +152,13 @@ function withSilenceOf(former: ProblemFacts, problem: Problem, nowMs: number): P
   if (SilencedUntil === undefined || escalates || !isSilencedAt(former.problem, nowMs))
     return withoutSilence(problem);
   return { ...problem, SilencedUntil };
+}
+
+/** A silence in advance covers only warnings, because its user knew of no outage. */
+function withAdvanceSilence({ nowMs, silences }: PlanningInput, problem: Problem): Problem {
+  const until = silences.find(({ key }) => key === problem.Subject.Name)?.facts.until;
+  if (until === undefined || Date.parse(until) <= nowMs) return problem;
+  return problem.Severity === "critical" ? problem : { ...problem, SilencedUntil: until };
 }
 
 function withLastingEffects({ effects, root }: FindingGroup, damping: Damping): FindingGroup {

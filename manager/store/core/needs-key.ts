@@ -18,6 +18,7 @@ const AUTOMATIC_KINDS: readonly string[] = [
   "operation",
   "reboot",
   "release",
+  "silence",
   "volume-operation",
 ];
 

@@ -45,6 +45,7 @@ export async function recordSite(folder: string, cluster: TestCluster): Promise<
   // A route in maintenance never fails, so `untilRoutesFail` needs it to be one without tasks.
   await skep(manager, "route maintenance on closed.test");
   await addAutoscaling(manager, cluster);
+  await skep(manager, "problem silence scaled --for 30d");
   await addAddressJob(manager);
   await beginHttpOrder(manager, cluster);
   // No node fits, so a host that opens the sample starts no router, and checks no name.
