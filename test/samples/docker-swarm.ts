@@ -335,7 +335,7 @@ function swarmTasks(nowMs: number): Task[] {
     }),
     webTask("t3", 3, {
       state: "pending",
-      ageMs: 20_000,
+      ageMs: 20 * MINUTE_MS,
       error: "no suitable node (insufficient resources on 2 nodes)",
     }),
     webTask("t10", 10, {

@@ -33,7 +33,7 @@ test.each([
 ])("a build %s", async (_case, context, hasBases, tenths, ends) => {
   const folder = await temporaryFolder();
   const log = join(folder, "log");
-  const wait = `for i in $(seq ${tenths}); do [ -e ${log} ] || sleep 0.1; done`;
+  const wait = `for i in $(seq ${tenths}); do [ -s ${log} ] || sleep 0.1; done`;
   const script = `case "$*" in */first) ${wait}; echo first >>${log};; *shop/second*) echo other >>${log};; esac`;
 
   await build(script, [step("first", "/first", false), step("second", context, hasBases)]);
