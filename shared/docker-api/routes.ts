@@ -182,6 +182,7 @@ export const NODE_ROUTE_PROBE_PATH = "/skep/v1/route-probe";
 export const RouteProbe = reply(
   /** `untried` says nothing about the route: the node cannot be asked. */
   { Outcome: choice("answered", "failed", "untried") },
-  { Status: Int64, Problem: Text },
+  /** `FinalStatus` is the status of the page to which the redirects within the route lead. */
+  { Status: Int64, FinalStatus: Int64, Problem: Text },
 );
 export type RouteProbe = Static<typeof RouteProbe>;

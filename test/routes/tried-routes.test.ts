@@ -41,6 +41,12 @@ test.each([
   ["does not answer", [FAILED], 1, FAILURE],
   ["fails, and then cannot be tried", [FAILED, UNTRIED], 1, FAILURE],
   ["answers 500", [{ ...OK, Status: 500 }], 0, `${WARNING} answers with the status 500\n`],
+  [
+    "redirects to a 500",
+    [{ ...OK, Status: 302, FinalStatus: 500 }],
+    0,
+    `${WARNING} redirects to a page that answers with the status 500\n`,
+  ],
   ["answers 400", [{ ...OK, Status: 400 }], 0, `${WARNING} answers with the status 400: check`],
   ["cannot be tried", [UNTRIED], 0, `${WARNING} was not tried on n1: it is away\n`],
 ])("with a route that %s", async (_name, probes, status, stderr) => {

@@ -16,7 +16,7 @@ import type { Task, TaskStatus } from "../../shared/model/task.js";
 import type { ProbeFailure } from "../engine/core/probe-failure.js";
 import type { Prober } from "../engine/engine.js";
 import { classifyStatus, formerStatus, type RouteRequest } from "./core/route-requests.js";
-import { isSamePage, redirectedRequest } from "./redirects.js";
+import { isSamePage, redirectedRequest, REDIRECTS_MAX } from "./redirects.js";
 
 /** A first page often fills caches or compiles templates, and takes much longer than a check. */
 const ANSWER_LIMIT_MS = 30 * SECOND_MS;
@@ -25,8 +25,6 @@ const ANSWER_LIMIT_MS = 30 * SECOND_MS;
  * to the application's log.
  */
 const WHILE_UNANSWERED = { firstMs: SECOND_MS, limitMs: 15 * MINUTE_MS };
-/** The limit ends a loop of redirects. A page that needs more of them is not checked. */
-const REDIRECTS_MAX = 4;
 
 export class RouteCheck {
   answers: readonly RouteAnswer[] | undefined;

@@ -41,7 +41,7 @@ async function probe(
   const { host, path, target } = parseRoute(text.replace("PORT", String(await listen(task))));
   const route: ServedRoute = { host, path, target, serviceId, scheme: "http", ...more };
   const port = await listen(router);
-  const { Outcome, Problem, Status } = await probeRoute(
+  const { FinalStatus, Outcome, Problem, Status } = await probeRoute(
     {
       routes: [route],
       networks: [{ endpoints: [TASK as Endpoint] }],
@@ -49,7 +49,7 @@ async function probe(
     },
     `${route.scheme}://${host}${path}`,
   );
-  return Problem?.replace(/ at \S+/, "") ?? Status ?? Outcome;
+  return Problem?.replace(/ at \S+/, "") ?? FinalStatus ?? Status ?? Outcome;
 }
 
 test.each([200, 302, 401, 404, 500])("the status %i is an answer", async (status) => {
@@ -101,4 +101,32 @@ test("only a route of the table is tried", async () => {
   expect(await probe(answering(200), answering(200), { host: "b.test" })).toBe(
     "the router does not have this route",
   );
+});
+
+/** Redirects the first request, and answers all others with 500. */
+function redirecting(location: string, seen: string[]): Server {
+  return createServer(({ url = "" }, response) => {
+    seen.push(url);
+    if (seen.length === 1) response.writeHead(302, { location }).end();
+    else response.writeHead(500).end();
+  });
+}
+
+test.each([
+  ["/shop/start?a=1", 500, ["/shop", "/shop/start?a=1"]],
+  ["https://a.test/shop/start", 500, ["/shop", "/shop/start"]],
+  ["/blog", 302, ["/shop"]],
+  ["http://b.test/shop/start", 302, ["/shop"]],
+])("a redirect to %s is followed only within the route", async (location, status, paths) => {
+  const seen: string[] = [];
+  const router = redirecting(location, seen);
+  expect(await probe(router, answering(200), {}, "a.test/shop:PORT")).toBe(status);
+  expect(seen).toEqual(paths);
+});
+
+test("a redirect is also followed at the task, and a loop ends", async () => {
+  const closed = { directives: "" };
+  expect(await probe(answering(200), redirecting("/start", []), closed)).toBe(500);
+  const loop = createServer((_, response) => response.writeHead(302, { location: "/" }).end());
+  expect(await probe(loop, answering(200))).toBe(302);
 });

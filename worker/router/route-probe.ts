@@ -12,11 +12,14 @@ import type { RouteProbe } from "../../shared/docker-api/routes.js";
 import { isIpv6, type OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { ServedRoute } from "../../shared/model/route-table.js";
 import { HTTP_PORT, HTTPS_PORT } from "../../shared/model/router.js";
+import { redirectedPage, REDIRECTS_MAX, type RouteScope } from "../agent/redirects.js";
 
 /** The probe waits longer than a router looks for a task. */
 const ANSWER_LIMIT_MS = 10_000;
 /** The limit for the request that only finds the cause of a failure. */
 const CAUSE_LIMIT_MS = 3_000;
+/** The limit for all pages behind a redirect. With the first request, it stays within the time for which a manager waits. */
+const REDIRECTS_LIMIT_MS = 8_000;
 const UNAVAILABLE = [502, 503, 504];
 const USER_AGENT = "skep-route-probe";
 
@@ -33,6 +36,16 @@ interface Destination {
   readonly headers: OutgoingHttpHeaders;
   /** The name for the TLS handshake. It is absent for plain HTTP. */
   readonly servername?: string;
+}
+
+interface Answer {
+  readonly status: number;
+  readonly location: string | undefined;
+}
+
+/** The page of a route, and the redirects that stay within the route. */
+interface Page extends RouteScope {
+  readonly url: string;
 }
 
 /** @param url as `routeUrl` gives it; only the routes of the table can be tried */
@@ -57,12 +70,14 @@ export async function probeRoute(
     headers,
     path: target.prefix === "kept" ? path : "/",
   };
+  const page = { url: `${scheme}://${name}${path}`, host: name, routePath: route.path };
+  const strippedPrefix = target.prefix === "kept" ? "" : route.path;
   const subject = `the task at ${address}:${target.port}`;
   if (target.protocol === "h2c" || !isOpen(route)) {
     const ask = (port: number): Promise<RouteProbe> =>
       target.protocol === "h2c"
         ? openHttp2({ ...task, port })
-        : request({ ...task, port }, ANSWER_LIMIT_MS);
+        : request({ ...task, port }, ANSWER_LIMIT_MS, { ...page, strippedPrefix });
     // While canaries try a new port, the task may have a former one.
     const [result, ...former] = await Promise.all([
       ask(target.port),
@@ -78,7 +93,7 @@ export async function probeRoute(
     path,
     ...(scheme === "https" && { servername: name }),
   };
-  const result = await request(router, ANSWER_LIMIT_MS);
+  const result = await request(router, ANSWER_LIMIT_MS, { ...page, strippedPrefix: "" });
   if (result.Problem === undefined) return result;
   const { Problem: cause = "answers" } = await request(task, CAUSE_LIMIT_MS);
   return failed(`the router ${result.Problem}, and ${subject} ${cause}`);
@@ -111,23 +126,63 @@ function taskAddress(
     ?.addresses.find((address) => !isIpv6(address));
 }
 
-function request(destination: Destination, limitMs: number): Promise<RouteProbe> {
-  const get = destination.servername === undefined ? getHttp : getHttps;
+/** @param page is given if redirects are followed */
+async function request(
+  destination: Destination,
+  limitMs: number,
+  page?: Page,
+): Promise<RouteProbe> {
   const signal = AbortSignal.timeout(limitMs);
+  const answer = await send(destination, signal);
+  if (answer instanceof Error) return signal.aborted ? silent(limitMs) : failed(describe(answer));
+  if (UNAVAILABLE.includes(answer.status)) return failed(`answers ${answer.status}`);
+  const final = page && (await followRedirects(destination, page, answer));
+  return {
+    Outcome: "answered",
+    Status: answer.status,
+    ...(final !== undefined && { FinalStatus: final }),
+  };
+}
+
+/**
+ * A web server can redirect without running the application's code. Every request goes to the same
+ * address, whatever the location is.
+ * @returns the last status behind a redirect, or undefined if no such page has answered
+ */
+async function followRedirects(
+  destination: Destination,
+  page: Page,
+  first: Answer,
+): Promise<number | undefined> {
+  const signal = AbortSignal.timeout(REDIRECTS_LIMIT_MS);
+  let { url } = page;
+  let { location } = first;
+  let status: number | undefined;
+  for (let count = 0; count < REDIRECTS_MAX && location !== undefined; count++) {
+    const next = redirectedPage(page, url, location);
+    if (next === undefined) break;
+    const answer = await send({ ...destination, path: next.path }, signal);
+    if (answer instanceof Error) return undefined;
+    url = next.url;
+    location = answer.location;
+    status = answer.status;
+  }
+  return status;
+}
+
+function send(destination: Destination, signal: AbortSignal): Promise<Answer | Error> {
+  const get = destination.servername === undefined ? getHttp : getHttps;
   return new Promise((resolve) => {
     // The connection stays on this host, and the managers check the certificate.
     get(
       { ...destination, agent: false, rejectUnauthorized: false, maxHeaderSize: MIB, signal },
       (response) => {
-        const { statusCode: status = 0 } = response;
-        resolve(
-          UNAVAILABLE.includes(status)
-            ? failed(`answers ${status}`)
-            : { Outcome: "answered", Status: status },
-        );
+        const { headers, statusCode: status = 0 } = response;
+        const isRedirect = status >= 300 && status < 400;
+        resolve({ status, location: isRedirect ? headers.location : undefined });
         response.destroy();
       },
-    ).on("error", (error) => resolve(signal.aborted ? silent(limitMs) : failed(describe(error))));
+    ).on("error", resolve);
   });
 }
 

@@ -237,7 +237,10 @@ function warningOf(probes: readonly RouterProbe[]): string | undefined {
   const status = Math.max(...probes.map(({ Status = 0 }) => Status));
   if (REJECTED_REQUEST.includes(status))
     return `answers with the status ${status}: check that the application accepts this host name`;
-  return status >= SERVER_ERROR ? `answers with the status ${status}` : undefined;
+  if (status >= SERVER_ERROR) return `answers with the status ${status}`;
+  const final = Math.max(...probes.map(({ FinalStatus = 0 }) => FinalStatus));
+  if (final >= SERVER_ERROR) return `redirects to a page that answers with the status ${final}`;
+  return undefined;
 }
 
 /** A release may mean to remove a page or to ask for a login, so this fails nothing. */
