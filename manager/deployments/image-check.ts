@@ -42,7 +42,7 @@ export function applyImageCheck(
       return;
     }
     case "end-image-check":
-      tx.apply({ kind: "remove-service", serviceId: action.id });
+      for (const serviceId of action.ids) tx.apply({ kind: "remove-service", serviceId });
   }
 }
 

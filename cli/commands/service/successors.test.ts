@@ -73,6 +73,16 @@ test("the check of an image outlasts the lease of its task, until the timeout", 
   expect(swarm.api.store.committed.tasks()).toHaveLength(2);
 });
 
+test.each(["manager1", "n1", "n2"])(
+  "an image is checked on each node, also on %s",
+  async (node) => {
+    await swarm.deploy(file(on("n1")));
+    swarm.hosts.disconnect(swarm.nodeId(node));
+    const error = await refusedDeployment(file("mode: global"), "--timeout 10s");
+    expect(error).toContain(`${node} has not got the image in time`);
+  },
+);
+
 test("an update on a paused node advises its activation", async () => {
   await succeed(`${CREATE} ${ON_N1} ${VOLUME} v1`);
   await succeed("node update --availability pause n1");

@@ -25,16 +25,23 @@ export type Stage =
   | RouteStage
   | { readonly kind: "remove-unused-files" };
 
-/** A check that a node can get the image of a wanted service. */
+/** A check that nodes can get the image of a wanted service. A leader of release 0.5.0 checks only `nodeId`. */
 export interface ImageCheck {
   readonly service: string;
   readonly nodeId: string;
+  readonly otherNodeIds?: readonly string[];
 }
 
-/** `name` is the name of the check's one-off task. */
+/** `name` is the name of the one-off task on one node. */
 export type ImageCheckAction =
-  | ({ readonly kind: "begin-image-check"; readonly name: string } & ImageCheck)
-  | { readonly kind: "renew-image-check" | "end-image-check"; readonly id: ServiceId };
+  | {
+      readonly kind: "begin-image-check";
+      readonly name: string;
+      readonly service: string;
+      readonly nodeId: string;
+    }
+  | { readonly kind: "renew-image-check"; readonly id: ServiceId }
+  | { readonly kind: "end-image-check"; readonly ids: readonly ServiceId[] };
 
 export type RouteStage =
   /** The three stages of a switch. Until `await-requests`, an early end gives the routes back. */

@@ -27,13 +27,14 @@ export function createdAfterRemoval(view: StoreView, plan: OrderedPlan): Service
     .filter(({ Name }) => prunesFirst || view.serviceByName(Name) !== undefined);
 }
 
-/** The id of the node that gets the service's first task. */
-export function firstNodeOf({ Steps }: ServicePlan): string | undefined {
-  return Steps.flatMap(({ Acts }) => Acts).find(({ ToNodeID }) => ToNodeID !== undefined)?.ToNodeID;
+/** The ids of the nodes that get the service's tasks. */
+export function nodesOf({ Steps }: ServicePlan): string[] {
+  const ids = Steps.flatMap(({ Acts }) => Acts).map(({ ToNodeID }) => ToNodeID);
+  return [...new Set(ids)].filter((id) => id !== undefined);
 }
 
 function whyNoneStarts(plan: ServicePlan): string | undefined {
   const [waiting] = plan.Waiting;
-  if (waiting === undefined || firstNodeOf(plan) !== undefined) return undefined;
+  if (waiting === undefined || nodesOf(plan).length > 0) return undefined;
   return `none of its tasks can start, and another service would be removed first: ${waiting.Reason}. With --detach it is deployed nevertheless, and waits`;
 }
