@@ -115,6 +115,23 @@ test("an update that changes nothing does not scale the service", async () => {
   expect([answer.status, await replicasOf(swarm)]).toEqual([200, 6]);
 });
 
+test("Docker's command line does not take back a change that it has not read", async () => {
+  await using swarm = await SimulatedSwarm.start();
+  await checkedCommands((line) => swarm.skep(line)).succeed(`${CREATE} ${SCALING} app`);
+  const { Spec } = await swarm.service("web");
+  const send = async () => {
+    const path = `/services/web/update?version=${(await swarm.service("web")).Version.Index}`;
+    return await swarm.api.post(path, Spec, { "user-agent": "Docker-Client/28.2.2 (linux)" });
+  };
+  await autoscale(swarm, "web", 6);
+  expect((await send()).text).toContain("so it has 6 and not 2");
+  expect(await replicasOf(swarm)).toBe(6);
+
+  await swarm.clock.advance(10_000);
+  await send();
+  expect(await replicasOf(swarm)).toBe(2);
+});
+
 test("lists, explanations and events show the load, the number and the reason", async () => {
   await using swarm = await SimulatedSwarm.start();
   const { succeed } = checkedCommands((line) => swarm.skep(line));

@@ -18,6 +18,7 @@ import {
   createChange,
   updateChange,
 } from "../../services/accept-service.js";
+import { mayBeOutdated } from "../../services/core/checks/check-autoscaling.js";
 import { ignoringMinimum } from "../../services/core/min-available.js";
 import {
   planRollbackToRevision,
@@ -89,15 +90,20 @@ export function readServiceUpdate(
   return {
     replacesSpec: !editsSpec,
     askedReplicas,
-    changeOf: withMinimumOverride(request, (view, atMs) =>
-      updateChange(view, findService(view, id), spec, {
+    changeOf: withMinimumOverride(request, (view, atMs) => {
+      const service = findService(view, id);
+      const mayScale =
+        editsSpec &&
+        askedReplicas !== undefined &&
+        !mayBeOutdated(service, { replicas: askedReplicas, atMs, by });
+      return updateChange(view, service, spec, {
         expectedVersion,
         atMs,
         by,
-        mayScale: editsSpec && askedReplicas !== undefined,
+        mayScale,
         ignoresMinimum,
-      }),
-    ),
+      });
+    }),
     credentialChanges: (view) => {
       const service = findService(view, id);
       // This throws if the service has no previous spec.

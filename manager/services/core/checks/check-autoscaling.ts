@@ -1,5 +1,6 @@
 /** Checks the settings of autoscaling, and decides what a client's number of replicas means for such a service. */
 import { formatDuration } from "../../../../shared/core/format-duration.js";
+import { SECOND_MS } from "../../../../shared/core/time.js";
 import type { ServiceFrame, ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidFieldError, invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
 import {
@@ -25,6 +26,8 @@ import {
 const LABELS = AUTOSCALE.labels;
 /** The load must be able to exceed the target by more than the tolerance of 10 %. */
 const CPU_TARGET_MAX = 85;
+/** A command line reads a spec and writes it back within this time, also over a slow connection. */
+const READ_TO_WRITE_MS = 10 * SECOND_MS;
 
 /** @throws InvalidArgumentError */
 export function checkAutoscaling(spec: ServiceSpec): void {
@@ -101,6 +104,20 @@ export function changesOnlyReplicas(frame: ServiceFrame, present: ServiceFrame):
   return canonicalText(comparableSpec(otherwise)) === canonicalText(comparableSpec(present));
 }
 
+/**
+ * Whether a number may only be what Docker's command line has read before the autoscaler changed it. That
+ * client sends the same spec for an empty update as for `service scale`, and cannot send `keepReplicas`.
+ */
+export function mayBeOutdated(
+  { scaling }: Service,
+  request: { readonly replicas: number; readonly atMs: number; readonly by: string | undefined },
+): boolean {
+  if (request.by?.startsWith("Docker-Client/") !== true) return false;
+  return (scaling?.changes ?? []).some(
+    ({ atMs, from }) => from === request.replicas && request.atMs - atMs < READ_TO_WRITE_MS,
+  );
+}
+
 /** @throws InvalidArgumentError the autoscaler would take the number back */
 export function checkManualScale(frame: ServiceFrame): void {
   const settings = autoscaleSettings(frame);
@@ -165,6 +182,7 @@ export function scaleWarnings(
   if (replicas === 0) return [];
   const isScaledByHand =
     !replacesSpec &&
+    asked === replicas &&
     before?.revision === after.revision &&
     changesOnlyReplicas(after.frame, before.frame);
   if (isScaledByHand)
