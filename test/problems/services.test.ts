@@ -178,6 +178,14 @@ test("a database without a primary explains the crashes and the errors in its st
   expect(await theProblem()).toMatchObject({ Cause: "Route shop.test fails: errors" });
 });
 
+test("the remedy for a deployed service returns its whole stack", async () => {
+  await project.deployed(web("web:1"));
+  await project.deploy(web("crash"), "--rollback=false");
+  const problem = await theProblem(10 * MINUTE_MS);
+  expect(problem.Remedy).not.toContain("service rollback");
+  await expectRemedy(problem, "rollback -p myshop 1");
+});
+
 test("an update that has paused is only a warning while the former tasks serve", async () => {
   await create("--name web --update-order start-first app");
   await after(MINUTE_MS);

@@ -1,8 +1,9 @@
 /** Describes a service whose tasks crash, are missing, or are not ready. */
 import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { Severity } from "../../../../shared/docker-api/problem.js";
+import type { Release } from "../../../../shared/docker-api/release.js";
 import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
-import { PROGRESS_TIMEOUT_MS } from "../../../../shared/model/release.js";
+import { hasWorked, PROGRESS_TIMEOUT_MS } from "../../../../shared/model/release.js";
 import { isRouter } from "../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
@@ -163,10 +164,24 @@ function remedyOf(view: StoreView, service: Service, { kind, task }: SlotFault):
 
 /** @param inspectCommand the command that shows the cause, between backticks */
 export function adviseRepair(view: StoreView, service: Service, inspectCommand: string): string {
-  const name = serviceName(service.frame);
   if (!hasFormerVersion(view, service))
     return `Find the cause with ${inspectCommand}, and deploy a fix.`;
-  return `Find the cause with ${inspectCommand}. If it is the last update, run \`skep service rollback ${name}\`.`;
+  return `Find the cause with ${inspectCommand}. If it is the last update, run \`${rollbackCommand(view, service)}\`.`;
+}
+
+/** A release may have changed several services that belong together, so it is taken back as a whole. */
+export function rollbackCommand(view: StoreView, { frame, revision }: Service): string {
+  const name = serviceName(frame);
+  const releases = releasesOf(view, frame.Labels?.[STACK_LABEL] ?? "");
+  const revisionIn = (release: Release | undefined): number | undefined =>
+    release?.Services.find(({ Name }) => Name === name)?.Revision;
+  const target = releases.findLast(
+    (release) => hasWorked(release) && (revisionIn(release) ?? revision) !== revision,
+  );
+  const isDeployed = revisionIn(releases.at(-1)) === revision;
+  return isDeployed && target !== undefined
+    ? `skep rollback -p ${target.Stack} ${target.Number}`
+    : `skep service rollback ${name}`;
 }
 
 /**

@@ -22,6 +22,7 @@ import {
   describeFailingTasks,
   describeFault,
   hasFormerVersion,
+  rollbackCommand,
 } from "./failing-tasks.js";
 import {
   dependencyCauses,
@@ -95,7 +96,7 @@ function pausedUpdate(view: StoreView, service: Service): Finding | undefined {
   const name = serviceName(frame);
   const canReturn = hasFormerVersion(view, service) && !isRouter(frame);
   const next = canReturn
-    ? `Deploy a fix, or go back with \`skep service rollback ${name}\`.`
+    ? `Deploy a fix, or go back with \`${rollbackCommand(view, service)}\`.`
     : "Then deploy a fix.";
   return {
     kind: "service.update",
