@@ -12,7 +12,7 @@ import { describeAutoscaling } from "../../shared/model/load-text.js";
 import { nextRunText, runDuration, utcTime } from "../../shared/model/schedule-text.js";
 import { humanDuration, shortId } from "./human.js";
 import { page } from "./page.js";
-import { COMPACT_TABLE, stepsText, waitingLines } from "./plan-page.js";
+import { COMPACT_TABLE, namesText, stepsText, waitingLines } from "./plan-page.js";
 import { renderTable } from "./table.js";
 
 const RUN_HEADINGS = ["RUN", "STARTED", "DURATION", "LAST TASK", "RESULT"];
@@ -91,11 +91,12 @@ function tasksText(tasks: readonly ExplainedTask[]): string {
 
 function nextLines(
   {
+    Awaited: awaited = [],
     Next: next,
     Outlook: outlook,
     FromLeader: fromLeader,
     Failure: failure,
-  }: Pick<ServiceExplanation, "Next" | "Outlook" | "FromLeader" | "Failure">,
+  }: Pick<ServiceExplanation, "Awaited" | "Next" | "Outlook" | "FromLeader" | "Failure">,
   tasks: readonly ExplainedTask[],
 ): (string | undefined)[] {
   const mayFail = tasks.some(
@@ -116,12 +117,31 @@ function nextLines(
   }[outlook];
   const starting = startingText(tasks);
   const steps = stepsText(next);
-  return [
-    ...(steps === undefined
-      ? [starting ? `${starting} ${outlookText}` : noStepsText]
-      : ["Next, if nothing else happens:", "", steps + outlookText]),
-    ...(fromLeader ? [] : ["(No leader available: remaining delays may be shorter than shown.)"]),
-  ];
+  const caveats = fromLeader
+    ? []
+    : ["(No leader available: remaining delays may be shorter than shown.)"];
+  if (awaited.length > 0) {
+    const ending = outlook === "rest" ? (again ?? "") : outlookText;
+    return [...awaitedLines(awaited, steps, ending), ...caveats];
+  }
+  if (steps === undefined)
+    return [starting ? `${starting} ${outlookText}` : noStepsText, ...caveats];
+  return ["Next, if nothing else happens:", "", steps + outlookText, ...caveats];
+}
+
+/** The dry run lets every task become ready, which a version that hangs never does. */
+function awaitedLines(
+  names: readonly string[],
+  steps: string | undefined,
+  ending: string,
+): string[] {
+  const [subject, condition] =
+    names.length === 1
+      ? [`${names.join()} has`, "it does"]
+      : [`${namesText(names)} have`, "they do"];
+  const state = `${subject} not become ready yet.`;
+  if (steps === undefined) return [`${state} ${ending}`.trimEnd()];
+  return [`${state} Next, only if ${condition}:`, "", (steps + ending).trimEnd()];
 }
 
 const STARTING_STATES = ["assigned", "accepted", "preparing", "starting"];

@@ -119,7 +119,7 @@ export function waitingLines(waiting: WaitingTasks, verb: "waits" | "then waits"
   ];
 }
 
-function namesText(names: readonly string[]): string {
+export function namesText(names: readonly string[]): string {
   const shown = names.slice(0, NAMES_SHOWN).join(", ");
   return names.length <= NAMES_SHOWN ? shown : `${shown} and ${names.length - NAMES_SHOWN} more`;
 }

@@ -195,6 +195,8 @@ export const ServiceExplanation = reply(
     FromLeader: Type.Boolean(),
   },
   {
+    /** The names of tasks that have started and are not ready. `Next` and `Outlook` hold only if they become ready. */
+    Awaited: TextList,
     /**
      * A failure is shown until its slot has recovered, or if it has caused an automatic rollback.
      */
@@ -230,6 +232,8 @@ export const TaskExplanation = reply(
     Node: Text,
     /** Set if no node is suitable for the task. */
     Waiting: WaitingTasks,
+    /** The names of tasks that have started and are not ready. `Next` and `Outlook` hold only if they become ready. */
+    Awaited: TextList,
     /** The task that replaced this one. */
     SuccessorID: Text,
   },

@@ -18,12 +18,14 @@ import { ServiceContext } from "../../orchestrator/core/service-context.js";
 import type { Succession } from "../../orchestrator/core/updater/successor-room.js";
 import { PlanRecorder } from "./plan-recorder.js";
 import type { Outlook, PlannedStep } from "./planned-steps.js";
-import { simulateReports, simulateShutdowns } from "./simulate-agents.js";
+import { assumedReady, simulateReports, simulateShutdowns } from "./simulate-agents.js";
 import type { SimulatedState } from "./simulated-state.js";
 
 export interface DryRunResult {
   readonly steps: readonly PlannedStep[];
   readonly outlook: Outlook;
+  /** The tasks that have started and are not ready. The steps follow only if they become ready. */
+  readonly awaited?: readonly Task[];
   /** Set if the update fails because this successor gets no node, or cannot get its volumes. */
   readonly blocked?: Succession;
 }
@@ -51,9 +53,11 @@ export function dryRun(
   let timers = observations.timersOf(serviceId);
   let taskReads = 0;
   let blocked: Succession | undefined;
+  const awaited = assumedReady(simulation.view, serviceId);
   const result = (outlook: Outlook): DryRunResult => ({
     steps: recorder.steps,
     outlook,
+    ...(awaited.length > 0 && { awaited }),
     ...(blocked && { blocked }),
   });
   simulation.update(({ view, apply }) => {

@@ -50,15 +50,22 @@ export function explainTask(
     summary: summarizeTask(task, context, explainContext.observations),
   };
   // The dry run changes `simulation`, so it comes last.
-  const { steps, outlook } = dryRun(simulation, service.id, explainContext.observations);
+  const { steps, ...result } = dryRun(simulation, service.id, explainContext.observations);
   const slotSteps = steps.map((step) => ({
     ...step,
     actions: step.actions.filter(({ slot }) => slot === key),
   }));
+  const ownSteps = slotSteps.filter(({ actions }) => actions.length > 0);
   return {
     ...explained,
     ...(placement !== undefined && placement.eligible.length === 0 ? { placement } : {}),
-    dryRun: { steps: slotSteps.filter(({ actions }) => actions.length > 0), outlook },
+    dryRun: {
+      steps: ownSteps,
+      outlook: result.outlook,
+      // The steps of a slot may wait for the task of another slot.
+      awaited:
+        result.awaited?.filter((other) => ownSteps.length > 0 || slotKey(other) === key) ?? [],
+    },
     ...(next === undefined ? {} : { successor: next }),
   };
 }

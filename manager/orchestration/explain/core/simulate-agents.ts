@@ -26,6 +26,15 @@ export function simulateShutdowns(view: StoreView, exceptId: ServiceId, atMs: nu
     .flatMap((task) => simulateReport(view, task, atMs));
 }
 
+/** Lists the tasks that run without passing their check, and of which a dry run assumes that they will. */
+export function assumedReady(view: StoreView, serviceId: ServiceId): Task[] {
+  return view
+    .tasksOfService(serviceId)
+    .filter(({ desired }) => desired === "running")
+    .filter(({ status }) => status.state === "starting" || status.notReady !== undefined)
+    .filter((task) => simulateReport(view, task, task.status.atMs).length > 0);
+}
+
 function simulateReport(view: StoreView, task: Task, atMs: number): Change[] {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (node?.status.state !== "ready" || !isPlaced(task) || waitsForHold(task)) return [];

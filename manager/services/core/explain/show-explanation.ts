@@ -12,6 +12,7 @@ import { formatTime } from "../../../../shared/model/format-time.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { nonZeroExit, type Task, UNHEALTHY } from "../../../../shared/model/task.js";
+import type { DryRunResult } from "../../../orchestration/explain/core/dry-run.js";
 import type { ServiceExplanation } from "../../../orchestration/explain/core/explain-service.js";
 import type { TaskExplanation } from "../../../orchestration/explain/core/explain-task.js";
 import { signalOf } from "../../../orchestration/explain/core/last-failure.js";
@@ -49,11 +50,21 @@ export function showServiceExplanation(
     Waiting: explained.waiting.map((group) => showWaiting(view, group)),
     Next: showSteps(view, service.id, dryRun.steps),
     Outlook: dryRun.outlook,
+    ...showAwaited(view, dryRun),
     ...(explained.failure && { Failure: showFailure(view, explained.failure) }),
     ...(explained.canaries && { Canaries: explained.canaries }),
     ...(Schedule && { Schedule }),
     ...from,
   };
+}
+
+function showAwaited(
+  view: StoreView,
+  { awaited = [] }: DryRunResult,
+): Pick<ShownService, "Awaited"> {
+  return awaited.length === 0
+    ? {}
+    : { Awaited: awaited.map((task) => taskName(view, task)).sort() };
 }
 
 export function showFailure(view: StoreView, task: Task, name = taskName(view, task)): TaskFailure {
@@ -118,6 +129,7 @@ export function showTaskExplanation(
       : { Waiting: showWaiting(view, { names, reason, placement }) }),
     Next: showSteps(view, task.serviceId, dryRun.steps),
     Outlook: dryRun.outlook,
+    ...showAwaited(view, dryRun),
     ...(successor === undefined ? {} : { SuccessorID: successor.id }),
     ...from,
   };
