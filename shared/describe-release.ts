@@ -1,5 +1,6 @@
-/** The author and the changes of a release in words, for `skep history` and the dashboard. */
-import type { Release } from "./docker-api/release.js";
+/** The author, the changes and the outcome of a release in words, for `skep history` and the dashboard. */
+import { MINUTE_MS } from "./core/time.js";
+import type { Release, ShownRelease } from "./docker-api/release.js";
 import { shortName } from "./model/stack.js";
 import { printable } from "./printable-text.js";
 
@@ -18,7 +19,12 @@ export function changesOf(release: Release, previous: Release | undefined): stri
   if (RollbackOf !== undefined) {
     const rollback = `${release.UndoOf === undefined ? "" : "automatic "}rollback to ${RollbackOf}`;
     const kept = release.Keeps?.map((name) => shortName(Stack, name));
-    return kept === undefined ? rollback : `${rollback}, except for ${kept.join(", ")}`;
+    const migrations = release.Migrations?.map((name) => shortName(Stack, name));
+    return [
+      rollback,
+      kept === undefined ? "" : `, except for ${kept.join(", ")}`,
+      migrations === undefined ? "" : `; migration stays (${migrations.join(", ")})`,
+    ].join("");
   }
   if (Outcome === "running" || IsTooLarge || (previous === undefined && number > 1)) return "";
   const before = versionsOf(previous);
@@ -33,6 +39,28 @@ export function changesOf(release: Release, previous: Release | undefined): stri
     .map(withSign);
   const more = names.length > SERVICES_SHOWN ? ` and ${names.length - SERVICES_SHOWN} more` : "";
   return `${names.slice(0, SERVICES_SHOWN).join(", ")}${more}`;
+}
+
+/** A release has not succeeded before its watch has ended. */
+export function outcomeOf({ Outcome, Watch }: ShownRelease): Release["Outcome"] | "watched" {
+  return Outcome === "succeeded" && Watch !== undefined ? "watched" : Outcome;
+}
+
+/** Says for how long a release is still watched, and how to wait for that. */
+export function watchLines({ Watch: watch }: ShownRelease): string[] {
+  if (watch === undefined) return [];
+  return [
+    `The release is watched ${watchDuration(watch.RemainingMs)}.`,
+    `To wait for the verdict, run: skep operation attach ${watch.ID}`,
+  ];
+}
+
+function watchDuration(remainingMs: number | undefined): string {
+  if (remainingMs === undefined) return "also after its canaries are promoted";
+  // A disturbance, such as a lost host, prolongs a watch.
+  if (remainingMs === 0) return "for longer than usual";
+  const minutes = Math.ceil(remainingMs / MINUTE_MS);
+  return minutes === 1 ? "for 1 more minute" : `for ${minutes} more minutes`;
 }
 
 function versionsOf(release: Release | undefined): ReadonlyMap<string, string> {

@@ -200,7 +200,7 @@ describe("files beside the Compose file", () => {
       await swarm.clock.advance(60_000);
     }
     expect((await deploy(folder)).stdout).toMatch(
-      /^Plan: nothing has changed\nmyshop is still at release 4\n$/,
+      /^Plan: nothing has changed\nmyshop is still at release 4\n(The release is watched .*\nTo wait .*\n)?$/,
     );
     expect((await swarm.skep("service rollback --detach --to 1 myshop_web")).status).toBe(0);
 

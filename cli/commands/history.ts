@@ -26,7 +26,8 @@ export const historyCommand = defineCommand({
     const [first] = shown;
     if (first === undefined) throw new UsageError(`stack ${stack} has no release ${number ?? ""}`);
     if (format === "json") for (const release of shown) printLine(stdout, JSON.stringify(release));
-    else if (number !== undefined && format === undefined) stdout.write(releasePage(first));
+    else if (number !== undefined && format === undefined)
+      stdout.write(releasePage(first, releases));
     else
       await printList(stdout, historyView(releases, clock.wallMs()), shown, {
         format,

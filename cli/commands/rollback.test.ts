@@ -66,7 +66,7 @@ secrets: { key: { content: second } }`;
       remove service myshop_cache
       leave job myshop_migrate as it is
     myshop_db will be interrupted: its only task stops before the new one starts; update_config.order: start-first avoids that
-    A rollback runs no migration again and undoes none: the data in volumes stays as it is.
+    The migration is not undone: what migrate has changed in the data stays.
     "
   `);
   expect(shop.swarm.api.changeCount).toBe(changeCount);
@@ -84,7 +84,7 @@ secrets: { key: { content: second } }`;
   expect(await shop.history()).toEqual([
     "1 succeeded +api, +db, +migrate, +old",
     "2 failed api, +cache, db, migrate, -old",
-    "3 succeeded rollback to 1",
+    "3 succeeded rollback to 1; migration stays (migrate)",
   ]);
   expect(await shop.output("rollback -p myshop 1")).toContain("myshop is still at release 3\n");
 });

@@ -10,6 +10,7 @@ import { commitOf } from "./builds/commits.js";
 import { planBuilds, type PlannedBuild } from "./builds/plan-builds.js";
 import type { BuiltImages } from "./builds/ship-builds.js";
 import { type DeployFlags, timeoutMsOf } from "./deploy-flags.js";
+import { orphanWarning } from "./orphans.js";
 import { type PlannedDeployment, planStack, stackPlanPage } from "./plan-stack.js";
 import type { Project } from "./project.js";
 import type { Attempt } from "./releases/attempts.js";
@@ -63,8 +64,12 @@ export async function deploy(
   const { commit, flags, project, stack } = built;
   const plan = async (): Promise<PlannedDeployment> => {
     const planned = await planStack(context, built);
-    for (const warning of [...report.warnings(planned.plan), ...moveWarnings(planned.plan)])
-      printLine(context.stderr, warning);
+    const warnings = [
+      ...report.warnings(planned.plan),
+      ...moveWarnings(planned.plan),
+      ...planned.orphans.map(orphanWarning),
+    ];
+    for (const warning of warnings) printLine(context.stderr, warning);
     return planned;
   };
   if (flags.plan === true) {

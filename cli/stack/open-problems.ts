@@ -7,15 +7,19 @@ import { unless } from "../optional-answer.js";
 
 const PROBLEMS_SHOWN = 3;
 
-/** The outcome of the deployment does not depend on the list, so a failure to get it is ignored. */
+/**
+ * The outcome of the deployment does not depend on the list, so a failure to get it is ignored.
+ * @param named the kinds of problems of which the plan has already warned
+ */
 export async function mentionProblems(
   { client, stderr }: CommandContext,
   stack: string,
   rollout: "continues" | "ended",
+  named: readonly string[],
 ): Promise<void> {
   const list = await unless("failed", client.withRetry(NO_RETRY).request("GET /skep/v1/problems"));
   const problems = (list?.Open ?? [])
-    .filter(({ Stacks }) => Stacks.includes(stack))
+    .filter(({ Kind, Stacks }) => Stacks.includes(stack) && !named.includes(Kind))
     .filter((problem) => !isSilenced(problem) && !problem.Recovering);
   if (problems.length === 0) return;
   const count =

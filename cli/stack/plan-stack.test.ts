@@ -25,6 +25,7 @@ test("the services that only get new builds share one line", () => {
   const Services = [rebuilt("web"), rebuilt("worker"), rebuilt("api", ["DEBUG=1"])];
   const planned = {
     wanted: {},
+    orphans: [],
     plan: { Services, Secrets: [], Configs: [], Remove: [], RouteMoves: [] },
   };
   const summary = stackPlanSummary(planned as unknown as PlannedDeployment, "hidden");

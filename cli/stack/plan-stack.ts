@@ -11,6 +11,7 @@ import { planPage } from "../output/plan-page.js";
 import { type EncryptionPlan, hasEncryption, planEncryption } from "./core/default-encryption.js";
 import { withGeneratedSecrets } from "./generated-secrets.js";
 import { interruptionLines, withModeChange } from "./interruptions.js";
+import { findOrphans, type Orphan } from "./orphans.js";
 import type { StackSpec } from "./specs/stack-spec.js";
 import { ofStack } from "./stack-objects.js";
 import { type ReadStack, wantedRelease } from "./wanted-release.js";
@@ -20,6 +21,7 @@ export interface PlannedDeployment {
   readonly stack: StackSpec;
   readonly wanted: WantedRelease;
   readonly plan: DeploymentPlan;
+  readonly orphans: readonly Orphan[];
   /** The name of the ingress network, if its encryption is switched on before the deployment. */
   readonly encryptsIngress?: string | undefined;
 }
@@ -53,6 +55,7 @@ export async function planStack(
     stack,
     wanted,
     plan: { ...plan, Services: steps, Warnings: warnings },
+    orphans: findOrphans(read, wanted, existing),
     encryptsIngress: encryption.ingress,
   };
 }
@@ -77,10 +80,15 @@ async function encryptionOf(
 }
 
 export function stackPlanPage(planned: PlannedDeployment, values: SecretValues): string {
-  const { plan } = planned;
+  const { orphans, plan } = planned;
   const pages = plan.Services.filter(({ Do }) => Do !== "keep").map(({ Plan }) => planPage(Plan));
   const steps = plan.Services.map((step) => ({ ...step, Changes: changesInFull(step, values) }));
-  const lines = ["This deployment would:", "", ...linesOf(planned, { ...plan, Services: steps })];
+  const lines = [
+    "This deployment would:",
+    "",
+    ...linesOf(planned, { ...plan, Services: steps }),
+    ...orphans.map(orphanLine),
+  ];
   const interruptions = plan.Services.flatMap(interruptionLines);
   if (interruptions.length > 0) pages.push(`${interruptions.join("\n")}\n`);
   return [`${lines.join("\n")}\n`, ...pages].join("\n");
@@ -88,7 +96,7 @@ export function stackPlanPage(planned: PlannedDeployment, values: SecretValues):
 
 /** Summarizes the plan for a deployment that starts at once. It names only what changes. */
 export function stackPlanSummary(planned: PlannedDeployment, values: SecretValues): string {
-  const { plan } = planned;
+  const { orphans, plan } = planned;
   const steps = plan.Services.filter(({ Do }) => Do !== "keep").map((step) => ({
     ...step,
     Changes: changesInShort(step, values),
@@ -100,11 +108,16 @@ export function stackPlanSummary(planned: PlannedDeployment, values: SecretValue
   const lines = [
     ...linesOf(planned, { ...plan, Services: steps.filter((step) => !joined.includes(step)) }),
     ...(joined.length > 0 ? [`update services ${names} to their new images`] : []),
+    ...orphans.map(orphanLine),
     ...steps.flatMap(interruptionLines),
   ];
   return lines.length === 0
     ? "Plan: nothing has changed\n"
     : `${["Plan:", ...lines].join("\n  ")}\n`;
+}
+
+function orphanLine({ name }: Orphan): string {
+  return `leave service ${name} as it is, with its old code`;
 }
 
 function isOnlyRebuilt({ Changes, Differences = [] }: ServiceStep): boolean {

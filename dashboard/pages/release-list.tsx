@@ -2,8 +2,8 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { authorOf, changesOf } from "../../shared/describe-release.js";
-import type { Release } from "../../shared/docker-api/release.js";
+import { authorOf, changesOf, outcomeOf } from "../../shared/describe-release.js";
+import type { Release, ShownRelease } from "../../shared/docker-api/release.js";
 import { RollBackStack } from "../actions/stack-actions.js";
 import { formatTime, shortCommit } from "../parts/format.js";
 import { Message } from "../parts/message.js";
@@ -16,6 +16,7 @@ const RELEASES_SHOWN = 5;
 const TONES = {
   running: "busy",
   canaries: "busy",
+  watched: "busy",
   succeeded: "good",
   failed: "bad",
   interrupted: "bad",
@@ -25,7 +26,7 @@ const TONES = {
 
 interface ReleaseListProps {
   /** The releases, oldest first. */
-  readonly releases: readonly Release[];
+  readonly releases: readonly ShownRelease[];
   readonly canRollBack: boolean;
 }
 
@@ -46,7 +47,9 @@ export function ReleaseList({ canRollBack, releases }: ReleaseListProps): VNode 
         rows={rows}
         columns={{
           Release: (release) => release.Number,
-          Outcome: ({ Outcome }) => <Status text={Outcome} tone={TONES[Outcome]} />,
+          Outcome: (release) => (
+            <Status text={outcomeOf(release)} tone={TONES[outcomeOf(release)]} />
+          ),
           Changes: (release) => details(release, releases),
           Started: ({ StartedAt }) => formatTime(Date.parse(StartedAt)),
           By: authorOf,

@@ -4,7 +4,7 @@ import type { VNode } from "preact";
 import type { RollbackPlan } from "../../shared/docker-api/release.js";
 import {
   changesNothing,
-  ROLLBACK_KEEPS_DATA,
+  rollbackDataNote,
   rollbackInterruptions,
   rollbackLines,
   rollbackWarnings,
@@ -32,7 +32,7 @@ export function RollbackSteps({ plan }: { readonly plan: RollbackPlan }): VNode 
           <Message text={text} />
         </p>
       ))}
-      <p>{ROLLBACK_KEEPS_DATA}</p>
+      <p>{rollbackDataNote(plan)}</p>
     </>
   );
 }

@@ -32,6 +32,7 @@ import {
   remainsOfFailure,
   undoTarget,
 } from "./core/history.js";
+import { migrationsSince } from "./core/migrations.js";
 import { OutdatedReleaseError, outdatedVolumesOfRelease } from "./core/outdated-release.js";
 import { releaseKey, releaseRecords, releasesOf } from "./core/read-releases.js";
 import {
@@ -43,6 +44,7 @@ import {
 import { removeParts } from "./deployment-parts.js";
 import { releasedSpecs, SOURCE_BYTES_MAX, storeRelease } from "./release-records.js";
 import { checkRollbackGuard, guardAfterRefusal } from "./rollback-guard.js";
+import { showRelease } from "./show-release.js";
 
 /** A release stores this much of a failure's message, which can have many lines. */
 const MESSAGE_LENGTH_MAX = 1000;
@@ -92,11 +94,13 @@ export function beginDeployment(
   recordFoundStack(tx, stack, content);
   forgetFinishedMoves(tx, stack);
   const source = target === undefined ? Source : target.Source;
+  const migrations = target === undefined ? [] : migrationsSince(tx.view, target, content.Services);
   const release = {
     ...nextRelease(tx, stack, "running"),
     By: by,
     ...(source && { Source: source }),
     ...(target && { RollbackOf: target.Number }),
+    ...(migrations.length > 0 && { Migrations: migrations }),
     ...undo,
   };
   const facts = {
@@ -269,9 +273,10 @@ function resultOf(tx: Transaction, { id, stack }: Deployer): DeploymentResult {
   const history = historyOf(tx.view, stack);
   const own = history.find((entry) => entry.id === id);
   const latest = history.at(-1);
-  if (own === undefined) return { IsStored: false, ...(latest && { Release: latest.release }) };
+  if (own === undefined)
+    return { IsStored: false, ...(latest && { Release: showRelease(tx, latest.release) }) };
   const target = own === latest && hasFailed(own.release) ? undoTarget(history) : undefined;
-  const stored = { IsStored: true, Release: own.release };
+  const stored = { IsStored: true, Release: showRelease(tx, own.release) };
   if (target === undefined || target.Services.length === 0) return stored;
   const outdated = outdatedVolumesOf(tx, target);
   return {

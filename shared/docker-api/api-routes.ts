@@ -78,9 +78,9 @@ import type {
   DeploymentLease,
   DeploymentResult,
   ObjectRestore,
-  Release,
   RollbackPlan,
   RollbackRequest,
+  ShownRelease,
 } from "./release.js";
 import type { IDResponse } from "./replies.js";
 import type {
@@ -217,7 +217,7 @@ export interface ServedRoutes {
   "POST /skep/v1/one-offs/:id/start": { response: undefined };
   "POST /skep/v1/stacks/plan": { body: StackPlanRequest; response: StackPlan };
   /** Oldest first. */
-  "GET /skep/v1/stacks/:id/releases": { response: readonly Release[] };
+  "GET /skep/v1/stacks/:id/releases": { response: readonly ShownRelease[] };
   "DELETE /skep/v1/stacks/:id/releases": { response: undefined };
   "POST /skep/v1/stacks/:id/rollback/plan": { body: RollbackRequest; response: RollbackPlan };
   /** The client chooses the id of its deployment, and may repeat each of these. */

@@ -93,6 +93,8 @@ export const Release = reply(
     RetryOf: Uint64,
     /** The services that such a rollback has left as they were. */
     Keeps: TextList,
+    /** The migrations that were deployed after the target of this rollback. Their changes to the data stay. */
+    Migrations: TextList,
     /** How the failed tasks ended and what they printed last, with the values of their variables masked. */
     LastLines: TextList,
     /** No client saw it succeed, but its services ran when the next deployment began, and it is no remainder of a failure. */
@@ -102,6 +104,12 @@ export const Release = reply(
   },
 );
 export type Release = Static<typeof Release>;
+
+/** A release as the API answers it. `Outcome` is that of its deployment, until the watch has found a failure. */
+export interface ShownRelease extends Release {
+  /** The watch that has no verdict yet. `RemainingMs` is absent until the canaries are promoted. */
+  readonly Watch?: { readonly ID: string; readonly RemainingMs?: number };
+}
 
 export const RollbackRequest = struct({
   /** The number of the release to return to. If it is absent, the manager chooses one. */
@@ -145,7 +153,7 @@ export type DeploymentEnd = Static<typeof DeploymentEnd>;
 export interface DeploymentResult {
   /** If no new release was stored, `Release` is the newest earlier one. */
   readonly IsStored: boolean;
-  readonly Release?: Release;
+  readonly Release?: ShownRelease;
   /** The release that undoes a deployment that has failed or was interrupted. */
   readonly RollbackTo?: number;
   /** A sentence for each volume of that release that lacks later writes. Absent if there is none. */
@@ -193,6 +201,8 @@ export interface RollbackPlan {
   readonly GainedSources: readonly string[];
   /** The services that run once. They stay as they are. */
   readonly Jobs: readonly string[];
+  /** The migrations that were deployed after the target. Managers of 0.5.0 and earlier leave it out. */
+  readonly Migrations?: readonly string[];
   /** The restored secrets of databases, each with the services outside the stack that get it too. */
   readonly Passwords?: readonly { readonly Name: string; readonly Others: string[] }[];
   readonly Warnings: readonly string[];

@@ -94,6 +94,7 @@ export const StackPlan = reply(
     Services: Type.Array(ServiceStep),
     Warnings: TextList,
   },
-  {},
+  /** `LacksRepository`: a warning says that no backups are taken. */
+  { LacksRepository: Flag },
 );
 export type StackPlan = Static<typeof StackPlan>;

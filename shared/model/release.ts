@@ -1,6 +1,7 @@
 /** What clients and managers agree on about releases and deployments. */
 import { HOUR_MS, MINUTE_MS } from "../core/time.js";
 import type { Release } from "../docker-api/release.js";
+import { shortName } from "./stack.js";
 
 /**
  * This header has the id of a deployment. The leader refuses the request's writes once that
@@ -39,4 +40,19 @@ const ACCEPTED_AFTER_MS = HOUR_MS;
 
 export function hasEndedLongAgo({ EndedAt, StartedAt }: Release, atMs: number): boolean {
   return atMs - Date.parse(EndedAt ?? StartedAt) >= ACCEPTED_AFTER_MS;
+}
+
+/** Says what a rollback leaves in the data. @returns undefined if no migration was deployed after its target */
+export function migrationNote({
+  Migrations: migrations = [],
+  Stack: stack,
+}: {
+  readonly Stack: string;
+  readonly Migrations?: readonly string[] | undefined;
+}): string | undefined {
+  if (migrations.length === 0) return undefined;
+  const names = migrations.map((name) => shortName(stack, name)).join(", ");
+  return migrations.length === 1
+    ? `The migration is not undone: what ${names} has changed in the data stays.`
+    : `The migrations are not undone: what ${names} have changed in the data stays.`;
 }

@@ -1,12 +1,18 @@
 /** The plan of a rollback in words, for the command line and the dashboard. */
 import type { SecretValues } from "../differences.js";
 import type { RollbackPlan } from "../docker-api/release.js";
+import { migrationNote } from "../model/release.js";
 import { movesOfRollback } from "../model/route-moves.js";
 import { moveLines, moveWarnings } from "./route-moves.js";
 import { changesInShort } from "./service-changes.js";
 
-export const ROLLBACK_KEEPS_DATA =
-  "A rollback runs no migration again and undoes none: the data in volumes stays as it is.";
+/** Says what becomes of the data. */
+export function rollbackDataNote({ Migrations, Target }: RollbackPlan): string {
+  return (
+    migrationNote({ Stack: Target.Stack, Migrations }) ??
+    "A rollback runs no migration again and undoes none: the data in volumes stays as it is."
+  );
+}
 
 export function rollbackLines(plan: RollbackPlan, values: SecretValues): string[] {
   const removals = plan.Remove.map(({ Name }) => `remove service ${Name}`);

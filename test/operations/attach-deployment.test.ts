@@ -13,14 +13,18 @@ afterEach(() => shop[Symbol.asyncDispose]());
 const attach = () => shop.swarm.skep("operation attach myshop");
 
 test("attach ends with the release and its addresses, during the deployment and after it", async () => {
-  const ending = /myshop is now at release 2\nmyshop_web is published on .*:8080 \(tcp\)\n$/;
+  const ending =
+    /myshop is now at release 2\n(The release is watched .*\nTo wait .*\n)?myshop_web is published on .*:8080 \(tcp\)\n$/;
   const success = { status: 0, stdout: expect.stringMatching(ending) };
   await shop.deployWhile(web("web:2", "ports: ['8080:80']"), "", async () => {
     expect(await attach()).toMatchObject(success);
   });
   expect(await attach()).toMatchObject({
-    ...success,
-    stderr: expect.stringMatching(/ended .* ago\.\nThe release is still watched/),
+    status: 0,
+    stdout: expect.stringMatching(
+      /release 2\nThe release is watched .*\nTo wait .*\nmyshop_web is published/,
+    ),
+    stderr: expect.stringMatching(/ended .* ago\.\n/),
   });
   await shop.output("operation cancel myshop");
   expect(await attach()).toMatchObject(success);

@@ -1,6 +1,7 @@
 /** Follows an operation that another command has begun. A deployment ends with its release, as in `skep deploy`. */
 import type { Operation, OperationSummary } from "../../../shared/docker-api/operation.js";
 import type { DeploymentResult } from "../../../shared/docker-api/release.js";
+import { migrationNote } from "../../../shared/model/release.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";
 import { CommandStatusError, EXIT_FAILED } from "../../errors.js";
@@ -57,17 +58,12 @@ function isDeployment({ Kind }: Operation): boolean {
 }
 
 async function reportDeployment(context: CommandContext, deployment: Operation): Promise<void> {
-  const { client, stderr } = context;
+  const { client } = context;
   const { NextID: watchId, Subject: stack } = deployment;
   const watch =
     watchId === undefined ? undefined : await unless("missing", readOperation(client, watchId));
   if (watch?.State === "failed") await reportFailure(context, watch);
   reportResult(context, deployment);
-  if (watch?.State === "running")
-    printLine(
-      stderr,
-      `The release is still watched. To wait for the verdict: skep operation attach ${watch.ID}`,
-    );
   const result = await presentRelease(client, stack);
   if (result === undefined) return;
   const services = await client.request("GET /services", ofStack(stack));
@@ -86,6 +82,8 @@ async function reportFailure(context: CommandContext, failed: Operation): Promis
     reportResult(context, undo);
     const result = isDeployment(undo) ? await presentRelease(client, undo.Subject) : undefined;
     if (result !== undefined) printLine(stdout, resultLine(result));
+    const note = result?.Release && migrationNote(result.Release);
+    if (note !== undefined) printLine(stdout, note);
   } else if (isDeployment(failed) || failed.Kind === "watch") {
     printLine(
       stderr,

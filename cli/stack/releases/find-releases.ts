@@ -1,11 +1,14 @@
 /** Reads the releases of a stack, and the argument that names one. */
-import type { Release } from "../../../shared/docker-api/release.js";
+import type { ShownRelease } from "../../../shared/docker-api/release.js";
 import type { Client } from "../../daemon/client.js";
 import { UsageError } from "../../errors.js";
 import { unless } from "../../optional-answer.js";
 
 /** Lists the releases, oldest first. @throws UsageError if there are none */
-export async function findReleases(client: Client, stack: string): Promise<readonly Release[]> {
+export async function findReleases(
+  client: Client,
+  stack: string,
+): Promise<readonly ShownRelease[]> {
   const releases = await unless(
     "missing",
     client.request("GET /skep/v1/stacks/:id/releases", { id: stack }),

@@ -2,6 +2,7 @@
 import type { Operation } from "../../../shared/docker-api/operation.js";
 import type { DeploymentResult } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { migrationNote } from "../../../shared/model/release.js";
 import { shortName } from "../../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
@@ -33,7 +34,7 @@ export async function followDeployment(
     await report.failed?.(lease.stack);
     throw await followFailure(context, operation, followed, result);
   }
-  const result = await lease.end();
+  let result = await lease.end();
   if (flags.watch === true && operation.NextID !== undefined) {
     const watch = await followOperation(context, operation.NextID, {
       ...report.progress,
@@ -42,6 +43,7 @@ export async function followDeployment(
     if (watch.State === "failed")
       throw await followFailure(context, watch, followed, await lease.end());
     reportResult(context, watch);
+    result = withoutWatch(result);
   }
   await report.deployed({ stack: lease.stack, specs, result });
   if (flags.watch !== true || operation.NextID !== undefined) return;
@@ -50,6 +52,12 @@ export async function followDeployment(
       "The release has no verdict, because it is not watched while its canaries wait for you. To have it watched, give them `promote_after`.",
     ]);
   printLine(context.stderr, "This deployment has changed no service that is watched.");
+}
+
+function withoutWatch(result: DeploymentResult): DeploymentResult {
+  if (result.Release === undefined) return result;
+  const { Watch: _ended, ...release } = result.Release;
+  return { ...result, Release: release };
 }
 
 function reportCancellation(
@@ -108,11 +116,15 @@ async function followFailure(
     onInterrupt: "detach",
   });
   const releases = await unless("failed", findReleases(context.client, stack));
-  const { Keeps: kept = [], RollbackOf: target } =
-    releases?.findLast(({ UndoOf }) => UndoOf !== undefined && UndoOf === number) ?? {};
+  const undoing = releases?.findLast(({ UndoOf }) => UndoOf !== undefined && UndoOf === number);
+  const { Keeps: kept = [], RollbackOf: target } = undoing ?? {};
+  const notes = [undoing && migrationNote(undoing)].filter((note) => note !== undefined);
   if (undo.State !== "succeeded") {
     if (target !== undefined)
-      return new PartialFailureError(await describeFailedRollback(context, undo, target));
+      return new PartialFailureError([
+        ...(await describeFailedRollback(context, undo, target)),
+        ...notes,
+      ]);
     return new PartialFailureError([
       resultOf(undo),
       `${summary}, and so has its undo: ${history}.`,
@@ -120,9 +132,10 @@ async function followFailure(
   }
   if (target === undefined) return new PartialFailureError([`${summary}, and was rolled back.`]);
   const outcome = `${summary}, and was rolled back to release ${target}`;
-  if (kept.length === 0) return new PartialFailureError([`${outcome}.`]);
+  if (kept.length === 0) return new PartialFailureError([`${outcome}.`, ...notes]);
   return new PartialFailureError([
     `${outcome}, except for ${kept.map((name) => shortName(stack, name)).join(", ")}.`,
+    ...notes,
     `If the former images can read the present data, undo the rest with: ${rollbackCommandLine(context, stack, target)}`,
   ]);
 }

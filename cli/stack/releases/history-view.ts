@@ -1,12 +1,17 @@
 /** Puts releases into words: the table of `skep history`, the page of one release, and single lines. */
-import { authorOf, changesOf } from "../../../shared/describe-release.js";
-import type { DeploymentResult, Release } from "../../../shared/docker-api/release.js";
+import { authorOf, changesOf, outcomeOf, watchLines } from "../../../shared/describe-release.js";
+import type {
+  DeploymentResult,
+  Release,
+  ShownRelease,
+} from "../../../shared/docker-api/release.js";
+import { migrationNote } from "../../../shared/model/release.js";
 import { printable } from "../../../shared/printable-text.js";
 import { humanDuration } from "../../output/human.js";
 import { type ListView, renderTable } from "../../output/table.js";
 
 /** @param releases oldest first */
-export function historyView(releases: readonly Release[], wallMs: number): ListView<Release> {
+export function historyView(releases: readonly Release[], wallMs: number): ListView<ShownRelease> {
   const previous = (release: Release): Release | undefined =>
     releases.find((other) => other.Number === release.Number - 1);
   return {
@@ -19,15 +24,20 @@ export function historyView(releases: readonly Release[], wallMs: number): ListV
       StartedAt: { header: "STARTED AT", of: ({ StartedAt }) => StartedAt },
       By: { header: "BY", of: authorOf },
       Commit: { header: "COMMIT", of: shortCommit },
+      // Scripts compare this field with "succeeded" right after a deployment.
       Outcome: { header: "OUTCOME", of: ({ Outcome }) => Outcome },
+      Status: { header: "OUTCOME", of: outcomeOf },
       Changes: { header: "CHANGES", of: (release) => changesOf(release, previous(release)) },
     },
-    columns: ["Number", "Started", "By", "Commit", "Outcome", "Changes"],
+    columns: ["Number", "Started", "By", "Commit", "Status", "Changes"],
   };
 }
 
-export function releasePage(release: Release): string {
-  const { By, EndedAt, Files, Message, Outcome, RollbackOf, Services, Source, Stack } = release;
+/** @param releases all releases of the stack */
+export function releasePage(release: ShownRelease, releases: readonly Release[]): string {
+  const { By, EndedAt, Files, Message, RollbackOf, Services, Source, Stack } = release;
+  const outcome = outcomeOf(release);
+  const undo = releases.find(({ UndoOf }) => UndoOf === release.Number);
   const command = Source && [
     Source.Dialect === "compose" ? "skep deploy" : "skep stack deploy",
     ...Source.Files.map((file) => `-c ${file}`),
@@ -35,11 +45,13 @@ export function releasePage(release: Release): string {
   ];
   const facts = [
     ["Release:", `${release.Number} of ${Stack}`],
-    ["Outcome:", release.WasRunning ? `${Outcome}, and ran until the next deployment` : Outcome],
+    ["Outcome:", release.WasRunning ? `${outcome}, and ran until the next deployment` : outcome],
+    ...watchLines(release).map((line) => ["", line]),
     ...(Message?.split("\n") ?? []).map((line) => ["", line]),
     ...(release.LastLines ?? []).map((line) => ["", line]),
     ["Undo of:", String(release.UndoOf ?? "")],
     ["Rollback to:", String(RollbackOf ?? "")],
+    ["Data:", migrationNote(undo ?? release) ?? ""],
     ["By:", By ? `${authorOf(release)}, ${By.Role}, from ${By.Address}` : ""],
     ["Started:", release.StartedAt],
     ["Ended:", EndedAt ?? ""],

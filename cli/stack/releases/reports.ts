@@ -1,4 +1,5 @@
 /** What `skep deploy` and `skep stack deploy` print before, during and after a deployment. */
+import { watchLines } from "../../../shared/describe-release.js";
 import type { DeploymentResult } from "../../../shared/docker-api/release.js";
 import type { RouteList } from "../../../shared/docker-api/routes.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
@@ -42,9 +43,11 @@ export interface DeployReport {
 /** Addresses and URLs are a result and not progress, so `--quiet` prints them too. */
 export function fullReport(context: CommandContext, flags: Flags): DeployReport {
   const { client, stdout } = context;
+  let named: readonly string[] = [];
   return {
     warnings: ({ Warnings }) => Warnings,
     planned(planned) {
+      if (planned.plan.LacksRepository === true) named = ["backup.repository"];
       if (flags.quiet !== true) stdout.write(stackPlanSummary(planned, secretValuesOf(flags)));
     },
     progress: {
@@ -64,13 +67,15 @@ export function fullReport(context: CommandContext, flags: Flags): DeployReport 
         if (line !== undefined) printLine(stdout, line);
       }
       printLine(stdout, resultLine(result));
+      if (result.Release !== undefined)
+        for (const line of watchLines(result.Release)) printLine(stdout, line);
       printHolds(context, flags, { result, specs });
       await printAddresses(context, stack);
       if (routes === undefined) printRoutes(context, specs);
       else reportAwaited(context, routes, { isQuiet: false });
-      await mentionProblems(context, stack, flags.detach === true ? "continues" : "ended");
+      await mentionProblems(context, stack, flags.detach === true ? "continues" : "ended", named);
     },
-    failed: (stack) => mentionProblems(context, stack, "ended"),
+    failed: (stack) => mentionProblems(context, stack, "ended", named),
   };
 }
 

@@ -4,7 +4,7 @@ import type { Release, RollbackPlan, RollbackRequest } from "../../../shared/doc
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import {
   changesNothing,
-  ROLLBACK_KEEPS_DATA,
+  rollbackDataNote,
   rollbackInterruptions,
   rollbackLines,
   rollbackWarnings,
@@ -103,7 +103,7 @@ export async function planRollback(
   ];
   printLine(stdout, lines.join("\n  "));
   for (const line of rollbackInterruptions(plan)) printLine(stdout, line);
-  printLine(stdout, ROLLBACK_KEEPS_DATA);
+  printLine(stdout, rollbackDataNote(plan));
   for (const warning of rollbackWarnings(plan)) printLine(stderr, `WARNING: ${warning}`);
 }
 

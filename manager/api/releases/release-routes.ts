@@ -22,6 +22,7 @@ import {
   renewDeployment,
 } from "../../releases/deployments.js";
 import { checkRollbackGuard } from "../../releases/rollback-guard.js";
+import { showRelease } from "../../releases/show-release.js";
 import {
   checkReadableByManagers,
   isReadableByManagers,
@@ -46,7 +47,9 @@ export function serveReleases(app: FastifyInstance, context: ApiContext): void {
   serve(app, "GET /skep/v1/stacks/:id/releases", (request) =>
     readCommitted(context, (view) => {
       const running = findRecord(view, "deployment", pathId(request));
-      return [...releasesOf(view, pathId(request)), ...(running ? [running.facts.release] : [])];
+      const now = { view, atMs: context.clock.wallMs() };
+      const stored = releasesOf(view, pathId(request)).map((release) => showRelease(now, release));
+      return [...stored, ...(running ? [running.facts.release] : [])];
     }),
   );
 

@@ -142,12 +142,13 @@ function serviceWithOtherPolicy(
   return conflicting && serviceName(conflicting.frame);
 }
 
+export const NO_BACKUPS_WARNING = `no backups are taken: ${NO_REPOSITORY}.`;
+
 export function backupWarnings(view: StoreView, service: Service): string[] {
   const volumes = [...backupSettingsOf(service.frame.Labels).keys()];
   if (volumes.length === 0) return [];
   const warnings: string[] = [];
-  if (repositoryFacts(view).settings === undefined)
-    warnings.push(`no backups are taken: ${NO_REPOSITORY}.`);
+  if (repositoryFacts(view).settings === undefined) warnings.push(NO_BACKUPS_WARNING);
   warnings.push(...conflictWarnings(view, service, volumes).slice(0, WARNINGS_MAX));
   for (const name of volumesThatPreventRecovery(view, service).slice(0, WARNINGS_MAX))
     warnings.push(

@@ -30,6 +30,7 @@ import { canonicalText } from "../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { checkService } from "../../access/check-tasks.js";
 import type { ApiClient } from "../../access/core/api-client.js";
+import { NO_BACKUPS_WARNING } from "../../backups/core/check-policies.js";
 import {
   CONFIG,
   type FileKind,
@@ -98,6 +99,7 @@ export function* planStackChanges(input: DryRunInput, request: StackPlanRequest)
     Secrets: files.steps.secret,
     Configs: files.steps.config,
     Services: services.map(stepOf),
+    ...(services.map(effectOf).some(lacksRepository) && { LacksRepository: true }),
     Warnings: [
       ...warningsOf(services.map(effectOf)),
       ...warnings,
@@ -190,7 +192,11 @@ function stepOf(outcome: ServiceOutcome): ServiceStep {
 
 function warningsOf(effects: readonly ServiceEffect[]): string[] {
   const interim = new Set(effects.flatMap(({ interimWarnings }) => interimWarnings));
-  const lasting = effects.flatMap(({ plan }) => plan.Warnings).filter((text) => !interim.has(text));
+  const lasting = effects
+    .flatMap(({ plan }) => plan.Warnings)
+    .filter((text) => !interim.has(text) && !text.endsWith(NO_BACKUPS_WARNING));
+  const unsaved = effects.filter(lacksRepository).map(({ plan }) => plan.Name);
+  if (unsaved.length > 0) lasting.unshift(`${unsaved.join(", ")}: ${NO_BACKUPS_WARNING}`);
   const continued = effects
     .filter(continuesUpdate)
     .map(
@@ -198,6 +204,10 @@ function warningsOf(effects: readonly ServiceEffect[]): string[] {
         `${plan.Name}: its paused update continues, and replaces the remaining tasks with the version that has failed.`,
     );
   return [...new Set(lasting), ...continued];
+}
+
+function lacksRepository({ plan }: ServiceEffect): boolean {
+  return plan.Warnings.some((text) => text.endsWith(NO_BACKUPS_WARNING));
 }
 
 /** `steps` and `unread` are filled as the dry run makes the changes. */

@@ -24,7 +24,7 @@ import { routeMoves } from "../../../shared/model/route-moves.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { SECRET } from "../../lookup/core/file-kind.js";
 import { findService } from "../../lookup/core/find-object.js";
-import { hasCompleted } from "../../releases/core/migrations.js";
+import { hasCompleted, migrationsSince } from "../../releases/core/migrations.js";
 import {
   OutdatedReleaseError,
   outdatedVolumesOfRelease,
@@ -77,7 +77,7 @@ interface Attempt extends StackOutcome {
 export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
   const { keeps = [], target, time } = input;
   const view = input.copyState();
-  const before = stackContent(view, target.Stack).specs;
+  const { Services: present, specs: before } = stackContent(view, target.Stack);
   const released = releasedSpecs(view, target);
   const isKept = (spec: ServiceSpec): boolean => keeps.includes(serviceName(spec));
   const kept = before.filter(isKept);
@@ -114,6 +114,7 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
     RouteMoves: moves,
     GainedSources: gainedSources(change),
     Jobs: rollback.jobs,
+    Migrations: migrationsSince(view, target, present),
     Passwords: passwords,
     Warnings: [
       ...outdated,

@@ -4,7 +4,7 @@
  */
 import type { Release } from "../../../shared/docker-api/release.js";
 import { canaryRevision } from "../../../shared/model/canary.js";
-import { goesBack } from "../../../shared/model/release.js";
+import { goesBack, migrationNote } from "../../../shared/model/release.js";
 import { wasRequestedByUser } from "../../../shared/model/rollback.js";
 import { isUpdatePaused, type Service, serviceName } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
@@ -46,9 +46,12 @@ export function describeFailedRelease(view: StoreView, release: Release): string
   if (goesBack(release))
     return `The rollback of ${release.Stack} to release ${String(release.RollbackOf)} failed: ${cause}`;
   // The command that stores the failure also begins the undo.
-  const target = findRecord(view, "deployment", release.Stack)?.facts.release.RollbackOf;
+  const next = findRecord(view, "deployment", release.Stack)?.facts.release;
+  const target = next?.RollbackOf;
   const undo = target === undefined ? "is not undone" : `the stack returns to release ${target}`;
-  return `Release ${release.Number} of ${release.Stack} failed, and ${undo}: ${cause}`;
+  const failure = `Release ${release.Number} of ${release.Stack} failed, and ${undo}: ${cause}`;
+  const note = next && migrationNote(next);
+  return note === undefined ? failure : `${failure}\n${note}`;
 }
 
 /**

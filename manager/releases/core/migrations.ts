@@ -1,10 +1,12 @@
 /** Distinguishes migrations from servers. While they run, only their specs differ. */
+import type { Release, ReleasedService } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isRouted } from "../../../shared/model/route.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
+import { releasesOf } from "./read-releases.js";
 
 /** The lifetime is `unknown` for a service that restarts on failure, as both servers and migrations commonly do. */
 type Lifetime = "once" | "repeated" | "unknown";
@@ -34,4 +36,28 @@ export function hasCompleted(view: StoreView, { id }: Service): boolean {
     tasks.every(({ status }) => isTerminal(status.state)) &&
     tasks.some(({ revision, status }) => revision === newest && status.state === "complete")
   );
+}
+
+/**
+ * Names the migrations that were deployed after a release, also those that have failed or were removed since.
+ * @param present the services that the stack has now
+ */
+export function migrationsSince(
+  view: StoreView,
+  target: Release,
+  present: readonly ReleasedService[],
+): string[] {
+  const later = releasesOf(view, target.Stack).filter(({ Number }) => Number > target.Number);
+  const awaited = later
+    .flatMap(({ Source }) => Source?.Services ?? [])
+    .flatMap(({ DependsOn }) => DependsOn)
+    .filter(({ Condition }) => Condition === "service_completed_successfully")
+    .map(({ Name }) => Name);
+  const isInTarget = ({ Digest, Revision }: ReleasedService): boolean =>
+    target.Services.some((service) => service.Digest === Digest && service.Revision === Revision);
+  const names = [...later.flatMap(({ Services }) => Services), ...present]
+    .filter(({ Name, RunsOnce }) => RunsOnce === true || awaited.includes(Name))
+    .filter((service) => !isInTarget(service))
+    .map(({ Name }) => Name);
+  return [...new Set(names)].sort();
 }

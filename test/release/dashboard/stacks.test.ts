@@ -232,11 +232,13 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
     await page.goto(`${url}#/stacks/myshop`);
     await see("Not found: myshop");
     for (const version of [1, 2]) expect(await deploy(version)).toMatchObject({ code: 0 });
-    await see(/Deployment succeeded .* 2 succeeded web \S+ local .* 1 succeeded \+migrate, \+web/);
+    await see(/Deployment succeeded .* 2 watched web \S+ local .* 1 succeeded \+migrate, \+web/);
     await see("Watch running");
     await reviewPage(page, "watch");
     expect(await deploy(3, "echo no such table; exit 3")).toMatchObject({ code: 1 });
-    await see(/automatic rollback to 2 .* 3 failed .*migrate.* Release 4 has undone it/);
+    await see(
+      /automatic rollback to 2; migration stays .* 3 failed .*migrate.* Release 4 has undone it/,
+    );
     await page.locator("summary", { hasText: "Last lines" }).click();
     await see(/undone it. Last lines .*no such table/);
     await reviewPage(page, "releases");
@@ -256,7 +258,9 @@ describeIf("the dashboard's stacks", chromiumObstacle(), () => {
     await reviewPage(page, "rollback-plan");
     expect(await versionOfWeb()).toContain("v2");
     await click("Apply");
-    await see(/Rollback succeeded .* succeeded rollback to 1 \S+ operator /);
+    await see(
+      /Rollback succeeded .* succeeded rollback to 1; migration stays \(migrate\) \S+ operator /,
+    );
     expect(await versionOfWeb()).toContain("v1");
     expect(await text()).not.toContain("+web");
     await click("Show all 6 releases");

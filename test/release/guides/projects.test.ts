@@ -50,7 +50,7 @@ describeIf("the guides about deployments", obstacle, () => {
       reader.write("Dockerfile", serving("first"));
       reader.write(".dockerignore", "*");
       await run(page.next());
-      expect(await run(page.next())).toMatch(/web\.1 [^]*succeeded/);
+      expect(await run(page.next())).toMatch(/web\.1 [^]*(watched|succeeded)/);
       const runForBranch = (script: string) => run(`BRANCH=Feature/New_Cart\n${script}`);
       await runForBranch(page.next());
       for (const name of ["shop", "staging", "preview-feature-new-cart.preview"])

@@ -109,7 +109,7 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
 
     test("the site answers when the first deployment ends", LONG, async () => {
       expect(await deploy({ ...SLOW, version: "1" })).toMatch(
-        /Stack shop can.*\nshop is now at release 1\nshop_web is routed at https:\/\/shop.test\n$/,
+        /Stack shop can.*\nshop is now at release 1\nThe release is watched .*\nTo wait .*\nshop_web is routed at https:\/\/shop.test\n$/,
       );
       await client.trust();
       for (const host of HOSTS) expect(await order(ADDRESS_OF[host], 0)).toBe("200 1");

@@ -1,6 +1,6 @@
 /** Finds the stacks that do not run what was last deployed, because Skep has undone it. */
 import type { Release } from "../../../../shared/docker-api/release.js";
-import { hasFailed } from "../../../../shared/model/release.js";
+import { hasFailed, migrationNote } from "../../../../shared/model/release.js";
 import { findRecord, listRecords } from "../../../records/core/read-records.js";
 import { allReleases, releaseKey } from "../../../releases/core/read-releases.js";
 import { runningRetry } from "../../../releases/watch/core/watched-services.js";
@@ -37,13 +37,14 @@ function describeUndo(view: StoreView, undo: Release): Finding {
     runningRetry(view, stack)?.failsToo === true
       ? `Check what the stack needs outside the cluster. If the former version recovers within an hour, Skep deploys release ${failedNumber} again. To prevent that, deploy another version, or ${stay}.`
       : `Deploy a corrected version, or ${stay}.`;
+  const note = migrationNote(undo);
   return {
     kind: "release.undone",
     subject: { Type: "stack", Name: stack },
     stacks: [stack],
     severity: "warning",
     cause: `Release ${failedNumber} of ${stack} failed, and ${result}: ${failed?.Message ?? "the cause is unknown"}`,
-    remedy,
+    remedy: note === undefined ? remedy : `${note} ${remedy}`,
     opensAfterMs: 0,
     closesAfterMs: 0,
   };
