@@ -86,40 +86,40 @@ function enterSlots(draft: Draft, volume: DraftVolume, report: Report): void {
   for (const slot of slots) if (!draft.volumeOfSlot.has(slot)) draft.volumeOfSlot.set(slot, volume);
 }
 
-/** These copies were made by hand, or restored from an archive file. Each replaces at most one lost volume. */
+/**
+ * These copies were made by hand, or restored from an archive file. Their order says nothing, so each rule is applied
+ * to all of them before the next.
+ */
 function assignWithoutSlot(draft: Draft, reports: readonly Report[]): void {
-  const lost = new Set(
+  const main = mainVolume(draft);
+  const lostVolumes = (): DraftVolume[] =>
     draft
       .volumes()
       .filter((volume) => draft.isLost(volume))
-      .sort(preferring(hasBackups)),
-  );
-  const main = mainVolume(draft);
-  const assignByEvidence = (report: Report): boolean => {
-    const formerOnNode = draft.volumeOnNode.get(report.node.id);
-    if (formerOnNode !== undefined) {
-      addCandidate(draft, formerOnNode, report); // Rule 2b.
-    } else if (lost.size === 0) {
-      addCandidate(draft, main ?? draft.createVolume(report.node.id), report); // Rule 2f.
-    } else {
-      const replaced = volumeReplacedBy(report, [...lost]); // Rule 2d.
-      if (replaced === undefined) return false;
-      lost.delete(replaced);
-      addCandidate(draft, replaced, report);
-    }
-    return true;
-  };
-
+      .sort(preferring(hasBackups));
+  const lostBefore = lostVolumes();
   const unclear: Report[] = [];
-  for (const report of reports) if (!assignByEvidence(report)) unclear.push(report);
-  // The other copies may have left only one lost volume.
-  for (const report of unclear) if (!assignByEvidence(report)) addGuess(draft, [...lost], report);
-}
+  for (const report of reports) {
+    const hostname = nodeHostname(report.node);
+    const volume =
+      draft.volumeOnNode.get(report.node.id) ?? // Rule 2b.
+      lostBefore.find((lost) => currentCopy(lost)?.hostname === hostname); // Rule 2d.
+    if (volume === undefined) unclear.push(report);
+    else addCandidate(draft, volume, report);
+  }
 
-/** Undefined if the copy could replace several of the lost volumes. */
-function volumeReplacedBy({ node }: Report, lost: readonly DraftVolume[]): DraftVolume | undefined {
-  const ofSameHost = lost.find((volume) => currentCopy(volume)?.hostname === nodeHostname(node));
-  return ofSameHost ?? onlyOne(lost) ?? onlyOne(lost.filter(hasBackups));
+  const lost = lostVolumes();
+  for (const report of unclear) {
+    if (lost.length === 0) {
+      addCandidate(draft, main ?? draft.createVolume(report.node.id), report); // Rule 2f.
+      continue;
+    }
+    // Rule 2d. Several copies are candidates only if they cannot be of different volumes.
+    const likeliest = onlyOne(lost) ?? onlyOne(lost.filter(hasBackups));
+    const isClear = unclear.length === 1 || (lost.length === 1 && likeliest === main);
+    if (likeliest !== undefined && isClear) addCandidate(draft, likeliest, report);
+    else addGuess(draft, lost, report);
+  }
 }
 
 /**

@@ -117,6 +117,28 @@ const CASES: [rule: string, sketch: VolumeSketch, records: string[]][] = [
     ["data [db.1] a@n1 current, c@n3 spare", "data@db.2 [db.2] b@n2 current"],
   ],
   [
+    "2d: a host's name takes precedence over backups, whichever copy comes first",
+    {
+      nodes: { n3: disk("c"), n4: disk("d") },
+      hostnames: { n4: "n1" },
+      stored: [{ ...DB_ON_N1, ...WITH_BACKUPS }, SECOND_ON_N2],
+    },
+    ["data [db.1] a@n1 kept, d@n4 current", "data@db.2 [db.2] b@n2 kept, c@n3 current"],
+  ],
+  [
+    "2e: backups do not say which of two copies is meant",
+    {
+      nodes: { n3: disk("c"), n4: disk("d") },
+      stored: [{ ...DB_ON_N1, ...WITH_BACKUPS }, SECOND_ON_N2],
+    },
+    ["data [db.1] a@n1 current, c@n3 spare", "data@db.2 [db.2] b@n2 current, d@n4 spare"],
+  ],
+  [
+    "2e: nor does their order, if one replica has lost its volume",
+    { nodes: { n1: disk("a"), n3: disk("c"), n4: disk("d") }, replicas: 2, stored: TWO_REPLICAS },
+    ["data [db.1] a@n1 current", "data@db.2 [db.2] b@n2 current, c@n3 spare, d@n4 spare"],
+  ],
+  [
     "2e: two such copies go to different volumes, also from archives",
     {
       nodes: { n3: disk("c", { restoredMs: 1_000 }), n4: disk("d", { restoredMs: 2_000 }) },
