@@ -49,6 +49,8 @@ export const ClusterVolume = reply(
     Unreachable: choice("down", "gone", "missing"),
     /** The keys of the volumes that are moved and restored together, including its own. */
     Group: TextList,
+    /** Its service declares that the other replicas have the data too. */
+    Replicated: Type.Boolean(),
     /** When the volume's newest good backup began. */
     LastBackupAt: Timestamp,
     /** What follows the loss of its node, if the group has `recover_after`: a recovery after this time, or why none. */

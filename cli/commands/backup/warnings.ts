@@ -55,7 +55,10 @@ function volumeName(key: string): string {
   return key === CLUSTER_BACKUP ? key : volumeNameOf(key);
 }
 
-/** @param keys the keys of the volumes that have a policy */
+/**
+ * Replicated volumes are left out, as in `skep status`. Some, such as those of the database's etcd, must not be restored.
+ * @param keys the keys of the volumes that have a policy
+ */
 export async function warnOfLeftOut(
   context: CommandContext,
   keys: readonly string[],
@@ -63,6 +66,7 @@ export async function warnOfLeftOut(
   const copies = (await unless("failed", context.client.request("GET /skep/v1/volumes"))) ?? [];
   const left = copies
     .filter(({ Role = "current", Slot }) => Role === "current" && Slot !== "")
+    .filter(({ Replicated }) => Replicated !== true)
     .filter(
       ({ Name, Key = Name }) => !keys.includes(Key) && !keys.includes(Name + REPLICATED_SUFFIX),
     )

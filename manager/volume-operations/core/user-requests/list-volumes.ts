@@ -17,6 +17,7 @@ import {
   anonymousCopies,
   type AnonymousCopy,
 } from "../../../volumes/core/model/anonymous-volumes.js";
+import { isReplica } from "../../../volumes/core/model/volume-state.js";
 import { volumeNamesOn } from "../../../volumes/core/placement/slot-volumes.js";
 import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { recoveryOf } from "../replace/recovery.js";
@@ -117,8 +118,9 @@ function showAnonymous(view: StoreView, copy: AnonymousCopy): ClusterVolume {
 /** What is the same for all copies of the volume. */
 function showCommon(
   view: StoreView,
-  { backups, key, memberOf }: Volume,
-): Pick<ClusterVolume, "Group" | "Key" | "LastBackupAt" | "Recovery"> {
+  volume: Volume,
+): Pick<ClusterVolume, "Group" | "Key" | "LastBackupAt" | "Recovery" | "Replicated"> {
+  const { backups, key, memberOf } = volume;
   const group = groupOf(view, key);
   const recovery = group.some(({ policy }) => policy) ? recoveryOf(view, key) : undefined;
   // A member's backups are from before its data was replicated, and are not restored for it.
@@ -126,6 +128,7 @@ function showCommon(
   return {
     Key: key,
     Group: group.map((member) => member.key),
+    ...(isReplica(view, volume) && { Replicated: true }),
     ...(lastGoodMs !== undefined && { LastBackupAt: formatTime(lastGoodMs) }),
     ...(recovery?.kind === "recovers" && {
       Recovery: { AfterSeconds: recovery.afterMs / SECOND_MS },
@@ -149,7 +152,7 @@ function reportedCopies(view: StoreView): ClusterVolume[] {
         NodeID: node.id,
         Hostname: nodeHostname(node),
         Slot,
-        Tasks: tasks.map(({ name }) => name).sort(),
+        Tasks: [...new Set(tasks.map(({ name }) => name))].sort(),
         ...(isStopping && { Stopping: true }),
         ...(bound.size > 0 && { Bound: [...bound].sort() }),
         ...(Object.hasOwn(restored, Name) && { RestoredAt: restored[Name] ?? "" }),
