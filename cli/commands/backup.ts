@@ -4,6 +4,7 @@ import { archiveCommand } from "./backup/archive.js";
 import { listCommand } from "./backup/ls.js";
 import { cancelCommand, restoreCommand, runCommand, verifyCommand } from "./backup/operations.js";
 import { replaceCommand } from "./backup/restored-copy.js";
+import { rotateKeyCommand } from "./backup/rotate-key.js";
 import { setUpCommand } from "./backup/setup.js";
 
 export const BACKUP_COMMANDS: readonly Command[] = [
@@ -12,6 +13,7 @@ export const BACKUP_COMMANDS: readonly Command[] = [
   listCommand,
   replaceCommand,
   restoreCommand,
+  rotateKeyCommand,
   runCommand,
   setUpCommand,
   verifyCommand,

@@ -1,5 +1,6 @@
 /** `skep volume`: the volumes of all nodes. */
 import type { Command } from "../command.js";
+import { assignCommand } from "./volume/assign.js";
 import { backupCommand } from "./volume/backup.js";
 import { cancelCommand } from "./volume/cancel.js";
 import { inspectCommand } from "./volume/inspect.js";
@@ -10,6 +11,7 @@ import { revertCommand } from "./volume/revert.js";
 import { removeCommand } from "./volume/rm.js";
 
 export const VOLUME_COMMANDS: readonly Command[] = [
+  assignCommand,
   backupCommand,
   cancelCommand,
   inspectCommand,

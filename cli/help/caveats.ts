@@ -5,6 +5,8 @@
  */
 export const CAVEATS: Readonly<Record<string, string>> = {
   add: "It only writes files and deploys nothing, and the database has no backups until you run `skep backup setup`.",
+  "backup rotate-key":
+    "It does not change restic's master key, so anyone who has used the former key can still decrypt what they can download.",
   "backup run": "It does not back up volumes without a backup policy, or bind mounts.",
   "backup setup":
     "It does not choose volumes: only the cluster's state and the volumes with a policy (x-backup) get backups.",

@@ -28,6 +28,11 @@ export type { Download, Upload, Uploaded };
 export interface BackupStorage {
   /** Creates or opens the repository that `backup setup` has proposed, and makes it the cluster's. */
   setUp(job: StorageJob): Promise<void>;
+  /**
+   * Removes the keys of the nodes, except the present one.
+   * @returns the number of keys that are neither the nodes' nor that of the user's password
+   */
+  removeFormerKeys(job: StorageJob): Promise<number>;
   /** Lists all snapshots by key, newest first. */
   list(job: StorageJob): Promise<Snapshots>;
   upload(job: StorageJob, upload: Upload): Promise<Uploaded>;
@@ -37,9 +42,10 @@ export interface BackupStorage {
   download(job: StorageJob, downloads: readonly Download[]): Promise<void>;
   /**
    * Loads a dump in a running task, or replaces the files of a share with the files of the backup.
+   * @param cancelled ends the load. Unlike the job's signal, it lets the call wait for the load's exit status.
    * @throws UnchangedError it has failed before it changed any data
    */
-  overwrite(job: StorageJob, overwrite: Overwrite): Promise<void>;
+  overwrite(job: StorageJob, overwrite: Overwrite, cancelled: AbortSignal): Promise<void>;
   /**
    * Restores as `download` does, and runs the policies' checks. A backup of the state is decrypted and read.
    * @returns by key, why a backup has failed its check

@@ -61,7 +61,7 @@ export async function loadDump(
   context: JobContext,
   restic: Restic,
   { disks, key, snapshot }: Overwrite,
-  taskId: TaskId,
+  { cancelled, taskId }: { readonly cancelled: AbortSignal; readonly taskId: TaskId },
 ): Promise<void> {
   context.onStep("loading the dump");
   const view = context.store.committed;
@@ -73,6 +73,7 @@ export async function loadDump(
     ...policyCommand(view, { title: "loading the dump", line: load, template }),
     input: restic.readDump(snapshot),
     disks,
+    cancelled,
   });
 }
 

@@ -1,5 +1,5 @@
 /** Runs a load in a task of the real service, whose container cannot be removed to end it. */
-import { childController, whenAborted } from "../../shared/async/signals.js";
+import { childController, onAbort, whenAborted } from "../../shared/async/signals.js";
 import type { DiskPlace } from "../../shared/model/disk-room.js";
 import {
   AwaitedLine,
@@ -17,6 +17,8 @@ export interface Load extends Omit<ContainerCommand, "input"> {
   readonly input: AsyncIterable<Uint8Array>;
   /** The disks that the load fills, also through replication. */
   readonly disks: readonly DiskPlace[];
+  /** Ends the load, whose exit status still counts. */
+  readonly cancelled: AbortSignal;
 }
 
 /**
@@ -30,10 +32,11 @@ export interface Load extends Omit<ContainerCommand, "input"> {
 export async function loadInPlace(
   context: JobContext,
   container: TaskContainer,
-  { disks, input, ...load }: Load,
+  { cancelled, disks, input, ...load }: Load,
 ): Promise<void> {
   using stopping = childController(context.signal);
   const stop = (cause: unknown): void => stopping.abort(cause);
+  onAbort(cancelled, () => stop(cancelled.reason));
   for (const disk of disks)
     context.rooms
       .untilShort(disk, stopping.signal)

@@ -2,7 +2,6 @@
 import type { RepositoryRequest } from "../../shared/docker-api/backups.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { DEFAULT_RESTIC_IMAGE } from "../../shared/model/backup.js";
-import { newId } from "../../shared/model/ids.js";
 import { parseImageReference } from "../../shared/model/image-reference.js";
 import { DEFAULT_KEEP } from "../../shared/model/settings/table/backup.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
@@ -10,7 +9,7 @@ import type { Random } from "../../shared/ports/random.js";
 import { withStoredImage } from "../images/core/image-use.js";
 import type { StoreView } from "../store/core/view.js";
 import { clusterPolicy } from "../volumes/core/lookup/read-volumes.js";
-import { readRepository, type Repository } from "./repository.js";
+import { newNodeKey, readRepository, type Repository } from "./repository.js";
 
 const DEFAULT_SCHEDULE = "@hourly";
 /** The search for a password in the address takes quadratic time. */
@@ -39,7 +38,7 @@ export function acceptRepository(
       ...(timezone !== "" && { timezone }),
     },
     password: sent.Password ?? same?.password ?? "",
-    nodeKey: same?.nodeKey ?? newId(random) + newId(random),
+    nodeKey: same?.nodeKey ?? newNodeKey(random),
     env: sent.Env ?? same?.env ?? [],
     sshKey: asFile(sent.SSHKey ?? same?.sshKey),
     knownHosts: asFile(sent.KnownHosts ?? same?.knownHosts),

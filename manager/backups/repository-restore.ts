@@ -12,6 +12,7 @@ import { describeSnapshot, goodSnapshotsOf } from "./core/snapshots.js";
 import { downloadImages } from "./image-snapshots.js";
 import { LocalRestic, type LocalResticOptions } from "./local-restic.js";
 import { putRepository, readRepository, type Repository } from "./repository.js";
+import { provideNodeKey } from "./repository-keys.js";
 import { decryptState, downloadState } from "./state-snapshot.js";
 
 export interface RestoreOrder extends StateChoice {
@@ -31,6 +32,7 @@ export class RepositoryRestore implements AsyncDisposable {
   readonly #order: RestoreOrder;
   readonly #local: LocalRestic;
   #snapshot: Snapshot | undefined;
+  #nodeKey: string | undefined;
 
   constructor(options: RestoreOptions, order: RestoreOrder) {
     this.#options = options;
@@ -67,12 +69,13 @@ export class RepositoryRestore implements AsyncDisposable {
 
   /** @param path the folder for the images of the new manager */
   async complete(view: StoreView, path: string): Promise<void> {
-    const { repository, skipsImages } = this.#order;
+    const { skipsImages } = this.#order;
     if (skipsImages !== true) await this.#downloadImages(view, path);
     const former = readRepository(view, "repository");
-    // A repository that `restic copy` has filled lacks the key of the nodes.
-    if (former !== undefined && former.settings.repository !== repository.settings.repository)
-      await (await this.#local.open(former.nodeKey)).setUp();
+    if (former === undefined) return;
+    // A repository that `restic copy` has filled lacks the key of the nodes, and so does one whose key was rotated since.
+    const restic = await this.#local.open(former.nodeKey);
+    this.#nodeKey = await provideNodeKey(restic, this.#options.random);
   }
 
   /**
@@ -84,7 +87,7 @@ export class RepositoryRestore implements AsyncDisposable {
     if (former === undefined) return;
     const { repository: given, image = former.settings.image } = this.#order;
     const settings = { ...former.settings, repository: given.settings.repository, image };
-    const repository = { ...given, settings, nodeKey: former.nodeKey };
+    const repository = { ...given, settings, nodeKey: this.#nodeKey ?? former.nodeKey };
     putRepository(tx, this.#options.random, "repository", repository);
   }
 

@@ -30,6 +30,10 @@ export interface Repository {
   readonly caCerts: string;
 }
 
+export function newNodeKey(random: Random): string {
+  return newId(random) + newId(random);
+}
+
 export function readRepository(view: StoreView, kind: RepositoryKind): Repository | undefined {
   const secret = view.secretByName(BACKUP_SECRETS + kind);
   return secret && (JSON.parse(privateText(secret)) as Repository);

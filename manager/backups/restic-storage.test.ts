@@ -7,6 +7,7 @@ import { json } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { Mount } from "../../shared/docker-api/mount.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { acceptUpgrade, sendJson } from "../../shared/http-proxy.js";
 import type { NodeRoom } from "../../shared/model/disk-room.js";
 import type { ServiceId, TaskId } from "../../shared/model/ids.js";
@@ -318,7 +319,7 @@ test("a failed load quotes no password of its task or its command", async () => 
   const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
   const target = { content: "dump", taskId: `of-${DB}` as TaskId } as const;
   await expect(
-    storage.overwrite(JOB, { key: "data", snapshot, target, disks: [] }),
+    storage.overwrite(JOB, { key: "data", snapshot, target, disks: [] }, JOB.signal),
   ).rejects.toThrow(
     "loading the dump failed with status 1: load ${DB_PASSWORD} --pass=(hidden) (hidden) -",
   );
@@ -344,7 +345,22 @@ test.each([
     const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
     const target = { content: "dump", taskId: `of-${DB}` as TaskId } as const;
     await expect(
-      storage.overwrite(JOB, { key: "data", snapshot, target, disks: [] }),
+      storage.overwrite(JOB, { key: "data", snapshot, target, disks: [] }, JOB.signal),
     ).rejects.toSatisfy((error) => error instanceof UnchangedError === isKnown);
   },
 );
+
+test("an overwrite that is cancelled before its load has changed nothing", async () => {
+  await runTask(DB);
+  const snapshot = { id: "0123abcd", atMs: 0, bytes: 1, content: "dump" } as const;
+  const target = { content: "dump", taskId: `of-${DB}` as TaskId } as const;
+  const cancellation = new AbortController();
+  const onStep = (step: string): void => {
+    if (step.startsWith("reading")) cancellation.abort(new FailedPreconditionError("cancelled"));
+  };
+  const overwrite = { key: "data", snapshot, target, disks: [] };
+  await expect(
+    storage.overwrite({ ...JOB, onStep }, overwrite, cancellation.signal),
+  ).rejects.toThrow(UnchangedError);
+  expect(argumentsOf("load")).toBeUndefined();
+});

@@ -1,5 +1,5 @@
 /** Implements the storage of backups with restic, which runs in helper services on the nodes. */
-import { childController } from "../../shared/async/signals.js";
+import { childController, onAbort } from "../../shared/async/signals.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { assert } from "../../shared/errors/assert.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
@@ -20,6 +20,7 @@ import { imagesOnlyOf } from "./image-snapshots.js";
 import type { JobContext, StorageOptions } from "./job-context.js";
 import { removeHelpers } from "./operation-helpers.js";
 import { putRepository, readRepository } from "./repository.js";
+import { createIfMissing, provideNodeKey, removeFormerNodeKeys } from "./repository-keys.js";
 import type { Restic } from "./restic.js";
 import { ResticHelpers, type ResticNeeds } from "./restic-helpers.js";
 import { type CopyOptions, runInServiceCopy } from "./service-copies.js";
@@ -38,13 +39,20 @@ export class ResticStorage implements BackupStorage {
 
   setUp(job: StorageJob): Promise<void> {
     return this.#withRestic(job, { kind: "next" }, async (restic, { random, store }) => {
-      await restic.setUp();
+      await createIfMissing(restic);
+      const repository = { ...restic.repository, nodeKey: await provideNodeKey(restic, random) };
       await store.update((tx) => {
         if (canonicalText(readRepository(tx.view, "next")) !== canonicalText(restic.repository))
           throw new FailedPreconditionError("it was cancelled");
-        putRepository(tx, random, "repository", restic.repository);
+        // The next leader repeats this step, and must not add another key.
+        putRepository(tx, random, "next", repository);
+        putRepository(tx, random, "repository", repository);
       });
     });
+  }
+
+  removeFormerKeys(job: StorageJob): Promise<number> {
+    return this.#withRestic(job, {}, removeFormerNodeKeys);
   }
 
   list(job: StorageJob): Promise<Snapshots> {
@@ -81,19 +89,25 @@ export class ResticStorage implements BackupStorage {
     return this.#restore(job, downloads, "restore", rethrow);
   }
 
-  async overwrite(job: StorageJob, overwrite: Overwrite): Promise<void> {
+  async overwrite(job: StorageJob, overwrite: Overwrite, cancelled: AbortSignal): Promise<void> {
     const { key, snapshot, target } = overwrite;
     const path = RESTORE_FOLDER + CONTENT_PATHS.files;
     const volumes =
       target.content === "files" ? [{ ...target, path, access: "write" } as const] : [];
     const progress = { hasBegun: false };
-    await this.#withRestic(job, { key, volumes }, async (restic, context) => {
+    using reading = childController(job.signal);
+    onAbort(cancelled, () => {
+      if (!progress.hasBegun) reading.abort(cancelled.reason);
+    });
+    const cancellable = { ...job, signal: reading.signal };
+    await this.#withRestic(cancellable, { key, volumes }, async (restic, context) => {
       await restic.open();
       if (target.content === "dump") {
         // The dump is read twice, so that a damaged backup loads nothing.
         await restic.checkDump(snapshot);
+        cancelled.throwIfAborted();
         progress.hasBegun = true;
-        await loadDump(context, restic, overwrite, target.taskId);
+        await loadDump(context, restic, overwrite, { taskId: target.taskId, cancelled });
         return;
       }
       await checkShare(restic, path, target.share);

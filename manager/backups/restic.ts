@@ -35,7 +35,7 @@ import type { Repository } from "./repository.js";
 import { CREDENTIAL_FILES, resticCommand, savedId, timeFlag } from "./restic-command.js";
 
 /** restic's exit statuses since 0.17.1. */
-const STATUS = {
+export const STATUS = {
   fatal: 1,
   incomplete: 3,
   noRepository: 10,
@@ -44,8 +44,6 @@ const STATUS = {
 } as const;
 /** A process that a signal has ended has this exit status or a higher one. */
 const KILLED = 128;
-/** `init` has no exit status for an existing repository, and its message depends on the storage. */
-const EXISTS = /already (?:exists|initialized)/;
 /** By itself, restic tries a server that does not answer for 15 minutes. */
 const OPEN_LIMIT_MS = MINUTE_MS;
 const DUMP_SIZE_FILE = "/dev/shm/size";
@@ -102,32 +100,6 @@ export class Restic {
     const written = Number(await runCommand(this.#context, this.#helper.container, write));
     if (written === bytes) return bytes;
     throw new FailedPreconditionError(`only ${written} of ${bytes} bytes have arrived in ${path}`);
-  }
-
-  /** Creates the repository if there is none, and gives the nodes a key to it. */
-  async setUp(): Promise<void> {
-    const { nodeKey, password } = this.repository;
-    // Only `init` creates a missing bucket: every other command would wait for it.
-    const isNew = await this.#runBriefly(["init"], password).then(
-      () => true,
-      (error: unknown) => {
-        if (error instanceof CommandFailedError && EXISTS.test(error.message)) return false;
-        throw error;
-      },
-    );
-    if (!isNew) {
-      const open = ["cat", "config", "--no-lock"];
-      await this.#runBriefly(open, password);
-      try {
-        await this.#runBriefly(open);
-        return; // the nodes' key opens the repository already
-      } catch (error) {
-        rethrowUnlessStatus(error, STATUS.wrongPassword);
-      }
-    }
-    await this.writeFile("/dev/shm/new", [Buffer.from(nodeKey)]);
-    const add = ["key", "add", "--user=skep", "--host=nodes", "--new-password-file=/dev/shm/new"];
-    await this.#runBriefly(add, password);
   }
 
   /** @throws unless the repository answers soon */
@@ -252,9 +224,15 @@ export class Restic {
     }
   }
 
+  /** It needs an exclusive lock, and waits for that. */
+  async removeKey(id: string): Promise<void> {
+    const remove = this.#command(["key", "remove", "--retry-lock=10s", id]);
+    await this.#whenUnlocked(() => this.#run(remove));
+  }
+
   /** Removes the locks that are older than 30 minutes, and those of ended processes with this host name. */
   async unlock(): Promise<void> {
-    await this.#runBriefly(["unlock"]);
+    await this.runBriefly(["unlock"]);
   }
 
   /** Restores the snapshot's path below a folder of the container, even if a lost host has left a lock. */
@@ -291,45 +269,8 @@ export class Restic {
     );
   }
 
-  #backupCommand(upload: Upload, source: readonly string[]): ContainerCommand {
-    const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
-    const flags = ["--retry-lock=10s", `--host=${upload.key}`, timeFlag(upload.atMs), ...tags];
-    return this.#command(["backup", ...flags, ...source]);
-  }
-
-  /** Repeats a backup for as long as the repository is locked. */
-  async #store(backup: () => ContainerCommand): Promise<Uploaded> {
-    for (;;) {
-      try {
-        return { id: savedId(await this.#run(backup())) };
-      } catch (error) {
-        if (error instanceof CommandFailedError && error.exitCode === STATUS.incomplete)
-          return { id: savedId(error.output), incomplete: error.message };
-        if (error instanceof CommandFailedError && error.exitCode === STATUS.fatal)
-          throw new RepositoryError(error);
-        rethrowUnlessStatus(error, STATUS.locked);
-        this.#context.onStep("waiting for a lock on the repository");
-        await this.unlock();
-      }
-    }
-  }
-
-  async #read(args: readonly string[]): Promise<string> {
-    const output = await this.#runBriefly([...args, "--no-lock"]).catch((error: unknown) => {
-      const { repository } = this.repository.settings;
-      if (!(error instanceof CommandFailedError)) throw error;
-      if (error.exitCode === STATUS.wrongPassword)
-        throw new RepositoryError(error, `wrong password or no key found for ${repository}`);
-      if (error.exitCode !== STATUS.noRepository) throw new RepositoryError(error);
-      const hint = repository.startsWith("/") ? "; every node must mount the same directory" : "";
-      throw new RepositoryError(error, `this node finds no repository at ${repository}${hint}`);
-    });
-    this.#helper.isOpen = true;
-    return output;
-  }
-
-  /** Runs a command that must end within `OPEN_LIMIT_MS`. */
-  #runBriefly(args: readonly string[], password?: string): Promise<string> {
+  /** Runs a command that must end within `OPEN_LIMIT_MS`. @param password default: that of the nodes' key */
+  runBriefly(args: readonly string[], password?: string): Promise<string> {
     return within(this.#context, OPEN_LIMIT_MS, "opening the repository", (limited) =>
       runCommand(limited, this.#helper.container, this.#command(args, password)).catch(
         (error: unknown) => {
@@ -338,6 +279,56 @@ export class Restic {
         },
       ),
     );
+  }
+
+  #backupCommand(upload: Upload, source: readonly string[]): ContainerCommand {
+    const tags = snapshotTags(upload).map((tag) => `--tag=${tag}`);
+    const flags = ["--retry-lock=10s", `--host=${upload.key}`, timeFlag(upload.atMs), ...tags];
+    return this.#command(["backup", ...flags, ...source]);
+  }
+
+  async #store(backup: () => ContainerCommand): Promise<Uploaded> {
+    try {
+      return { id: savedId(await this.#whenUnlocked(() => this.#run(backup()))) };
+    } catch (error) {
+      if (error instanceof CommandFailedError && error.exitCode === STATUS.incomplete)
+        return { id: savedId(error.output), incomplete: error.message };
+      rethrowUnlessStatus(error, STATUS.fatal);
+      throw new RepositoryError(error as CommandFailedError);
+    }
+  }
+
+  /** Repeats a command for as long as the repository is locked. */
+  async #whenUnlocked(run: () => Promise<string>): Promise<string> {
+    for (;;) {
+      try {
+        return await run();
+      } catch (error) {
+        rethrowUnlessStatus(error, STATUS.locked);
+        this.#context.onStep("waiting for a lock on the repository");
+        await this.unlock();
+      }
+    }
+  }
+
+  async #read(args: readonly string[]): Promise<string> {
+    const output = await this.runBriefly([...args, "--no-lock"]).catch((error: unknown) => {
+      const { repository } = this.repository.settings;
+      if (!(error instanceof CommandFailedError)) throw error;
+      if (error.exitCode === STATUS.wrongPassword) {
+        const isOfNodes = this.repository.nodeKey !== this.repository.password;
+        const remedy = isOfNodes ? ": `skep backup setup` gives the nodes a new key" : "";
+        throw new RepositoryError(
+          error,
+          `wrong password or no key found for ${repository}${remedy}`,
+        );
+      }
+      if (error.exitCode !== STATUS.noRepository) throw new RepositoryError(error);
+      const hint = repository.startsWith("/") ? "; every node must mount the same directory" : "";
+      throw new RepositoryError(error, `this node finds no repository at ${repository}${hint}`);
+    });
+    this.#helper.isOpen = true;
+    return output;
   }
 
   async #run(command: ContainerCommand): Promise<string> {
@@ -372,6 +363,6 @@ export class Restic {
   }
 }
 
-function rethrowUnlessStatus(error: unknown, expected: number): void {
+export function rethrowUnlessStatus(error: unknown, expected: number): void {
   if (!(error instanceof CommandFailedError && error.exitCode === expected)) throw error;
 }

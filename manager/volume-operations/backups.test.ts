@@ -311,3 +311,27 @@ test("a restored cluster lists the repository until that works, and records unkn
   expect(keys.map((key) => backupLogOf(world.view, key).lastGoodMs)).toEqual([5, 5, undefined]);
   expect([world.ports.calls, allOperations(world.view)]).toEqual([["list", "list"], []]);
 });
+
+describe("a rotation of the nodes' key", () => {
+  const ROTATION = { volumes: ["@cluster"], rotatesKey: true };
+
+  test("removes the former keys after the backups that use them, also under a new leader", async () => {
+    const world = await OperationWorld.start({ a: DUMP });
+    world.ports.hang("upload dump a");
+    await world.begin("backup");
+    await world.pass(1);
+    expect(await world.run("set-up", ROTATION)).toContain("waiting for the backup of a");
+    expect(world.ports.calls).toEqual(["set-up"]);
+    world.elect();
+    await world.pass(10);
+    expect(world.result()).toMatch(/^completed/);
+    expect(world.result("@cluster")).toMatch(/^completed: the nodes have a new key/);
+    expect(world.ports.calls).toContain("remove former keys");
+  });
+
+  test("that fails says that the former key may still work", async () => {
+    const world = await OperationWorld.start({});
+    world.ports.refuse("remove former keys");
+    expect(await world.run("set-up", ROTATION)).toMatch(/^failed: .*former key may still open/);
+  });
+});

@@ -147,6 +147,15 @@ describe("replicated data", () => {
         ),
     ],
     [
+      "is cancelled during a load that then says so",
+      ({ ports, store }) =>
+        ports.during("overwrite", async () => {
+          await store.update((tx) => cancelOperation(tx, KEY));
+          ports.live = "new";
+          throw new UnchangedError(new Error("the load was ended"));
+        }),
+    ],
+    [
       "has a load that is refused",
       ({ ports }) =>
         ports.during("overwrite", () => {
@@ -180,6 +189,7 @@ describe("replicated data", () => {
 
   test.each<[string, (world: OperationWorld) => () => unknown]>([
     ["the leader changed", (world) => andHang(() => world.elect())],
+    ["cancelled", ({ store }) => andHang(() => store.update((tx) => cancelOperation(tx, KEY)))],
     ["no longer the primary", (world) => () => promote(world, N1)],
     ["is down", (world) => andHang(() => world.setState(N2, "down"))],
   ])("has a load that fails, and is not repeated: %s", async (cause, fault) => {

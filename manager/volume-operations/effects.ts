@@ -1,5 +1,6 @@
 /** Carries out the planner's effects on the ports, and shows users how far they are. */
 import { SECOND_MS } from "../../shared/core/time.js";
+import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { CopyProgress } from "../../shared/model/volumes/volume-orders.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
@@ -61,6 +62,8 @@ export async function carryOut(
       await storage.setUp(job);
       await store.update(showSettings);
       return {};
+    case "remove-former-keys":
+      return { otherKeys: await storage.removeFormerKeys(job) };
     case "list":
       return { listing: await storage.list(job) };
     case "upload":
@@ -69,7 +72,9 @@ export async function carryOut(
       await storage.download(job, effect.downloads);
       return {};
     case "overwrite":
-      await storage.overwrite(job, effect.overwrite);
+      await untilCancelled(store, operationId, (cancelled) =>
+        storage.overwrite(job, effect.overwrite, cancelled),
+      );
       return {};
     case "verify":
       return { failedChecks: await storage.verify(job, effect.downloads) };
@@ -89,6 +94,27 @@ export async function carryOut(
     case "forget":
       await storage.forget(job, effect.ids);
       return {};
+  }
+}
+
+/** @param work gets a signal that is aborted once a user has cancelled the operation */
+async function untilCancelled(
+  store: StoreAccess,
+  operationId: string,
+  work: (cancelled: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const cancellation = new AbortController();
+  const check = (): void => {
+    const record = findRecord(store.committed, "volume-operation", operationId);
+    if (record?.facts.cancelledAtMs !== undefined)
+      cancellation.abort(new FailedPreconditionError("it was cancelled"));
+  };
+  const watch = store.watch(check);
+  try {
+    check();
+    await work(cancellation.signal);
+  } finally {
+    watch.close();
   }
 }
 

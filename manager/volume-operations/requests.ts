@@ -18,7 +18,6 @@ import { hasBackups } from "../volumes/core/model/volume-state.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
 import { end } from "./core/backup-log/ending.js";
 import { withListing } from "./core/backup-log/listing.js";
-import { firstKey } from "./core/nodes/choose-node.js";
 import { newOperation, type OperationRequest, previewOperation } from "./core/request.js";
 import { write } from "./write-step.js";
 
@@ -51,10 +50,22 @@ export function storeOperation(tx: Transaction, operation: VolumeOperation): voi
   write(tx, { operation, volumes });
 }
 
-/** @throws FailedPreconditionError none is running */
+/**
+ * A load is first asked to end, because only its exit status says whether it has changed data. A second cancellation
+ * does not wait for that.
+ * @throws FailedPreconditionError none is running
+ */
 export function cancelOperation(tx: Transaction, key: string): void {
+  const operation = operationOf(tx.view, key) ?? fail(`no operation on ${key} is running`);
+  const { access, cancelledAtMs, overwrite } = operation;
+  const isLoading = access?.taskId !== undefined && overwrite !== undefined && !overwrite.done;
+  if (isLoading && cancelledAtMs === undefined)
+    write(tx, { operation: { ...operation, cancelledAtMs: tx.atMs } });
+  else endCancelled(tx, operation);
+}
+
+function endCancelled(tx: Transaction, operation: VolumeOperation): void {
   const { atMs, view } = tx;
-  const operation = operationOf(view, key) ?? fail(`no operation on ${key} is running`);
   write(tx, end({ atMs, operation, view }, "failed", "it was cancelled", "cancelled"));
 }
 
@@ -83,7 +94,7 @@ export function disconnectRepository(tx: Transaction): void {
   for (const operation of allOperations(tx.view).filter((running) =>
     isBackupOperation(running.operation),
   ))
-    cancelOperation(tx, firstKey(operation));
+    endCancelled(tx, operation);
   removeRepository(tx, "repository");
   putRepository(tx, { backups: withListing(repositoryFacts(tx.view).backups, []) });
   for (const volume of allVolumes(tx.view))

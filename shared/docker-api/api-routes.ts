@@ -298,6 +298,7 @@ export interface ServedRoutes {
   "POST /skep/v1/volumes/:id/move": { response: BegunOperation };
   "GET /skep/v1/volumes/:id/revert/plan": { response: RevertPlan };
   "POST /skep/v1/volumes/:id/revert": { response: BegunOperation };
+  "POST /skep/v1/volumes/:id/assign": { response: BegunOperation };
   "POST /skep/v1/volumes/:id/cancel": { response: undefined };
   "GET /skep/v1/volume-status": { response: readonly VolumeStatus[] };
   "GET /skep/v1/volume-operations/:id": { response: OperationStatus };
@@ -317,6 +318,7 @@ export interface ServedRoutes {
   "POST /skep/v1/backups/:id/cancel": { response: undefined };
   "POST /skep/v1/backup-repository": { body: RepositoryRequest; response: BegunOperation };
   "POST /skep/v1/backup-repository/refresh": { response: BegunOperation };
+  "POST /skep/v1/backup-repository/rotate-key": { response: BegunOperation };
   "DELETE /skep/v1/backup-repository": { response: undefined };
 }
 

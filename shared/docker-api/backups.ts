@@ -45,6 +45,8 @@ export interface BackupList {
   /** Absent until a repository is set up. */
   readonly Repository?: string;
   readonly Image?: string;
+  /** The id of the last operation that has removed the former keys of the nodes. */
+  readonly KeyRotationID?: string;
   /** The state of the cluster is the entry with the name `@cluster`. */
   readonly Volumes: readonly BackupStatus[];
 }

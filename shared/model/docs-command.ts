@@ -13,6 +13,7 @@ export const CITED_TOPICS = [
   "floating-address",
   "from-swarm",
   "guides/backups",
+  "guides/backups if-a-key-has-leaked",
   "guides/postgres",
   "guides/postgres moving-a-database-in",
   "images",

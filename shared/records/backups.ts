@@ -103,6 +103,8 @@ export const RepositoryFacts = Type.Object({
   knownEpoch: Type.Optional(Type.Number()),
   /** Backups up to this time may have passed a check that a restored state does not know. */
   checksLostMs: Type.Optional(Type.Number()),
+  /** The id of the last operation that has removed the former keys of the nodes. */
+  keyRotationId: Type.Optional(Text),
   /** The backups of the cluster's state. */
   backups: BackupLog,
 });

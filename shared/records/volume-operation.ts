@@ -87,6 +87,8 @@ export const VolumeOperation = Type.Object({
   usesRestoredCopy: Type.Optional(Type.Boolean()),
   /** The name or id of the kept copy to return to. Absent: the one that was replaced last. */
   copy: Type.Optional(Text),
+  /** A set-up gives the nodes a new key, and removes their former keys from the repository. */
+  rotatesKey: Type.Optional(Type.Boolean()),
   /** A move may stop tasks. */
   mayStop: Type.Optional(Type.Boolean()),
   /** An operator began this backup. Such backups are counted apart, so they displace no scheduled backup. */
@@ -111,6 +113,8 @@ export const VolumeOperation = Type.Object({
   discardsCurrent: Type.Optional(Type.Boolean()),
   /** Stored before such data is overwritten. `keptId` names the backup of the former content, and `done` is the result. */
   overwrite: Type.Optional(Type.Object({ keptId: Type.Optional(Text), done: Type.Optional(Text) })),
+  /** A user has cancelled it during a load, whose exit status may still say that nothing was changed. */
+  cancelledAtMs: Type.Optional(Type.Number()),
   /** What the volume's record said before the overwrite. It is stored again if the overwrite has changed nothing. */
   formerContent: Type.Optional(DistributedContent),
   /** The time of a backup's snapshots. */

@@ -126,6 +126,11 @@ export class ScriptedPorts implements NodeVolumes, BackupStorage {
     return this.#use(job, "set-up");
   }
 
+  async removeFormerKeys(job: StorageJob) {
+    await this.#use(job, "remove former keys");
+    return 0;
+  }
+
   async list(job: StorageJob) {
     await this.#use(job, "list");
     return new Map(this.stored.map(({ key }) => [key, this.#of(key).map((one) => one.snapshot)]));

@@ -4,6 +4,7 @@ import { createServer } from "node:http";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { ErrorResponse, FakeDaemon } from "../../../test/setup/fake-daemon.js";
 import { runSkep } from "../../../test/setup/run-skep.js";
 import { VolumeApi } from "../../../test/setup/volume-api.js";
 
@@ -48,6 +49,9 @@ test("run without names says which volumes it leaves out", async () => {
   expect((await world.skep("backup run -d")).stderr).not.toContain("not backed up");
   await world.addService("files", ["uploads"]);
   await world.addCopy("uploads", "upload1", "host1");
+  await world.addService("etcd", ["member"], { Labels: { "skep.volumes.replicated": "true" } });
+  await world.addCopy("member", "member1", "host1");
+  await world.change("member", (volume) => ({ ...volume, slots: ["etcd.1"] }));
   expect((await world.skep("backup run -d")).stderr).toContain("not backed up: uploads. ");
 });
 
@@ -110,3 +114,25 @@ test.each([403, 404])(
     });
   },
 );
+
+test.each(["restore", "verify"])("%s of a mistyped name leaves no row", async (verb) => {
+  const steps = [() => world.end("failed", "the repository has no backup of dtaa")];
+  const { status, stderr } = await world.skep(`backup ${verb} dtaa`, { steps });
+  expect([status, stderr]).toEqual([1, expect.stringContaining("has no backup of dtaa")]);
+  expect((await world.skep("backup ls")).stdout).not.toContain("dtaa");
+  expect((await world.skep("volume inspect dtaa")).stderr).toContain("not found");
+});
+
+test("setup outlasts an election", async () => {
+  const setUps = [new ErrorResponse(503, "The swarm does not have a leader.", "no-leader")];
+  await using daemon = await FakeDaemon.start({
+    "GET /skep/v1/backups": () => ({ Volumes: [] }),
+    "POST /skep/v1/backup-repository": () => setUps.shift() ?? { ID: "a" },
+    "GET /skep/v1/volume-operations/a": () => ({ ID: "a", Result: "completed", Message: "done" }),
+  });
+  const { socketPath } = daemon;
+  expect(await runSkep(["backup", "setup", "--keep=3"], { socketPath })).toMatchObject({
+    status: 0,
+    stdout: "@cluster: done\n",
+  });
+});

@@ -30,6 +30,7 @@ export const DATA_EXAMPLES = [
   ["List the backups of one volume", "skep backup ls shop_data"],
   ["Test that the newest backup can be restored", "skep backup verify shop_data"],
   ["End a backup that takes too long", "skep backup cancel shop_data"],
+  ["Replace the key with which nodes open the repository", "skep backup rotate-key"],
   ["See on which hosts the data is", "skep volume ls"],
   [
     "Move a volume to another host; its service stops for a moment",
@@ -39,6 +40,10 @@ export const DATA_EXAMPLES = [
   ["Create a volume from that file", "skep volume restore --node host3 shop_data data.tar"],
   ["End a move", "skep volume cancel shop_data"],
   ["Show the copies of a volume, and its past operations", "skep volume inspect shop_data"],
+  [
+    "Say which replica's data a copy has, if the problem volume.copies asks",
+    "skep volume assign --copy 9d41be07 shop_data shop_db.2",
+  ],
   ["Undo the last restore", "skep volume revert shop_data"],
   ["Delete a volume that no service uses, with its data", "skep volume rm --node host2 shop_data"],
 ] as const;

@@ -2,11 +2,17 @@
 import type { FastifyInstance } from "fastify";
 
 import { RepositoryRequest } from "../../../shared/docker-api/backups.js";
+import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../shared/model/backup.js";
 import { formatTime } from "../../../shared/model/format-time.js";
 import { checkBackupTasks } from "../../access/check-tasks.js";
-import { BACKUP_SECRETS, putRepository } from "../../backups/repository.js";
+import {
+  BACKUP_SECRETS,
+  newNodeKey,
+  putRepository,
+  readRepository,
+} from "../../backups/repository.js";
 import { acceptRepository } from "../../backups/repository-request.js";
 import { findNode } from "../../lookup/core/find-object.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -29,24 +35,7 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
     async () => await readCommitted(context, (view) => showBackups(view, context.clock.wallMs())),
   );
 
-  serve(app, "POST /skep/v1/backup-repository", async (request) => {
-    const sent = readJson(request, RepositoryRequest);
-    return await writeOnce(
-      request,
-      context,
-      { operation: "set-up", volume: CLUSTER_BACKUP },
-      (tx) => {
-        putRepository(tx, random, "next", acceptRepository(tx.view, sent, random));
-        return begin(tx, { operation: "set-up", volumes: [CLUSTER_BACKUP] }, random);
-      },
-    );
-  });
-
-  serve(app, "POST /skep/v1/backup-repository/refresh", async (request) => {
-    return await writeOnce(request, context, { operation: "list", volume: CLUSTER_BACKUP }, (tx) =>
-      begin(tx, { operation: "list", volumes: [CLUSTER_BACKUP] }, random),
-    );
-  });
+  serveRepository(app, context);
 
   for (const operation of ["backup", "restore", "verify"] as const) {
     const verb = operation === "backup" ? "run" : operation;
@@ -71,6 +60,38 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
       previewOperation(view, readRequest(request, view, "restore")),
     );
     return { Volumes: volumes, Warnings: warnings };
+  });
+}
+
+function serveRepository(app: FastifyInstance, context: ApiContext): void {
+  const { random } = context;
+  const setUp = { operation: "set-up", volume: CLUSTER_BACKUP } as const;
+  serve(app, "POST /skep/v1/backup-repository", async (request) => {
+    const sent = readJson(request, RepositoryRequest);
+    return await writeOnce(request, context, setUp, (tx) => {
+      putRepository(tx, random, "next", acceptRepository(tx.view, sent, random));
+      return begin(tx, { operation: "set-up", volumes: [CLUSTER_BACKUP] }, random);
+    });
+  });
+
+  serve(app, "POST /skep/v1/backup-repository/rotate-key", async (request) => {
+    return await writeOnce(request, context, setUp, (tx) => {
+      const present = readRepository(tx.view, "repository");
+      if (present === undefined) throw new FailedPreconditionError(NO_REPOSITORY);
+      // A set-up gives the nodes a new key if theirs does not open the repository.
+      putRepository(tx, random, "next", { ...present, nodeKey: newNodeKey(random) });
+      return begin(
+        tx,
+        { operation: "set-up", volumes: [CLUSTER_BACKUP], rotatesKey: true },
+        random,
+      );
+    });
+  });
+
+  serve(app, "POST /skep/v1/backup-repository/refresh", async (request) => {
+    return await writeOnce(request, context, { operation: "list", volume: CLUSTER_BACKUP }, (tx) =>
+      begin(tx, { operation: "list", volumes: [CLUSTER_BACKUP] }, random),
+    );
   });
 
   serve(app, "DELETE /skep/v1/backup-repository", async (request, reply) => {

@@ -11,8 +11,11 @@ import { findNode } from "../../lookup/core/find-object.js";
 import type { RequestOutcome } from "../../store/core/request-history.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
+import { waitForState } from "../../store/wait-for-state.js";
 import { homeOf } from "../../volume-operations/core/copies.js";
+import { CANCEL_LIMIT_MS } from "../../volume-operations/core/distributed/restore.js";
 import type { OperationRequest } from "../../volume-operations/core/request.js";
+import { planAssignment } from "../../volume-operations/core/user-requests/assign-copy.js";
 import type { CopyChoice } from "../../volume-operations/core/user-requests/choose-copy.js";
 import {
   copyToRevertTo,
@@ -63,18 +66,38 @@ export function serveOperations(app: FastifyInstance, context: ApiContext): void
     );
   });
 
-  for (const subject of ["backups", "volumes"] as const) {
-    serve(app, `POST /skep/v1/${subject}/:id/cancel`, async (request) => {
-      const cancel = (tx: Transaction): void => {
-        const busy = keysOf(tx.view, pathId(request)).filter((key) => operationOf(tx.view, key));
-        cancelOperation(tx, onlyOne(busy) ?? pathId(request));
-      };
-      await writerFor(request, context, BACKUP_SECRETS).update(
-        cancel,
-        idempotent(request, "cancel-backup", () => undefined),
-      );
+  serve(app, "POST /skep/v1/volumes/:id/assign", async (request) => {
+    const subject = { operation: "revert", volume: pathId(request) } as const;
+    const slot = queryText(request, "slot") ?? "";
+    if (slot === "") throw new MalformedRequestError("name the replica: ?slot=SERVICE.SLOT");
+    return await writeOnce(request, context, subject, (tx) => {
+      const { revert, volumes } = planAssignment(tx.view, choiceOf(request), slot);
+      write(tx, { volumes });
+      return begin(tx, revert, context.random);
     });
-  }
+  });
+
+  for (const subject of ["backups", "volumes"] as const)
+    serve(app, `POST /skep/v1/${subject}/:id/cancel`, (request) => cancel(request, context));
+}
+
+/** It answers when the operation has ended, which takes a moment if a load is running. */
+async function cancel(request: RequestWithId, context: ApiContext): Promise<undefined> {
+  const keys = (view: StoreView): string[] => keysOf(view, pathId(request));
+  await writerFor(request, context, BACKUP_SECRETS).update(
+    (tx) => {
+      const busy = keys(tx.view).filter((key) => operationOf(tx.view, key));
+      cancelOperation(tx, onlyOne(busy) ?? pathId(request));
+    },
+    idempotent(request, "cancel-backup", () => undefined),
+  );
+  const hasEnded = (view: StoreView): boolean =>
+    keys(view).every((key) => operationOf(view, key)?.cancelledAtMs === undefined);
+  await waitForState(context.host.manager().store, hasEnded, {
+    type: "record",
+    clock: context.clock,
+    timeoutMs: 2 * CANCEL_LIMIT_MS,
+  });
 }
 
 export function choiceOf(request: RequestWithId): CopyChoice {

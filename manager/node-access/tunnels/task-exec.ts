@@ -104,6 +104,9 @@ async function openTunnel(
   nodeId: NodeId,
 ): Promise<{ readonly socket: Duplex } & Disposable> {
   const socket = await tunnels.open(nodeId);
+  // The socket has no listener for errors yet, so it must not be destroyed with one.
+  if (signal.aborted) socket.destroy();
+  signal.throwIfAborted();
   const unlisten = onAbort(signal, () => socket.destroy(signal.reason as Error));
   const close = (): void => {
     unlisten();

@@ -26,6 +26,7 @@ import {
   planDumpOfCopy,
   planRestoreBeside,
 } from "./backups/restore-beside.js";
+import { planKeyRotation } from "./backups/rotate-key.js";
 import { planVerification } from "./backups/verify.js";
 import { untilConnected } from "./copies.js";
 import { planAttempt } from "./distributed/attempt.js";
@@ -130,6 +131,7 @@ function planKind(run: Run): Step {
     case "revert":
       return planReplacement(run);
     case "set-up":
+      return run.operation.rotatesKey ? planKeyRotation(run) : planListing(run);
     case "list":
       return planListing(run);
   }

@@ -48,6 +48,7 @@ export interface OperationRequest extends Pick<
   | "mayStop"
   | "nodeId"
   | "operation"
+  | "rotatesKey"
   | "snapshotId"
   | "untilMs"
   | "usesRestoredCopy"

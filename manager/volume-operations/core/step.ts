@@ -58,7 +58,7 @@ export type Effect = { readonly kind: "close" } | (Call & { readonly nodeId: Nod
 export type Call =
   | { readonly kind: "order"; readonly order: NodeOrder }
   | { readonly kind: "room" | "size"; readonly volume?: string }
-  | { readonly kind: "set-up" | "list" }
+  | { readonly kind: "set-up" | "remove-former-keys" | "list" }
   | { readonly kind: "stored-size"; readonly snapshot: Snapshot }
   | { readonly kind: "upload"; readonly upload: Upload }
   | { readonly kind: "download" | "verify"; readonly downloads: readonly Download[] }
@@ -75,6 +75,7 @@ export interface Answer {
   readonly uploaded?: Uploaded;
   readonly failedChecks?: ReadonlyMap<string, string>;
   readonly expired?: readonly string[];
+  readonly otherKeys?: number;
   readonly copiedBytes?: number;
   readonly restored?: Restored;
   /** Undefined if the archive is off. */

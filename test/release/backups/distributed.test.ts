@@ -163,6 +163,25 @@ describeIf("backups of distributed data", condaObstacle(RESTIC), () => {
       });
     });
 
+    test("a cancelled load can say that it has changed nothing", LONG, async () => {
+      const setLoad = (load: string) =>
+        client.skep(
+          "service",
+          "update",
+          "-d",
+          `--label-add=skep.backup.g_rows.load=${load}`,
+          "g_db",
+        );
+      await setLoad("touch /data/loading; sleep 1000 || exit 86");
+      await client.begin("restore", "g_rows");
+      await eventuallyPasses(() => inMember("host3", "test -e loading"), SOON.timeout);
+      await client.skep("backup", "cancel", "g_rows");
+      const { History, Running } = await client.status(KEY);
+      expect(Running).toBeUndefined();
+      expect(History[0]?.Message).toBe("it was cancelled; no data was changed");
+      await setLoad("cat >/data/rows");
+    });
+
     test("another member takes over from one that is lost during its dump", LONG, async () => {
       await client.skep("backup", "run", "@cluster");
       for (const host of ["host1", "host2"]) await inMember(host, "echo standby >rows");

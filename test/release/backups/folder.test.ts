@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { runProgram } from "../../../deploy/lab/run-program.js";
 import { BackupClient } from "../../backups/backup-client.js";
-import { importResticImage, RESTIC } from "../../backups/restic-image.js";
+import { importResticImage, provideRestic, RESTIC } from "../../backups/restic-image.js";
 import { useCalmLab } from "../../e2e/cluster/labs.js";
 import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
 import { condaObstacle } from "../../setup/conda.mjs";
@@ -35,6 +35,11 @@ describeIf("backups", condaObstacle(RESTIC), () => {
       return await runProgram(["sh", "-ec", `cd ${path}; ${script}`]);
     };
 
+    const restic = async (...words: string[]): Promise<string> => {
+      const access = [`--repo=${folder}`, `--password-file=${folder}.password`, "--no-cache"];
+      return await runProgram([join(await provideRestic(), "restic"), ...access, ...words]);
+    };
+
     beforeAll(
       async () => {
         await Promise.all(
@@ -42,6 +47,7 @@ describeIf("backups", condaObstacle(RESTIC), () => {
         );
         mkdirSync(folder);
         writeFileSync(`${folder}.password`, "correct horse\n");
+        writeFileSync(`${folder}.other`, "battery staple\n");
         await client.create("bak-files", { stop: "true" }, [
           ON_HOST2,
           "--mount=source=bak-log,target=/log",
@@ -189,6 +195,36 @@ describeIf("backups", condaObstacle(RESTIC), () => {
       await client.create("bak-anew", { keep: "1" }, [ON_HOST2]);
       const [first] = await backUp();
       expect(await backUp()).toEqual([expect.not.stringContaining(first!), old]);
+    });
+
+    test("a snapshot without its completion mark is not restored, and displaces nothing", async () => {
+      await client.create("bak-cut", { keep: "2" }, [ON_HOST2]);
+      const backUp = async (text: string): Promise<string> => {
+        await client.shell("bak-cut", `echo ${text} > text`);
+        await client.skep("backup", "run", "bak-cut");
+        return (await client.status("bak-cut")).Snapshots[0]!.ID.slice(0, 8);
+      };
+      const good = await backUp("good");
+      // This is what a host leaves that dies after restic has stored its snapshot.
+      const cut = await backUp("cut");
+      await restic("forget", "--unsafe-allow-remove-all", `--path=/complete-${cut}`);
+      await client.skep("backup", "restore", "--yes", "bak-cut");
+      expect(await client.shell("bak-cut", "cat text")).toBe("good");
+      const next = await backUp("next");
+      const stored = await restic("snapshots", "--host=bak-cut");
+      expect(stored.match(/^[\da-f]{8}/gm)).toEqual([good, next]);
+      await backUp("last");
+      expect(await restic("snapshots", "--host=@complete")).not.toContain(good);
+    });
+
+    test("a rotation replaces only the key of the nodes, and backups go on", async () => {
+      const keys = async (): Promise<string[]> =>
+        (await restic("key", "list")).match(/[\da-f]{8}(?= +skep +nodes)/g) ?? [];
+      const [former] = await keys();
+      await restic("key", "add", "--user=me", `--new-password-file=${folder}.other`);
+      expect(await client.skep("backup", "rotate-key")).toMatch(/1 more key .*master key/s);
+      expect(await keys()).toEqual([expect.not.stringContaining(former!)]);
+      expect(await client.skep("backup", "run", "bak-cut")).toContain("is stored");
     });
 
     test("the volume of a drained node is backed up", async () => {

@@ -61,6 +61,8 @@ describeIf("a restore of the state", condaObstacle(MINIO), () => {
       // The state knows no backup of the volume.
       await client.shell("data", "echo newer >file");
       await client.skep("backup", "run", "data");
+      // Nor does it know the present key of the nodes.
+      await client.skep("backup", "rotate-key");
       await cluster.lab.stop("host1", "skepd");
     });
 

@@ -61,6 +61,10 @@ export class SimStorage implements BackupStorage {
     );
   }
 
+  removeFormerKeys(job: StorageJob): Promise<number> {
+    return this.#run(job, "remove the former keys", () => 0);
+  }
+
   list(job: StorageJob): Promise<ReadonlyMap<string, readonly Snapshot[]>> {
     return this.#run(
       job,

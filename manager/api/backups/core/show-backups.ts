@@ -29,18 +29,21 @@ import {
   allVolumes,
   backupLogOf,
   findDistributed,
+  findVolume,
   operationOf,
   policyOf,
   repositoryFacts,
 } from "../../../volumes/core/lookup/read-volumes.js";
 import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
+import { hasOnlyHistory } from "../../../volumes/core/model/volume-state.js";
 import { showEnded, showRunning, showSnapshot } from "../../volumes/core/show-operations.js";
 
 export function showBackups(view: StoreView, atMs: number): BackupList {
-  const { settings } = repositoryFacts(view);
+  const { keyRotationId, settings } = repositoryFacts(view);
   const keys = [CLUSTER_BACKUP, ...allVolumes(view).map(({ key }) => key)];
   return {
     ...(settings && { Repository: settings.repository, Image: settings.image }),
+    ...(keyRotationId !== undefined && { KeyRotationID: keyRotationId }),
     Volumes: keys.filter((key) => isListed(view, key)).map((key) => showStatus(view, key, atMs)),
   };
 }
@@ -48,6 +51,8 @@ export function showBackups(view: StoreView, atMs: number): BackupList {
 function isListed(view: StoreView, key: string): boolean {
   const { history, snapshots } = backupLogOf(view, key);
   const running = runningOn(view, key);
+  const volume = findVolume(view, key);
+  if (running === undefined && volume !== undefined && hasOnlyHistory(volume)) return false;
   const operations = running === undefined ? history : [running, ...history];
   return (
     snapshots.length > 0 ||

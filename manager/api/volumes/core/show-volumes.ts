@@ -7,12 +7,16 @@ import { listCopies } from "../../../volume-operations/core/user-requests/list-v
 import { describeOtherKeys } from "../../../volumes/core/lookup/advice.js";
 import { allVolumes, operationOf } from "../../../volumes/core/lookup/read-volumes.js";
 import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
+import { hasOnlyHistory } from "../../../volumes/core/model/volume-state.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 
 export function showVolumes(view: StoreView): VolumeStatus[] {
   const copies = new Multimap<ClusterVolume>();
   for (const copy of listCopies(view)) copies.add(copy.Key ?? "", copy);
-  return allVolumes(view).map(({ backups, key, name, options, policy, slots }) => {
+  const volumes = allVolumes(view).filter(
+    (volume) => !hasOnlyHistory(volume) || operationOf(view, volume.key) !== undefined,
+  );
+  return volumes.map(({ backups, key, name, options, policy, slots }) => {
     const running = operationOf(view, key);
     const [last] = backups.snapshots;
     return {

@@ -74,3 +74,16 @@ test("the remedy first moves a member away that has started beside the copy", as
   expect(findUndecidedCopies(world)).toEqual([]);
   expect(world.running).toHaveLength(2);
 });
+
+test("the advised volume assign gives the copy to the other replica", async () => {
+  await loseBothHosts(WITH_BACKUPS);
+  const [{ cause } = { cause: "" }] = findUndecidedCopies(world);
+  const other = cause.endsWith("db.1") ? 2 : 1;
+  expect((await skep("volume assign --node n3 data db.3")).stderr).toContain("has no slot db.3");
+
+  await runRemedy("volume assign", { SLOT: `db.${other}` });
+  expect(findUndecidedCopies(world)).toEqual([]);
+  expect(world.view.tasksInState("running")).toMatchObject([{ nodeId: "n3", slot: other }]);
+  const back = await skep(`volume assign --node n3 data db.${3 - other}`);
+  expect(back.stderr).toContain("is or was in use");
+});

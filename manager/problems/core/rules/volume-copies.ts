@@ -53,8 +53,9 @@ function findingOf(view: StoreView, volume: Volume): Finding | undefined {
     cause: `Volume ${key} has no current copy on any node, and Skep cannot tell whether the copy on ${hosts.join(" or ")} has the data of ${slotName(user)}`,
     remedy:
       `If the copy on ${first.hostname} has that data, run ${move}\`skep volume revert ${choice}\`. ` +
+      `If it has the data of another replica, run \`skep volume assign ${choice} SLOT\`, where SLOT is that replica's SERVICE.NUMBER. ` +
       `If no service needs it, run \`skep volume rm ${choice}\`. ` +
-      `\`skep volume ls\` shows all copies, and ${docsCommand("volumes a-copy-whose-owner-is-unknown")} says how to give one to another replica.`,
+      `\`skep volume ls\` shows all copies. See ${docsCommand("volumes a-copy-whose-owner-is-unknown")}.`,
     stacks: [...new Set(stacks.filter((stack) => stack !== undefined))],
   };
 }

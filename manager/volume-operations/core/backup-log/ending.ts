@@ -55,7 +55,9 @@ function hasChangedNothing({ committed, operation, overwrite }: VolumeOperation)
 
 function describeFailure(run: Ending, problem: string): string {
   if (hasChangedNothing(run.operation)) return `${problem}; no data was changed`;
-  const { committed, overwrite } = run.operation;
+  const { committed, overwrite, rotatesKey } = run.operation;
+  if (rotatesKey === true)
+    return `${problem}; the former key may still open the repository: run \`skep backup rotate-key\` again`;
   if (overwrite === undefined) return committed ? describeUnfinished(run, problem) : problem;
   const state =
     overwrite.done === undefined

@@ -2,7 +2,7 @@
  * A restore or a revert of replicated or shared data. No copy can take its place, so it is overwritten where
  * it is, after a backup of the present content. The operation stores that it has begun to overwrite before it does.
  */
-import { MINUTE_MS } from "../../../../shared/core/time.js";
+import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { isKeptBackup, keptLineageOf } from "../../../../shared/model/backup.js";
 import { isJob, serviceName } from "../../../../shared/model/service.js";
@@ -31,17 +31,22 @@ import { keptBackup } from "./request.js";
 /** This is longer than the grace period of any service. */
 const STOP_LIMIT_MS = 15 * MINUTE_MS;
 const START_LIMIT_MS = 10 * MINUTE_MS;
+/** A load gets signals for 6 seconds, and is then killed. */
+export const CANCEL_LIMIT_MS = 15 * SECOND_MS;
 
 type Overwrite = NonNullable<VolumeOperation["overwrite"]>;
 
 export function planDistributedRestore(attempt: Attempt): Step {
-  const { overwrite } = attempt.operation;
+  const { cancelledAtMs, overwrite } = attempt.operation;
   if (overwrite?.done !== undefined)
     return (
       untilStarted(attempt) ??
       end(attempt, "completed", overwrite.done + describeKept(attempt.operation))
     );
-  if (overwrite !== undefined) return write(attempt, overwrite);
+  if (overwrite !== undefined)
+    return cancelledAtMs === undefined
+      ? write(attempt, overwrite)
+      : untilLoadEnds(attempt, overwrite, cancelledAtMs);
   const listing = orElsewhere(attempt, () => listRepository(attempt, stepName(attempt, "list")));
   if (listing !== undefined) return listing;
   const { data, operation, view } = attempt;
@@ -173,12 +178,26 @@ function write(attempt: Attempt, overwrite: Overwrite): Step {
   });
 }
 
+/** The effect ends its load when it sees the cancellation. */
+function untilLoadEnds(attempt: Attempt, overwrite: Overwrite, cancelledAtMs: number): Step {
+  const { atMs, results } = attempt;
+  const result = results.get("write");
+  if (result?.error?.cause instanceof UnchangedError && results.has("overwrite"))
+    return endUnchanged(attempt, "it was cancelled", "cancelled");
+  const leftMs = CANCEL_LIMIT_MS - Math.abs(atMs - cancelledAtMs);
+  if (result !== undefined || leftMs <= 0)
+    return end(attempt, "failed", "it was cancelled", "cancelled");
+  const step = write(attempt, overwrite);
+  if (step.kind === "change") return step;
+  return { ...step, wakeInMs: Math.min(leftMs, step.wakeInMs ?? leftMs) };
+}
+
 /** The content is as it was, so its scheduled backups go on. */
-function endUnchanged(attempt: Attempt, problem: string): Step {
+function endUnchanged(attempt: Attempt, problem: string, reason?: "cancelled"): Step {
   const { formerContent, overwrite: _overwrite, ...operation } = attempt.operation;
   const { content: _content, ...volume } = attempt.data.volume;
   return {
-    ...end({ ...attempt, operation }, "failed", problem),
+    ...end({ ...attempt, operation }, "failed", problem, reason),
     volumes: [{ ...volume, ...(formerContent && { content: formerContent }) }],
   };
 }

@@ -39,6 +39,11 @@ export function mayHaveBackups(view: StoreView, volume: Volume): boolean {
   return settings !== undefined && knownEpoch !== volume.epoch;
 }
 
+/** Whether the record has nothing but past operations, as after the restore of a mistyped name. Their clients read the result there. */
+export function hasOnlyHistory({ backups, copies, policy, slots }: Volume): boolean {
+  return policy === undefined && copies.length + slots.length + backups.snapshots.length === 0;
+}
+
 /** The copy that tasks use. */
 export function currentCopy({ copies }: Pick<Volume, "copies">): VolumeCopy | undefined {
   return copies.find(({ role }) => role === "current");
