@@ -2,9 +2,11 @@
  * `cluster remove`: drains, demotes and removes nodes, and uninstalls Skep from their hosts. The
  * context forgets the hosts last, so repeating an interrupted command continues it.
  */
+import { describeHostData, type HostData } from "../../shared/docker-api/host-data.js";
 import type { DrainPlan } from "../../shared/docker-api/maintenance.js";
 import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
 import { PartialFailureError } from "../errors.js";
+import { unless } from "../optional-answer.js";
 import { managersWarning, volumeLosses } from "./core/cluster-health.js";
 import { describeDrain } from "./core/describe-drain.js";
 import { Drain, type DrainOptions, NO_PLAN } from "./drain/drain.js";
@@ -152,7 +154,13 @@ async function volumeProblems(
     ({ Key, Reason }) => `the other replicas may lack data of the volume ${Key}: ${Reason}`,
   );
   const others = all.filter(({ Key = "", Role }) => Role !== "current" || !safe.includes(Key));
-  return [...reasons, ...volumeLosses(ids, others)];
+  const hostData = await unless("unknown-route", managers.request("GET /skep/v1/host-data"));
+  const leftBehind = (hostData ?? []).filter(({ NodeID }) => ids.includes(NodeID));
+  return [...reasons, ...volumeLosses(ids, others), ...leftBehind.map(describeLeftBehind)];
+}
+
+function describeLeftBehind(data: HostData): string {
+  return `${data.Slots.join(", ")} would lose the data in ${describeHostData(data)}; ${data.Remedy}\n--discard-volumes removes the host nevertheless`;
 }
 
 function describe({ host, name, node }: NamedHost, rest: Rest): string {

@@ -10,6 +10,7 @@ import { listCommand } from "./service/ls.js";
 import { PLAN_COMMANDS } from "./service/plan.js";
 import { psCommand } from "./service/ps.js";
 import { rebalanceCommand } from "./service/rebalance.js";
+import { relocateCommand } from "./service/relocate.js";
 import { removeCommand } from "./service/rm.js";
 import { rollbackCommand } from "./service/rollback.js";
 import { runCommand } from "./service/run.js";
@@ -29,6 +30,7 @@ export const SERVICE_COMMANDS: readonly Subcommand[] = [
   promoteCommand,
   psCommand,
   rebalanceCommand,
+  relocateCommand,
   removeCommand,
   rollbackCommand,
   runCommand,

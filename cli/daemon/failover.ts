@@ -44,6 +44,7 @@ const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /skep/v1/services/:id/promote",
   "POST /skep/v1/services/:id/abort",
   "POST /skep/v1/services/:id/rebalance",
+  "POST /skep/v1/services/relocate",
   "POST /skep/v1/services/:id/run",
   "POST /skep/v1/services/:id/rollback",
   "POST /skep/v1/routes/maintenance",

@@ -37,6 +37,8 @@ export const CAVEATS: Readonly<Record<string, string>> = {
     "It moves no volumes without --take-volumes, so their tasks stop and wait for the node, and it does not wait without --wait or --take-volumes.",
   "node rm":
     "It moves no volumes, so a service whose volume is on the node starts empty, unless the volume has backups or a kept copy.",
+  "service relocate":
+    "It copies no data: the tasks start with the files that the node has, and the former node keeps its own.",
   "node update":
     "A drain moves no volumes, and making a node active again by default moves no task back (see `skep service rebalance SERVICE`).",
   "operation cancel": "It does not roll back what a deployment has already changed.",

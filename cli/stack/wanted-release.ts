@@ -10,6 +10,7 @@ import type { Service, ServiceSpec } from "../../shared/docker-api/service-spec.
 import type { PlannedFile } from "../../shared/docker-api/stack-plan.js";
 import { withDefaultOrder } from "../../shared/model/default-order.js";
 import { withDefaultParallelism } from "../../shared/model/default-parallelism.js";
+import { withStayingDirectories } from "../../shared/model/volumes/host-directories.js";
 import type { Dependency } from "../../shared/rollout/core/dependency.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
@@ -49,7 +50,7 @@ export async function wantedRelease(
   const services: WantedService[] = [];
   const requests = await resolveServices(NAMES_AS_IDS, stack.services);
   for (const { dependencies, isLongRunning, name, spec: read } of requests) {
-    const spec = withBuiltImage(withUpdateDefaults(project, name, read), images);
+    const spec = withBuiltImage(withComposeDefaults(project, name, read), images);
     const auth = resolver.registryAuth(spec);
     services.push({
       Spec: await resolver.withDigest(spec),
@@ -131,9 +132,9 @@ function releasedDependency(
   return { Name: scopedName(stack.name, name), Condition: condition, Restarts: restarts };
 }
 
-function withUpdateDefaults(project: Project, key: string, spec: ServiceSpec): ServiceSpec {
+function withComposeDefaults(project: Project, key: string, spec: ServiceSpec): ServiceSpec {
   if (project.routedOrder === undefined) return spec;
-  const ordered = withDefaultOrder(spec);
+  const ordered = withDefaultOrder(withStayingDirectories(spec));
   const deploy = project.model.services?.get(key)?.deploy;
   // Tasks that must not start together in an update must not do so in a rollback either.
   const { delay, parallelism } = deploy?.update_config ?? {};

@@ -9,6 +9,7 @@
 import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
 import type { LeaderLoop } from "../loops/leader-loops.js";
+import { DirectoryKeeper } from "../volumes/directory-keeper.js";
 import { VolumeKeeper } from "../volumes/volume-keeper.js";
 import { Allocator, type AllocatorOptions } from "./allocator/allocator.js";
 import type { TrafficTable } from "./canaries/traffic-table.js";
@@ -30,6 +31,7 @@ export class TaskLoops {
   readonly traffic: TrafficTable;
   readonly #allocator: Allocator;
   readonly #volumes: VolumeKeeper;
+  readonly #directories: DirectoryKeeper;
   readonly #options: TaskLoopsOptions;
 
   constructor(options: TaskLoopsOptions) {
@@ -38,11 +40,12 @@ export class TaskLoops {
     this.#allocator = new Allocator(options);
     this.scheduler = new Scheduler(options);
     this.#volumes = new VolumeKeeper(options);
+    this.#directories = new DirectoryKeeper(options);
     this.traffic = this.orchestrator.traffic;
   }
 
   get all(): readonly LeaderLoop[] {
-    return [this.orchestrator, this.#allocator, this.scheduler, this.#volumes];
+    return [this.orchestrator, this.#allocator, this.scheduler, this.#volumes, this.#directories];
   }
 
   /**

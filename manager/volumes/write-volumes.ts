@@ -1,6 +1,7 @@
-/** Stores the records of volumes and of the repository. Nothing is written if nothing has changed. */
+/** Stores the records of volumes, of directories and of the repository. Nothing is written if nothing has changed. */
 import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import type { RepositoryFacts } from "../../shared/records/backups.js";
+import type { DirectoriesFacts } from "../../shared/records/directories.js";
 import type { Volume } from "../../shared/records/volume.js";
 import { findRecord } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
@@ -32,6 +33,18 @@ export function putRepository(tx: Transaction, facts: RepositoryFacts): void {
   if (before === undefined) createRecord(tx, { kind: "repository", key: CLUSTER_BACKUP, facts });
   else updateRecord(tx, before, { settings: undefined, ...facts });
   removeTakenOver(tx, CLUSTER_BACKUP);
+}
+
+/** @param facts undefined removes the record */
+export function putDirectories(
+  tx: Transaction,
+  slot: string,
+  facts: DirectoriesFacts | undefined,
+): void {
+  const before = findRecord(tx.view, "directories", slot);
+  if (facts === undefined) removeRecord(tx, "directories", slot);
+  else if (before === undefined) createRecord(tx, { kind: "directories", key: slot, facts });
+  else updateRecord(tx, before, { chosenNodeId: undefined, ...facts });
 }
 
 function removeTakenOver(tx: Transaction, key: string): void {

@@ -83,6 +83,7 @@ export function createEngine(kind: EngineKind, host: EngineHost): HostEngine {
       client: volumeClient,
       identity,
       path: join(dataDir, "worker", "anonymous-volumes.json"),
+      clock,
       logger,
     }),
     onChange: host.onVolumesChanged,

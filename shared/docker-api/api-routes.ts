@@ -44,6 +44,7 @@ import type {
 } from "./engine-bodies.js";
 import type { ShownEvent } from "./events.js";
 import type { FileRotateRequest, FileRotateResponse } from "./file-rotation.js";
+import type { HostData, RelocateRequest, RelocateResponse } from "./host-data.js";
 import type {
   DrainPlan,
   DrainPlanRequest,
@@ -300,6 +301,8 @@ export interface ServedRoutes {
   "POST /skep/v1/volumes/:id/revert": { response: BegunOperation };
   "POST /skep/v1/volumes/:id/assign": { response: BegunOperation };
   "POST /skep/v1/volumes/:id/cancel": { response: undefined };
+  "GET /skep/v1/host-data": { response: readonly HostData[] };
+  "POST /skep/v1/services/relocate": { body: RelocateRequest; response: RelocateResponse };
   "GET /skep/v1/volume-status": { response: readonly VolumeStatus[] };
   "GET /skep/v1/volume-operations/:id": { response: OperationStatus };
   "GET /skep/v1/backups": { response: BackupList };

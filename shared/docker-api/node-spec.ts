@@ -205,7 +205,12 @@ export const AnonymousVolume = reply(
     /** When a container with it was last created or stopped. */
     UsedAt: Timestamp,
   },
-  {},
+  {
+    /** The last change of its files when the engine had copied those of the image into it. */
+    FilledAt: Timestamp,
+    /** True while its tasks have run without writing to it, and false from their first write. Absent: not known. */
+    Untouched: Flag,
+  },
 );
 export type AnonymousVolume = Static<typeof AnonymousVolume>;
 
@@ -234,10 +239,15 @@ export const NodeDescription = struct({
   VolumeDetails: Type.Record(Text, VolumeDetail),
   /** Extension: the anonymous volumes that outlast their tasks. Absent if there are none. */
   AnonymousVolumes: Type.Array(AnonymousVolume),
+  /**
+   * Extension: the type of each network file system and automounter, and of the file systems within them, by
+   * mount point. Absent if there are none.
+   */
+  NetworkMounts: TextMap,
 });
 export type NodeDescription = Static<typeof NodeDescription>;
 export type ReportedVolumes = Required<Pick<NodeDescription, "Volumes">> &
-  Pick<NodeDescription, "AnonymousVolumes" | "RestoredVolumes" | "VolumeDetails">;
+  Pick<NodeDescription, "AnonymousVolumes" | "NetworkMounts" | "RestoredVolumes" | "VolumeDetails">;
 
 export const NodeState = choice("unknown", "down", "ready", "disconnected");
 export type NodeState = Static<typeof NodeState>;

@@ -3,6 +3,7 @@
 /** A topic, with or without a section. `test/manual-references.test.ts` checks that each exists. */
 export const CITED_TOPICS = [
   "address-job",
+  "anonymous-volumes",
   "anonymous-volumes get-the-data-back",
   "availability",
   "aws",

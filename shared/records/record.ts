@@ -9,6 +9,7 @@ import { AbsentTasks } from "./absent-tasks.js";
 import { AddressJobFacts } from "./address-job.js";
 import { RepositoryFacts } from "./backups.js";
 import { CERTIFICATE_KINDS } from "./certificates.js";
+import { DirectoriesFacts } from "./directories.js";
 import { DnsOrder } from "./dns-order.js";
 import { FullHostsFacts } from "./full-hosts.js";
 import { MonitorFacts } from "./monitor.js";
@@ -31,6 +32,7 @@ const RECORD_KINDS = {
   ...RELEASE_KINDS,
   "absent-tasks": AbsentTasks,
   "address-job": AddressJobFacts,
+  directories: DirectoriesFacts,
   "full-hosts": FullHostsFacts,
   monitor: MonitorFacts,
   "one-off": OneOffFacts,

@@ -19,6 +19,7 @@ export const PART_WITH_KIND: Readonly<Record<RecordKind, "shop" | "site" | "unfi
   "certificate-status": "site",
   deployment: "unfinished",
   "deployment-part": "unfinished",
+  directories: "shop",
   "dns-order": "site",
   "full-hosts": "site",
   "local-certificate": "site",

@@ -27,6 +27,7 @@ import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
+import { DirectoryKeeper } from "../../manager/volumes/directory-keeper.js";
 import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
@@ -270,6 +271,7 @@ export function lead(store: StoreAccess, clock: ManualClock, random: Random): Te
     new Allocator({ ...options, recentlyReleased: new RecentlyReleased() }),
     new Scheduler(options),
     new VolumeKeeper(options),
+    new DirectoryKeeper(options),
     new EncryptionSwitcher(options),
   ];
   const ended = Promise.all(loops.map((loop) => loop.run({ signal: stop.signal })));

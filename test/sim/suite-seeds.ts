@@ -2,7 +2,11 @@
  * The seeds that each tier runs; `npm run sim` runs more. What a seed finds becomes a transcript or
  * a direct test with a mutant, because the run of a seed changes with the code.
  */
-import { FIRST_DISTRIBUTED_SEED, FIRST_DRAIN_SEED } from "./volumes/workloads.js";
+import {
+  FIRST_DIRECTORY_SEED,
+  FIRST_DISTRIBUTED_SEED,
+  FIRST_DRAIN_SEED,
+} from "./volumes/workloads.js";
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
 import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
 import { FIRST_PROBLEM_SEED } from "./whole/long-faults.js";
@@ -61,10 +65,21 @@ export const PROBLEM_SEEDS: SuiteSeeds = {
 
 export const VOLUME_SEEDS: SuiteSeeds = {
   // Only 36 has a maintenance, and restores the state while the hosts keep their disks.
-  gate: [1, 2, 3, 4, 5, 36, FIRST_DRAIN_SEED, ...seedRange(FIRST_DISTRIBUTED_SEED, 2)],
+  gate: [
+    1,
+    2,
+    3,
+    4,
+    5,
+    36,
+    FIRST_DIRECTORY_SEED,
+    FIRST_DRAIN_SEED,
+    ...seedRange(FIRST_DISTRIBUTED_SEED, 2),
+  ],
   release: [
     ...seedRange(1, 50),
     ...seedRange(FIRST_MINIMUM_SEED, 8),
+    ...seedRange(FIRST_DIRECTORY_SEED, 8),
     ...seedRange(FIRST_DRAIN_SEED, 8),
     ...seedRange(FIRST_DISTRIBUTED_SEED, 15),
   ],

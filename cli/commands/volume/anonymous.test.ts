@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { nodeHostname } from "../../../shared/model/node.js";
 import type { Task } from "../../../shared/model/task.js";
+import { runAdvice } from "../../../test/setup/advice.js";
 import { ReleasedProject, web } from "../../../test/setup/released-project.js";
 
 let project: ReleasedProject;
@@ -15,8 +16,8 @@ function file(version: number, keys = "", image = "db:1"): string {
   return web(image, `volumes: [/data], environment: { V: ${version} }, ${keys}`);
 }
 
-function on(constraint: string): string {
-  return `deploy: { placement: { constraints: ["node.hostname${constraint}"] } }`;
+function on(constraint: string, replicas = 1): string {
+  return `deploy: { replicas: ${replicas}, placement: { constraints: ["node.hostname${constraint}"] } }`;
 }
 
 function settle(): Promise<void> {
@@ -90,7 +91,7 @@ describe("the volume stays with its slot", () => {
   ])("for %s", async (_what, keys) => {
     await deploy(file(1, keys));
     const first = volumes();
-    expect(await deploy(file(2, keys))).not.toContain("anonymous");
+    expect(await deploy(file(2, keys))).not.toContain("starts without");
     expect(volumes()).toEqual(first);
   });
 
@@ -151,9 +152,81 @@ describe("the volume stays with its slot", () => {
   });
 });
 
-describe("the volume holds no task", () => {
-  test("so the drill says that a lost host takes its content along", async () => {
+describe("a single task waits for the host of its volume", () => {
+  test("while that is down, and starts on the volume after a reboot", async () => {
     await deploy(file(1));
+    const first = volumes();
+    const { host } = first[0]!;
+    await project.swarm.report(host, {}, "down");
+    await settle();
+    expect(await project.output("service ps --no-trunc myshop_web")).toContain(
+      `anonymous volume at /data is on node ${host}, which is down`,
+    );
+    await project.swarm.report(host, {}, "ready");
+    await crash();
+    expect(volumes()).toEqual(first);
+  });
+
+  test.each([
+    ["one replica", ""],
+    [
+      "replicas with the label keep",
+      "deploy: { replicas: 2 }, labels: [skep.anonymous-volumes=keep]",
+    ],
+    ["replicas that know their slot", 'deploy: { replicas: 2 }, hostname: "db{{.Task.Slot}}"'],
+  ])("in a drain of %s, until the user gives the volume up", async (_what, keys) => {
+    await deploy(file(1, keys));
+    const [first, ...others] = volumes();
+    const { stderr } = await project.swarm.skep(`node drain ${first!.host}`);
+    await settle();
+    expect(runningTasks()).toHaveLength(others.length);
+    expect(stderr).not.toContain("will start on another node");
+    await runAdvice(stderr, "service relocate", (line) => project.swarm.skep(line), { NODE: "n2" });
+    await settle();
+    const [second] = volumes();
+    expect(second!.host).toBe("n2");
+    await run(`node update --availability active ${first!.host}`);
+    await crash();
+    expect(volumes()).toEqual([second, ...others]);
+  });
+
+  test("until its node is removed, which says what is lost", async () => {
+    await deploy(file(1, on("!=manager1")));
+    const { host } = volumes()[0]!;
+    await project.swarm.report(host, {}, "down");
+    const { stderr } = await project.swarm.skep(`node rm ${host}`);
+    expect(stderr).toContain(`without the content of the anonymous volume at /data on ${host}`);
+    await settle();
+    expect(volumes()[0]!.host).not.toBe(host);
+  });
+
+  test("but not if it has never written to the volume", async () => {
+    await deploy(file(1));
+    const { host } = volumes()[0]!;
+    const { AnonymousVolumes = [] } = project.state.node(project.swarm.nodeId(host))!.description!;
+    const untouched = AnonymousVolumes.map((volume) => ({ ...volume, Untouched: true }));
+    await project.swarm.report(host, { AnonymousVolumes: untouched }, "down");
+    await settle();
+    expect(volumes()[0]!.host).not.toBe(host);
+  });
+});
+
+describe("the volume holds no interchangeable replica", () => {
+  const REPLICAS = "deploy: { replicas: 2 }";
+
+  test("which a deployment says until a label decides", async () => {
+    await deploy(file(1, REPLICAS));
+    expect(await deploy(file(2, REPLICAS))).toContain(
+      "starts with an empty anonymous volume at /data when its host is lost",
+    );
+    const labelled = file(3, `${REPLICAS}, labels: [skep.anonymous-volumes=keep]`);
+    expect(await deploy(labelled)).not.toContain("anonymous volume");
+  });
+
+  test("so the drill says that a lost host takes its content along", async () => {
+    await deploy(file(1, on("==n1")));
+    await run("service scale -d myshop_web=2");
+    await run("service update -d --constraint-rm node.hostname==n1 myshop_web");
     for (const { id } of project.state.nodes()) {
       const names = { memberId: id, nodeId: id, hostname: id, address: id };
       project.swarm.api.members.push({ ...names, role: "follower", reachability: "reachable" });
@@ -165,7 +238,7 @@ describe("the volume holds no task", () => {
   });
 
   test("on a lost host, and its outdated copy is not used again", async () => {
-    await deploy(file(1));
+    await deploy(file(1, REPLICAS));
     const [first] = volumes();
     await project.swarm.report(first!.host, {}, "down");
     await settle();
@@ -180,7 +253,7 @@ describe("the volume holds no task", () => {
   });
 
   test("on a drained host, which the drain and its plan say", async () => {
-    await deploy(file(1));
+    await deploy(file(1, REPLICAS));
     const { host } = volumes()[0]!;
     expect(await project.output(`node drain --plan ${host}`)).toContain(
       "its anonymous volume at /data stays behind",
@@ -211,7 +284,7 @@ describe("the plan says why the volume does not follow", () => {
   const NAMED = "`volumes: [web-data:/data]`";
 
   test.each([
-    ["the new task runs on another host", on("!=n1"), NAMED],
+    ["the new task runs on another host", on("!=n1", 2), NAMED],
     [
       "the new task starts while the old one runs",
       "deploy: { update_config: { order: start-first } }",
@@ -234,8 +307,8 @@ describe("the plan says why the volume does not follow", () => {
   });
 
   test("also for a rollback", async () => {
-    await deploy(file(1, on("==n1")));
-    await deploy(file(1, on("==n2")));
+    await deploy(file(1, on("==n1", 2)));
+    await deploy(file(1, on("==n2", 2)));
     const { stderr } = await project.swarm.skep("rollback -p myshop --plan");
     expect(stderr).toContain("The last copy stays on n2");
   });

@@ -1,11 +1,13 @@
-/** What happens to the services with local volumes on a node that is drained or removed. */
+/** What happens to the services with data on a node that is drained or removed. */
+import { describeHostData, type HostData } from "../../../shared/docker-api/host-data.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import type { Client } from "../../daemon/client.js";
 import { DaemonResponseError } from "../../errors.js";
 import { unless } from "../../optional-answer.js";
 
 /**
- * Returns a sentence for each volume. An unknown node gives none: the request itself reports it.
+ * Returns a sentence for each volume, and for each service with directories or anonymous volumes there. An
+ * unknown node gives none: the request itself reports it.
  */
 export async function volumeEffects(
   client: Client,
@@ -17,24 +19,44 @@ export async function volumeEffects(
     const all = copies.filter(
       ({ Unreachable }) => Unreachable !== "missing" && Unreachable !== "gone",
     );
-    if (all.length === 0) return [];
-    const { ID } = await client.request("GET /nodes/:id", { id: reference });
+    const hostData = (await unless("missing", client.request("GET /skep/v1/host-data"))) ?? [];
+    if (all.length + hostData.length === 0) return [];
+    const { Description, ID } = await client.request("GET /nodes/:id", { id: reference });
     const own = all.filter(({ NodeID, Role }) => NodeID === ID && Role !== "scratch");
-    if (change === "drain") return own.flatMap(drainEffects);
-    if (own.length === 0) return [];
+    const tied = hostData.filter(({ NodeID }) => NodeID === ID);
+    const waits = tied.flatMap((data) => waitEffects(data, Description.Hostname ?? ID, change));
+    if (change === "drain") {
+      const waiting = new Set([
+        ...tied.flatMap(({ Slots }) => Slots),
+        ...own.flatMap(({ Bound = [] }) => Bound),
+      ]);
+      const moving = own.filter(({ Anonymous, Slot }) => !Anonymous || !waiting.has(Slot));
+      return [...waits, ...moving.flatMap(drainEffects)];
+    }
+    if (own.length === 0) return waits;
     const backups = await unless("missing", client.request("GET /skep/v1/backups"));
     const saved = backups?.Volumes.filter(({ LastGoodAt }) => LastGoodAt).map(({ Name }) => Name);
     // Managers of earlier releases send no keys, and no times of backups with the copies.
     const isSaved = ({ Key, LastBackupAt, Name }: ClusterVolume): boolean =>
       Key === undefined ? saved?.includes(Name) === true : LastBackupAt !== undefined;
-    return own.flatMap((volume) =>
+    const losses = own.flatMap((volume) =>
       isSaved(volume) ? removalEffectsWithBackup(volume) : removalEffects(volume),
     );
+    return [...waits, ...losses];
   } catch (error) {
     // A daemon without volumes gives this answer, too.
     if (error instanceof DaemonResponseError && error.code === "not-found") return [];
     throw error;
   }
+}
+
+/** The removal of a node gives its anonymous volumes up, so only directories still hold a task afterwards. */
+function waitEffects(data: HostData, host: string, change: "drain" | "remove"): string[] {
+  if (change === "remove" && data.Directories.length === 0) return [];
+  const fate = change === "drain" ? `will stop until ${host} is active again` : "will wait";
+  return [
+    `${data.Slots.join(", ")} ${fate}, because ${host} has the data in ${describeHostData(data)}; ${data.Remedy}.`,
+  ];
 }
 
 function drainEffects(volume: ClusterVolume): string[] {

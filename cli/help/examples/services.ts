@@ -33,6 +33,10 @@ export const SERVICE_EXAMPLES = [
   ['The same as "create" with --plan', "skep service plan create --replicas 3 nginx"],
   ['The same as "update" with --plan', "skep service plan update --replicas 6 web"],
   ["List the tasks, with whole error messages", "skep service ps --no-trunc web"],
+  [
+    "Start on another host, to which you have copied its directory",
+    "skep service relocate --to host2 web",
+  ],
   ["Spread the tasks again after a host has returned", "skep service rebalance web"],
   ["Remove two services; their volumes stay", "skep service rm web report"],
   ["Undo the last update", "skep service rollback web"],

@@ -97,7 +97,7 @@ function checkShippable(
     ...("build" in service
       ? ["for sources that the image has, move the mount to the override file"]
       : []),
-    "for a directory that the hosts have, write its absolute path",
+    "for a directory of a host, write its absolute path: the service then stays on one host",
   ];
   const problem =
     kind === "folder" ? "is a writable directory, which other hosts do not have" : "does not exist";

@@ -27,7 +27,7 @@ import { duration, size } from "./values.js";
 /** The values of a group's mapping, by key. */
 export type SettingValues = Readonly<Record<string, boolean | number | string | undefined>>;
 
-const commandWords = replacedList(textOrNumber);
+const textList = replacedList(textOrNumber);
 
 const SHAPES: Partial<Record<Notation, Shape<boolean | number | string>>> = {
   boolean: flag,
@@ -39,11 +39,12 @@ const SHAPES: Partial<Record<Notation, Shape<boolean | number | string>>> = {
   }),
   bytes: size,
   command: scalarOr(textOrNumber, {
-    ...commandWords,
-    valueOf: (node) => JSON.stringify(commandWords.valueOf(node)),
+    ...textList,
+    valueOf: (node) => JSON.stringify(textList.valueOf(node)),
   }),
   count,
   duration,
+  list: scalarOr(textOrNumber, { ...textList, valueOf: (node) => textList.valueOf(node).join() }),
 };
 
 /** The groups whose mappings are keys of this section, and need no code of their own. */

@@ -31,6 +31,7 @@ import { disconnection, pathId, queryFlag, queryText } from "../request-input.js
 import { type RequestWithId, serve } from "../route-handler.js";
 import { showVolume, showVolumes } from "./core/show-volumes.js";
 import { addAttributes, originalOfMove } from "./earlier-moves.js";
+import { serveHostData } from "./host-data-routes.js";
 import { choiceOf, serveOperations } from "./operation-routes.js";
 import { removeCopy } from "./remove-copy.js";
 import { untilReported } from "./until-reported.js";
@@ -65,6 +66,7 @@ export function serveVolumes(app: FastifyInstance, context: ApiContext): void {
 
   serveContent(app, context);
   serveOperations(app, context);
+  serveHostData(app, context);
 }
 
 function serveContent(app: FastifyInstance, context: ApiContext): void {

@@ -36,6 +36,7 @@ import { hasOtherVersion, usersOf } from "../../secrets/core/rotation.js";
 import { modeOf } from "../../services/core/service-changes.js";
 import { anonymousVolumeWarnings } from "../../services/core/warnings/anonymous-volume-warnings.js";
 import type { StoreView } from "../../store/core/view.js";
+import { directoryWarnings } from "../../volumes/core/directories/directory-warnings.js";
 import { passwordNames } from "../core/passwords.js";
 import { checkKeepsLogin } from "../plan/core/check-login.js";
 import {
@@ -273,7 +274,10 @@ function volumeWarnings(before: StoreView, { services, view }: Attempt): string[
   return services
     .map(({ effect }) => effect)
     .filter((effect) => effect !== undefined)
-    .flatMap(({ after }) => anonymousVolumeWarnings(before, view, after));
+    .flatMap(({ after }) => [
+      ...anonymousVolumeWarnings(before, view, after),
+      ...directoryWarnings(before, view, after),
+    ]);
 }
 
 type Passwords = NonNullable<RollbackPlan["Passwords"]>;

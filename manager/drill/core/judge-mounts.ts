@@ -3,20 +3,11 @@ import type { Mount } from "../../../shared/docker-api/mount.js";
 import { docsCommand } from "../../../shared/model/docs-command.js";
 import { isGlobal } from "../../../shared/model/service.js";
 import { type Observation, someOf, staysDown, unchecked } from "../../../shared/model/verdict.js";
-import { isLocalVolume } from "../../../shared/model/volumes/local-volumes.js";
+import { directoryOf } from "../../../shared/model/volumes/host-directories.js";
 import { isSharedMount } from "../../../shared/model/volumes/shared-volumes.js";
 import { SHARE_FILES } from "./remedies.js";
 import type { ServiceFacts } from "./service-facts.js";
 import { isLostHost, type SimulatedLoss } from "./simulated-loss.js";
-
-/** Every host has these paths, and a task expects no particular content in them. */
-const OF_EVERY_HOST = [
-  /^\/(?:dev|proc|sys|lib\/modules|usr\/share\/zoneinfo)(?:\/|$)/,
-  /^(?:\/var)?\/run\/.*\.sock$/,
-  /^\/etc\/(?:localtime|timezone|hostname|hosts|machine-id|os-release|resolv\.conf|passwd|group)$/,
-  /^\/etc\/ssl\/certs(?:\/ca-certificates\.crt)?$/,
-  /^(?:|\/tmp|\/var\/log|\/var\/lib\/docker(?:\/containers|\/volumes)?)$/,
-];
 
 /**
  * Judges the bind mounts of a service that loses a task. Folders that it only reads matter only if a new
@@ -29,11 +20,11 @@ export function judgeFolders(
   const isReplicated = minimum > 0 && primary !== undefined && !needsStart;
   if (isGlobal(service) || isReplicated) return undefined;
   const mounts = (template.ContainerSpec?.Mounts ?? []).filter(
-    (mount) => folderOf(mount) !== undefined,
+    (mount) => directoryOf(mount) !== undefined,
   );
   const written = mounts.filter(({ ReadOnly }) => ReadOnly !== true);
   const affected = written.length > 0 ? written : mounts;
-  const folders = someOf(affected.map(folderOf).filter((folder) => folder !== undefined));
+  const folders = someOf(affected.map(directoryOf).filter((folder) => folder !== undefined));
   if (written.length > 0) {
     const reason = `it writes to ${folders} of its host, and other hosts may lack that or its files`;
     return unchecked("bind-mount", reason, SHARE_FILES);
@@ -64,14 +55,4 @@ function serverOfShare(mount: Mount): string | undefined {
   const { device = "", o: options = "" } = mount.VolumeOptions?.DriverConfig?.Options ?? {};
   const match = /(?:^|,)addr=([^,]+)/.exec(options) ?? /^(?:\/\/)?([^/:]+)[/:]/.exec(device);
   return match?.[1];
-}
-
-/** Returns the folder of the host that a mount depends on, if its content may differ between hosts. */
-function folderOf(mount: Mount): string | undefined {
-  if (isSharedMount(mount)) return undefined;
-  const driver = mount.VolumeOptions?.DriverConfig ?? {};
-  const device = isLocalVolume(driver) ? undefined : driver.Options?.["device"];
-  const path = (mount.Type ?? "bind") === "bind" ? mount.Source : device;
-  if (path?.startsWith("/") !== true) return undefined;
-  return OF_EVERY_HOST.some((pattern) => pattern.test(path.replace(/\/$/, ""))) ? undefined : path;
 }

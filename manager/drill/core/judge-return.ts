@@ -74,7 +74,10 @@ export function judgeReturn(
 
 /** Lists the anonymous volumes whose data lasts through deployments and restarts, so that the user may count on it. */
 function keptAnonymousVolumes(view: StoreView, { ready, service }: ServiceFacts): string[] {
-  const paths = ready.flatMap((task) => mountedCopies(view, task)).map(({ Target }) => Target);
+  const paths = ready
+    .flatMap((task) => mountedCopies(view, task))
+    .filter(({ Untouched }) => Untouched !== true)
+    .map(({ Target }) => Target);
   if (paths.length === 0 || !keepsAnonymousVolumes(view, service)) return [];
   return [...new Set(paths)].map((path) => `the anonymous volume at ${path}`);
 }

@@ -19,11 +19,14 @@ import {
 import { missingEvidence } from "../../drains/core/replica-evidence.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
 import { recoveryOf } from "../../volume-operations/core/replace/recovery.js";
+import { adviseRelocation, describeTie } from "../../volumes/core/directories/host-ties.js";
 import { replicatedKey } from "../../volumes/core/model/distributed.js";
+import { parseSlot } from "../../volumes/core/model/mounts.js";
+import { tieOfSlot } from "../../volumes/core/placement/volume-node.js";
 import { judgeImage } from "./judge-images.js";
 import { judgeFolders, judgeShares } from "./judge-mounts.js";
 import { judgeReturn } from "./judge-return.js";
-import { findCause, KEEP_DATA, MORE_MANAGERS } from "./remedies.js";
+import { findCause, KEEP_DATA, MORE_MANAGERS, NAME_VOLUME, SHARE_FILES } from "./remedies.js";
 import type { ServiceFacts } from "./service-facts.js";
 import type { SimulatedLoss } from "./simulated-loss.js";
 
@@ -180,7 +183,7 @@ function whyNotReplaced(
       return image?.Verdict === "stays-down" ? image : undefined;
     }
     case "stays":
-      return waitsForVolumes(loss, task);
+      return waitsForHost(loss, facts, task) ?? waitsForVolumes(loss, task);
     case "waits":
       return staysDown(
         "placement",
@@ -198,6 +201,22 @@ function whyNotReplaced(
     case "ends":
       return staysDown("placement", `${Name} ends with its node`, "let it run on more hosts");
   }
+}
+
+/** No recovery brings back a directory or an anonymous volume. */
+function waitsForHost(
+  { after }: SimulatedLoss,
+  { service }: ServiceFacts,
+  { From, Name }: LostTask,
+): Observation | undefined {
+  const tie = tieOfSlot(after, { service, slot: parseSlot(Name).slot }, service.revision);
+  if (tie === undefined) return undefined;
+  const lasting = tie.kind === "directory" ? SHARE_FILES : NAME_VOLUME;
+  return staysDown(
+    "volume",
+    `${Name} waits for ${From}, which has its ${describeTie(tie)} (no backup)`,
+    `${lasting}; ${adviseRelocation(after, tie)}`,
+  );
 }
 
 function waitsForVolumes(

@@ -7,6 +7,8 @@ export const KEEP_DATA = `replicate the data: \`skep add postgres\` for PostgreS
 
 export const SHARE_FILES = `keep the files in a bucket, or in a volume on a share outside the cluster (${docsCommand("uploads")})`;
 
+export const NAME_VOLUME = `give the data a named volume with backups, or, if it is only a cache, give the containers the label skep.anonymous-volumes=renew (${docsCommand("anonymous-volumes")})`;
+
 export function findCause(service: string): string {
   return `bring its tasks back first; \`skep service explain ${service}\` says what they lack`;
 }

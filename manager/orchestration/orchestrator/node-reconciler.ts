@@ -11,6 +11,7 @@ import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import { DirectoryIndex } from "../../volumes/core/directories/directory-index.js";
 import { VolumeIndex } from "../../volumes/core/lookup/volume-index.js";
 import { planEvictions } from "./core/evictions.js";
 import { planOrphans } from "./core/orphans.js";
@@ -116,7 +117,7 @@ export interface NodeReconcilerOptions {
 }
 
 /**
- * Services with tasks on the node, global services, those that its volumes concern, and with
+ * Services with tasks on the node, global services, those that its volumes or directories may concern, and with
  * automatic rebalancing all services, which could move tasks there.
  */
 function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceId> {
@@ -125,6 +126,10 @@ function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceI
   return new Set([
     ...view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId),
     ...usersOfVolumes(view, nodeId),
+    ...view
+      .index(DirectoryIndex)
+      .services()
+      .map(({ id }) => id),
     ...candidates.map(({ id }) => id),
   ]);
 }

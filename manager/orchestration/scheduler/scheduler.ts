@@ -64,7 +64,10 @@ export class Scheduler implements LeaderLoop {
   }
 
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const state = new ClusterState({ task: (id) => this.#store.committed.task(id) });
+    const state = new ClusterState(
+      { task: (id) => this.#store.committed.task(id) },
+      () => this.#store.committed,
+    );
     const loop = this.#loop;
     const missed: (readonly StoreEvent[])[] = [];
     const watch = this.#store.watch(({ events }) => {

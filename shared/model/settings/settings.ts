@@ -19,7 +19,7 @@ import { ROUTE_LIMITS } from "./table/route-limits.js";
 import { ROUTER } from "./table/router.js";
 import { CRONJOB, SCHEDULE } from "./table/schedule.js";
 import { TRUST } from "./table/trust.js";
-import { ANONYMOUS_VOLUMES, SHARED, VOLUMES } from "./table/volumes.js";
+import { ANONYMOUS_VOLUMES, DIRECTORIES, SHARED, VOLUMES } from "./table/volumes.js";
 import { WATCH } from "./table/watch.js";
 
 export const GROUPS: readonly Group[] = [
@@ -36,6 +36,7 @@ export const GROUPS: readonly Group[] = [
   PUBLISH,
   VOLUMES,
   ANONYMOUS_VOLUMES,
+  DIRECTORIES,
   SHARED,
   BACKUP,
   OPTION,

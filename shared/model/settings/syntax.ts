@@ -31,6 +31,7 @@ export type Notation =
   | "count"
   | "duration"
   | "lines"
+  | "list"
   | "secret"
   | "url";
 

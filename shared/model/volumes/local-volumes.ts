@@ -26,6 +26,10 @@ export const VOLUME_COPY_LABEL = "skep.copy";
 /** The name contains the task's id: each task has a volume of its own. */
 const PER_TASK = /\{\{[^{}]*\.Task\.(?:ID|Name)\b/;
 
+export function isPerTask(source: string): boolean {
+  return PER_TASK.test(source);
+}
+
 /** @param labels of the service */
 export function volumesStay(labels: Labels | undefined): boolean {
   return readSetting(VOLUMES.rows.stay, labels) === true;
@@ -49,7 +53,7 @@ export function localVolumes({ ContainerSpec }: TaskSpec): readonly string[] {
 }
 
 function isLocalMount({ Source = "", Type, VolumeOptions }: Mount): boolean {
-  const isNamed = Type === "volume" && Source !== "" && !PER_TASK.test(Source);
+  const isNamed = Type === "volume" && Source !== "" && !isPerTask(Source);
   return isNamed && isLocalVolume(VolumeOptions?.DriverConfig ?? {});
 }
 

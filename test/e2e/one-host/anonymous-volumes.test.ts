@@ -63,6 +63,8 @@ describeWithEngine("anonymous volumes", (socketPath) => {
       client,
       identity,
       path: join(folder, "known.json"),
+      // Each task seems to have run long enough for its first write.
+      clock: { ...clock, wallMs: () => clock.wallMs() + 60_000 },
       logger,
     });
     const volumes = new VolumeList({ client, anonymous, onChange: () => undefined, logger });
@@ -91,6 +93,13 @@ describeWithEngine("anonymous volumes", (socketPath) => {
     const unused = volumeAt("/unused");
     const rows = join((await data.inspect()).Mountpoint, "rows");
     await eventuallyPasses(async () => expect(await readFile(rows, "utf8")).toBe("row\n"));
+    const untouched = async (): Promise<unknown> => {
+      await engine.describe(NEVER);
+      return Object.fromEntries(reported().map(({ Target, Untouched }) => [Target, Untouched]));
+    };
+    await eventuallyPasses(async () =>
+      expect(await untouched()).toEqual({ "/data": false, "/unused": true }),
+    );
     const next = taskOf(image, [data.name, unused.name]);
     await engine.prepare(next, NEVER);
     expect(reported().map(({ Tasks }) => Tasks.includes(next.taskId))).toEqual([true, true]);

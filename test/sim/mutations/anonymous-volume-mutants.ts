@@ -1,4 +1,4 @@
-/** Mutants that lose or share the data in anonymous volumes. */
+/** Mutants that lose or share the data in anonymous volumes and in directories of hosts. */
 import type { Mutant } from "./mutant.js";
 
 const INHERITED = "manager/orchestration/orchestrator/core/inherited-volumes.ts";
@@ -18,6 +18,20 @@ export const ANONYMOUS_VOLUME_MUTANTS: readonly Mutant[] = [
     find: 'if (order === "start-first") return true;',
     replace: "",
     caughtBy: COMMANDS,
+  },
+  {
+    name: "a single task does not wait for its anonymous volume",
+    file: "manager/volumes/core/placement/volume-node.ts",
+    find: "return tie === undefined ? place : { nodeId: tie.nodeId };",
+    replace: "return place;",
+    caughtBy: COMMANDS,
+  },
+  {
+    name: "the cluster forgets a directory with its last task",
+    file: "manager/volumes/directory-keeper.ts",
+    find: "if (hasRoom(tx)) putDirectories(tx, slot, facts);",
+    replace: "if (!hasRoom(tx)) putDirectories(tx, slot, facts);",
+    caughtBy: "cli/commands/service/relocate.test.ts",
   },
   {
     name: "restarts remove the anonymous volume that was used longest",

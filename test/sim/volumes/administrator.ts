@@ -9,11 +9,14 @@ import type { Change } from "../../../manager/store/core/change.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { beginOperation, cancelOperation } from "../../../manager/volume-operations/requests.js";
+import { planRelocation } from "../../../manager/services/core/plan-relocation.js";
+import { putDirectories } from "../../../manager/volumes/write-volumes.js";
 import { MINUTE_NS } from "../../../shared/core/time.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
+import { replicaCount, withReplicas } from "../../../shared/model/autoscaling.js";
 import { CLUSTER_BACKUP, RESTORED_COPY_LABEL } from "../../../shared/model/backup.js";
 import { newId, type NodeId, type ServiceId } from "../../../shared/model/ids.js";
 import type { Availability } from "../../../shared/model/node.js";
@@ -79,6 +82,22 @@ export class Administrator {
         atMs,
       ),
     ]);
+  }
+
+  async scale(name: string, replicas: number): Promise<void> {
+    const hasReplicas = (): boolean =>
+      replicaCount(this.#world.view.serviceByName(name)!.frame) === replicas;
+    while (!hasReplicas() && this.#world.violation === undefined)
+      await this.#change(`service scale ${name}=${replicas}`, ({ atMs, view }) => [
+        update(view, view.serviceByName(name)!, (spec) => withReplicas(spec, replicas), atMs),
+      ]);
+  }
+
+  async relocate(Services: string[], { worker }: VolumeHost, From = ""): Promise<void> {
+    await this.#send(`service relocate --to ${worker.nodeId} ${Services.join(" ")}`, (tx) => {
+      const records = planRelocation(tx.view, { Services, From, To: worker.nodeId });
+      for (const [slot, facts] of records) putDirectories(tx, slot, facts);
+    });
   }
 
   /** @returns the id of the operation, unless it was refused */
@@ -153,6 +172,7 @@ export class Administrator {
     if (worker.state.kind === "connected" && leader?.process?.state === "awake")
       leader.nodeLeft(name);
     worker.leave();
+    this.#world.events.emit("joined");
     await this.#change(`${name} joins as ${nodeId}`, () => [newNode(nodeId)]);
     if (this.#world.view.node(nodeId) !== undefined) worker.join(nodeId);
   }

@@ -11,10 +11,13 @@ import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { newId } from "../../../shared/model/ids.js";
 import { VOLUME_SLOT_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import { adviceIn } from "../../setup/advice.js";
+import { pick } from "../pick.js";
 import type { Administrator } from "./administrator.js";
-import { type WorkloadName, workloadNameOf } from "./workloads.js";
+import { type Workload, type WorkloadName, workloadNameOf, WORKLOADS } from "./workloads.js";
 import type { World } from "./world.js";
 
+const RELOCATE =
+  /`skep service relocate (?:--from (?<from>\S+) )?--to (?<to>\S+) (?<services>[^`]+)`/;
 const CREATE =
   /`docker volume create (?:--label skep.slot=(?<slot>\S+) )?(?<name>\S+)` on (?<host>\w+)/;
 
@@ -29,6 +32,10 @@ export function workloadsNeedingUser({ events }: World): ReadonlySet<WorkloadNam
   const slots = new Set<string>();
   const emptied = new Set<string>();
   events.on("diskLost", (_host, copies) => copies.forEach(({ name }) => add(name)));
+  // The directories of a host that has joined again are on a former node. A relocation leaves named volumes behind.
+  events.on("relocated", add);
+  for (const [name, workload] of Object.entries<Workload>(WORKLOADS))
+    if (workload.hasDirectory) events.on("joined", () => add(name));
   events.on("ended", ({ volumes }, { by, message }) => {
     if (by === "user" && message.includes("also need")) volumes.forEach(add);
   });
@@ -52,6 +59,13 @@ export async function followAdvice(
   world.log(`user: follows the advice: ${advice}`);
   if (advice.includes("`skep backup ls --refresh`")) {
     await user.carryOut({ operation: "list", volumes: [CLUSTER_BACKUP] });
+    return;
+  }
+  const { from, services, to } = RELOCATE.exec(advice)?.groups ?? {};
+  if (services !== undefined) {
+    const target =
+      world.hosts.find(({ name }) => name === to) ?? pick(world.cluster.random, world.hosts);
+    await user.relocate(services.split(" "), target, from);
     return;
   }
   const requests = adviceIn(advice).flatMap(({ line }) => requestsOf(world, line));

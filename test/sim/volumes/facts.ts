@@ -71,6 +71,10 @@ export interface Happenings {
   ended: [VolumeOperation, EndedOperation];
   /** The user has confirmed a request in spite of this warning. */
   warned: [key: string, warning: string];
+  /** A user has chosen the directories of this host for the service. */
+  relocated: [service: string, host: string];
+  /** A host has joined as a new node. */
+  joined: [];
   nodeRemoved: [Node];
   stateRestored: [];
   tick: [];

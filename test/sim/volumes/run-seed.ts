@@ -6,6 +6,7 @@ import type { RunOptions, RunReport } from "../operation-seeds.js";
 import { pick } from "../pick.js";
 import { consensusPlanOf } from "../whole/consensus-plan.js";
 import { hasMinimums } from "../whole/minimums.js";
+import { DIRECTORY_REQUESTS } from "./directory-events.js";
 import {
   DISASTERS,
   DISTRIBUTED_REQUESTS,
@@ -19,6 +20,7 @@ import { closeScene, openScene, type Scene } from "./scene.js";
 import { trace } from "./trace.js";
 import type { VolumeHost } from "./volume-host.js";
 import {
+  FIRST_DIRECTORY_SEED,
   FIRST_DISTRIBUTED_SEED,
   FIRST_DRAIN_SEED,
   type WorkloadName,
@@ -33,7 +35,9 @@ const PAUSE_MS_MAX = 5_000;
 
 export async function runSeed(seed: number, { only, print }: RunOptions = {}): Promise<RunReport> {
   const random = seededRandom(`volumes ${seed}/plan`);
-  const hasDisasters = seed % 3 === 0;
+  const hasDirectories = seed >= FIRST_DIRECTORY_SEED && seed < FIRST_DRAIN_SEED;
+  // A restored state does not know of later relocations.
+  const hasDisasters = seed % 3 === 0 && !hasDirectories;
   const isDistributed = seed >= FIRST_DISTRIBUTED_SEED && !hasMinimums(seed);
   const raft = hasDisasters ? undefined : consensusPlanOf(seed)?.settings;
   const world = new World({
@@ -46,6 +50,7 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
   const names = (Object.keys(WORKLOADS) as WorkloadName[]).filter(
     (name) =>
       (name === "quorum") === hasMinimums(seed) &&
+      (workloadOf(name).hasDirectory === true) === hasDirectories &&
       (workloadOf(name).distributed !== undefined) === isDistributed,
   );
   const scene = await openScene(world, [
@@ -60,7 +65,9 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
     ...(hasDisasters && DISASTERS),
   };
   const hasDrains = seed >= FIRST_DRAIN_SEED && seed < FIRST_DISTRIBUTED_SEED;
-  const requests = isDistributed ? DISTRIBUTED_REQUESTS : { ...REQUESTS, ...(hasDrains && DRAINS) };
+  const requests = isDistributed
+    ? DISTRIBUTED_REQUESTS
+    : { ...REQUESTS, ...(hasDrains && DRAINS), ...(hasDirectories && DIRECTORY_REQUESTS) };
   await runEvents(scene, { faults, requests }, random, only);
   await closeScene(scene);
   const { cluster, ended, violation } = world;

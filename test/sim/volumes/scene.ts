@@ -6,6 +6,7 @@ import { Administrator } from "./administrator.js";
 import { followAdvice, workloadsNeedingUser } from "./advice.js";
 import { CurrentCopies } from "./checks/current-copies.js";
 import { leftovers, servicesThatWait } from "./checks/deviations.js";
+import { checkDirectories } from "./checks/directory-check.js";
 import { checkDistributed } from "./checks/distributed-check.js";
 import { checkMembers } from "./checks/member-check.js";
 import { checkMinimums } from "./checks/minimum-check.js";
@@ -34,6 +35,7 @@ const POLL_MS = 1_000;
 export async function openScene(world: World, workloads: readonly WorkloadName[]): Promise<Scene> {
   const current = new CurrentCopies(world);
   checkWrites(world);
+  checkDirectories(world);
   checkMinimums(world);
   checkMoments(world);
   checkRetention(world);

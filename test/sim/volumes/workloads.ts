@@ -1,5 +1,6 @@
 /** The applications of the simulation: services of every mode, with their volumes and policies. */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { withStayingDirectories } from "../../../shared/model/volumes/host-directories.js";
 
 export interface Workload {
   /** Its first service has the policies of the volumes that it mounts. */
@@ -8,12 +9,17 @@ export interface Workload {
   readonly owner?: "slot" | "host";
   /** The key of its backups, if its data is replicated or shared. */
   readonly distributed?: string;
+  /** Its services share a directory of their host. */
+  readonly hasDirectory?: true;
 }
 
 /** The seeds from this one have the workloads with replicated and shared data. */
 export const FIRST_DISTRIBUTED_SEED = 100_000;
 /** The seeds from here to the distributed ones also have drains that take volumes along. */
 export const FIRST_DRAIN_SEED = 50_000;
+
+/** The seeds from here to those with drains have the workloads with directories. */
+export const FIRST_DIRECTORY_SEED = 30_000;
 
 export const STOP_LIMIT_MS = 12_000;
 export const RECOVER_AFTER_MS = 10_000;
@@ -93,6 +99,18 @@ export const WORKLOADS = {
       service("share-sweep", { share: NONE }, SCHEDULED),
     ],
   },
+  wiki: {
+    hasDirectory: true,
+    services: [
+      withDirectory(service("wiki", {}, TWO), "/srv/wiki"),
+      withDirectory(service("wiki-reader", {}), "/srv/wiki/pages"),
+      withDirectory(service("wiki-sweep", {}, SCHEDULED), "/srv/wiki/trash"),
+    ],
+  },
+  forum: {
+    hasDirectory: true,
+    services: [withDirectory(service("forum", { forum: RECOVERED }), "/srv/forum")],
+  },
 } as const satisfies Record<string, Workload>;
 
 export type WorkloadName = keyof typeof WORKLOADS;
@@ -143,4 +161,13 @@ function service(
     },
     UpdateConfig: { Monitor: 1e9 },
   };
+}
+
+function withDirectory(spec: ServiceSpec, Source: string): ServiceSpec {
+  const { ContainerSpec = {} } = spec.TaskTemplate ?? {};
+  const ReadOnly = spec.Name!.endsWith("-reader");
+  const mount = { Type: "bind", Source, Target: "/directory", ReadOnly } as const;
+  const Mounts = [...(ContainerSpec.Mounts ?? []), mount];
+  const TaskTemplate = { ...spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, Mounts } };
+  return withStayingDirectories({ ...spec, TaskTemplate });
 }

@@ -13,6 +13,7 @@ import type { StoreView } from "../../../manager/store/core/view.js";
 import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
 import { volumeOperationKeeper } from "../../../manager/volume-operations/volume-operations.js";
 import { backupLogOf } from "../../../manager/volumes/core/lookup/read-volumes.js";
+import type { StoredRecord } from "../../../shared/records/record.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
 import type { Term } from "../cluster/sim-manager.js";
@@ -126,11 +127,20 @@ export class World {
     this.cluster.clock.after(TICK_MS, () => this.#tick());
   }
 
+  /** The answer to a relocation can be lost, so its commit counts. */
+  #directoriesStored(before: StoredRecord | undefined, after: StoredRecord<"directories">): void {
+    const { chosenNodeId } = after.facts;
+    if (before?.kind === "directories" && before.facts.chosenNodeId === chosenNodeId) return;
+    const host = this.hosts.find(({ worker }) => worker.nodeId === chosenNodeId);
+    if (host !== undefined) this.events.emit("relocated", after.key, host.name);
+  }
+
   #committed(event: StoreEvent): void {
     if (this.isRestoringState) return;
     if (event.type === "node" && event.before && !event.after)
       this.events.emit("nodeRemoved", event.before);
     const { after, before } = recordChange(event) ?? {};
+    if (after?.kind === "directories") this.#directoriesStored(before, after);
     if (after?.kind === "volume-operation" && before === undefined)
       this.events.emit("began", after.facts, this.requests.get(after.key));
     if (before?.kind !== "volume-operation") return;

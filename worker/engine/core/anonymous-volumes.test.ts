@@ -2,7 +2,13 @@ import { expect, test } from "vitest";
 
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { AnonymousVolume } from "../../../shared/docker-api/node-spec.js";
-import { followUses, surplusCopies, type VolumeUse, withInherited } from "./anonymous-volumes.js";
+import {
+  followUses,
+  surplusCopies,
+  type VolumeUse,
+  withContent,
+  withInherited,
+} from "./anonymous-volumes.js";
 
 /** A volume that was in use between two days of a month. */
 function volume(Name: string, from = 10, to = from): AnonymousVolume {
@@ -56,4 +62,21 @@ test.each<[string, Mount[], string[], Mount[]]>([
   ["no plain directory of the image", [], ["/other"], []],
 ])("an inherited volume replaces %s", (_what, mounts, imagePaths, expected) => {
   expect(withInherited(mounts, [volume("v")], imagePaths)).toMatchObject(expected);
+});
+
+test.each([
+  ["is empty", { isEmpty: true, changedAtMs: 9 }, 60_000, true],
+  ["has only the files of the image", { isEmpty: false, changedAtMs: 5 }, 60_000, true],
+  ["has a task that may be about to write", { isEmpty: true, changedAtMs: 5 }, 1_000, undefined],
+  ["has changed", { isEmpty: false, changedAtMs: 6 }, 0, false],
+  ["cannot be read", undefined, 60_000, false],
+])("whether a volume is untouched if it %s", (_what, content, ranForMs, expected) => {
+  const filled = withContent(volume("v"), { isEmpty: false, changedAtMs: 5 }, "never");
+  expect(withContent(filled, content, ranForMs).Untouched).toBe(expected);
+});
+
+test("the files of a volume that was first seen in use count as written", () => {
+  expect(withContent(volume("v"), { isEmpty: false, changedAtMs: 5 }, 60_000).Untouched).toBe(
+    false,
+  );
 });

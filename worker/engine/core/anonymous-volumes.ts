@@ -1,4 +1,5 @@
 /** Which anonymous volumes belong to the tasks of this host, and which of the unused ones are kept. */
+import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { AnonymousVolume } from "../../../shared/docker-api/node-spec.js";
 import {
@@ -22,10 +23,15 @@ const TASKS_MAX = 4;
 /** The unused copies of a slot and path that are kept for being recent: a release's, and its rollback's. */
 const RECENT_COPIES = 2;
 
+/** A database may take a moment before it writes its first file. */
+const FIRST_WRITE_MS = 10 * SECOND_MS;
+
 /** A task's container has a volume with a generated name. */
 export interface VolumeUse extends Omit<AnonymousVolume, "Tasks"> {
   readonly taskId: string;
   readonly isRunning: boolean;
+  /** By the wall clock. Absent if the container has not started. */
+  readonly startedAtMs?: number;
   /** The service names the volume as its source, so only the user may remove it. */
   readonly isNamed: boolean;
 }
@@ -37,7 +43,7 @@ export function followUses(
 ): AnonymousVolume[] {
   const volumes = new Map(known.map((volume) => [volume.Name, volume]));
   for (const use of uses.toSorted(latestLast)) {
-    const { isNamed: _named, isRunning: _running, taskId, ...facts } = use;
+    const { isNamed: _named, isRunning: _running, startedAtMs: _started, taskId, ...facts } = use;
     const before = volumes.get(use.Name) ?? { ...facts, Tasks: [] };
     const others = before.Tasks.filter((id) => id !== taskId);
     volumes.set(use.Name, {
@@ -48,6 +54,30 @@ export function followUses(
   }
   for (const { isNamed, Name } of uses) if (isNamed) volumes.delete(Name);
   return [...volumes.values()].sort((a, b) => (a.Name < b.Name ? -1 : 1));
+}
+
+/** What a look at the files of a volume has found. */
+export interface VolumeContent {
+  readonly isEmpty: boolean;
+  /** The last change of any file or directory, by the wall clock. */
+  readonly changedAtMs: number;
+}
+
+/**
+ * Notes whether a task has written to the volume. The files that the engine has copied from the image do not count.
+ * @param content undefined if it cannot be read, or has too many files
+ * @param ranForMs how long its container has been running, or 0; `never` if no container with it has started yet
+ */
+export function withContent(
+  volume: AnonymousVolume,
+  content: VolumeContent | undefined,
+  ranForMs: number | "never",
+): AnonymousVolume {
+  if (content === undefined) return { ...volume, Untouched: false };
+  const changedAt = new Date(content.changedAtMs).toISOString();
+  if (ranForMs === "never") return { ...volume, FilledAt: changedAt };
+  if (!content.isEmpty && changedAt !== volume.FilledAt) return { ...volume, Untouched: false };
+  return ranForMs < FIRST_WRITE_MS ? volume : { ...volume, Untouched: true };
 }
 
 /**

@@ -3,8 +3,6 @@
  * also through those of earlier releases. The engine cannot label an existing volume, so a file
  * remembers whose they are once the containers are gone. If the file is lost, those volumes stay.
  */
-import { opendir } from "node:fs/promises";
-
 import type { ContainerInfo } from "dockerode";
 
 import { Limiter } from "../../../shared/async/limiter.js";
@@ -22,17 +20,20 @@ import {
   isSamePath,
   tracksAnonymousVolumes,
 } from "../../../shared/model/volumes/anonymous-volumes.js";
+import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import {
   followUses,
   INHERITED_LABEL,
   surplusCopies,
   type VolumeUse,
+  withContent,
   withInherited,
 } from "../core/anonymous-volumes.js";
 import type { EngineIdentity } from "../engine.js";
 import type { ContainerConfig } from "./container-config.js";
 import { ownLabels, slotOf, taskOf } from "./container-labels.js";
+import { readContent } from "./volume-content.js";
 import type { EngineVolume } from "./volume-ids.js";
 
 /** The node's description must fit into a command, and users choose the paths. */
@@ -43,6 +44,7 @@ interface AnonymousVolumesOptions {
   readonly identity: EngineIdentity;
   /** The file with the known volumes. */
   readonly path: string;
+  readonly clock: Clock;
   readonly logger: Logger;
 }
 
@@ -165,7 +167,7 @@ export class AnonymousVolumes {
       (await readReplaceableJson<AnonymousVolume[]>(path, logger)) ?? [];
     const before = this.#known ?? (await readFile());
     await this.#readContainers(signal);
-    const followed = followUses(before, this.#uses);
+    const followed = await this.#withContents(followUses(before, this.#uses), before, signal);
     const gone = await this.#clean(this.#unused(followed), signal);
     this.#known = followed.filter((volume) => !gone.includes(volume));
     if (canonicalText(this.#known) === canonicalText(before)) return;
@@ -178,6 +180,33 @@ export class AnonymousVolumes {
     await replaceFile(path, JSON.stringify(this.#known), "durable").catch((error: unknown) =>
       logger.warn({ path, error }, "cannot record the anonymous volumes"),
     );
+  }
+
+  /** Looks at the volumes of containers, until a task has written to them. */
+  async #withContents(
+    volumes: readonly AnonymousVolume[],
+    before: readonly AnonymousVolume[],
+    signal: AbortSignal,
+  ): Promise<AnonymousVolume[]> {
+    const { client, clock } = this.#options;
+    const result: AnonymousVolume[] = [];
+    let existing: Map<string, EngineVolume> | undefined;
+    for (const volume of volumes) {
+      const uses = this.#uses.filter(({ Name }) => Name === volume.Name);
+      if (uses.length === 0 || volume.Untouched === false) {
+        result.push(volume);
+        continue;
+      }
+      existing ??= await existingVolumes(client, signal);
+      const found = existing.get(volume.Name);
+      const content = found && (await readContent(found));
+      const isNew = !before.some(({ Name }) => Name === volume.Name);
+      const hasStarted = !isNew || uses.some(({ startedAtMs }) => startedAtMs !== undefined);
+      const running = uses.find(({ isRunning }) => isRunning);
+      const ranForMs = clock.wallMs() - (running?.startedAtMs ?? clock.wallMs());
+      result.push(withContent(volume, content, hasStarted ? ranForMs : "never"));
+    }
+    return result;
   }
 
   async #readContainers(signal: AbortSignal): Promise<void> {
@@ -223,6 +252,7 @@ export class AnonymousVolumes {
       taskId,
       isRunning: State === "running" || State === "paused",
       isNamed: named.includes(Name),
+      ...(State !== "created" && { startedAtMs: Date.parse(inspect.State.StartedAt) }),
     }));
   }
 
@@ -232,16 +262,14 @@ export class AnonymousVolumes {
     signal: AbortSignal,
   ): Promise<AnonymousVolume[]> {
     if (unused.length === 0) return [];
-    const docker = dockerodeOf(this.#options.client, signal);
-    const listed: { Volumes?: EngineVolume[] | null } = await docker.listVolumes();
-    const existing = new Map(listed.Volumes?.map((volume) => [volume.Name, volume]));
+    const existing = await existingVolumes(this.#options.client, signal);
     const gone: AnonymousVolume[] = [];
     const empty: AnonymousVolume[] = [];
     const filled: AnonymousVolume[] = [];
     for (const volume of unused) {
       const found = existing.get(volume.Name);
       if (found === undefined) gone.push(volume);
-      else if (await isEmpty(found)) empty.push(volume);
+      else if ((await readContent(found))?.isEmpty === true) empty.push(volume);
       else filled.push(volume);
     }
     for (const volume of [...empty, ...surplusCopies(filled)]) {
@@ -272,17 +300,13 @@ function isCovered(path: string, { Binds = [], Tmpfs = {} }: HostMounts): boolea
   return targets.some((target) => isSamePath(target, path));
 }
 
-/**
- * Whether the volume has no files. It returns false wherever this daemon cannot see the content.
- */
-async function isEmpty({ Driver, Mountpoint, Options }: EngineVolume): Promise<boolean> {
-  if (Driver !== "local" || Object.keys(Options ?? {}).length > 0) return false;
-  try {
-    const directory = await opendir(Mountpoint);
-    return (await directory.read().finally(() => directory.close())) === null;
-  } catch {
-    return false;
-  }
+async function existingVolumes(
+  client: EngineClient,
+  signal: AbortSignal,
+): Promise<Map<string, EngineVolume>> {
+  const docker = dockerodeOf(client, signal);
+  const listed: { Volumes?: EngineVolume[] | null } = await docker.listVolumes();
+  return new Map(listed.Volumes?.map((volume) => [volume.Name, volume]));
 }
 
 function inUseError(): EngineUnavailableError {

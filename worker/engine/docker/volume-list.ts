@@ -2,6 +2,8 @@
  * The volumes whose content exists on this host only, as the managers get to know them. They place
  * tasks by this list, so it is complete before a new task's status is reported.
  */
+import { readFile } from "node:fs/promises";
+
 import { Limiter } from "../../../shared/async/limiter.js";
 import { compareText } from "../../../shared/core/compare-text.js";
 import type { ReportedVolumes, VolumeDetail } from "../../../shared/docker-api/node-spec.js";
@@ -16,6 +18,7 @@ import {
   VOLUME_SLOT_LABEL,
 } from "../../../shared/model/volumes/local-volumes.js";
 import type { Logger } from "../../../shared/ports/logger.js";
+import { networkMounts } from "../core/network-mounts.js";
 import type { AnonymousVolumes } from "./anonymous-volumes.js";
 import {
   type EngineVolume,
@@ -66,7 +69,8 @@ export class VolumeList {
   }
 
   async #refresh(signal: AbortSignal): Promise<void> {
-    const [copies, writers] = await Promise.all([
+    const [mounts, copies, writers] = await Promise.all([
+      this.#readNetworkMounts(),
       localCopies(this.#client, signal),
       dockerodeOf(this.#client, signal).listContainers({ all: true, filters: UNFINISHED }),
       this.anonymous?.refresh(signal),
@@ -79,12 +83,23 @@ export class VolumeList {
     const found = {
       ...reportedVolumes(copies.filter(({ Name }) => !unfinished.has(Name))),
       ...(anonymous.length > 0 && { AnonymousVolumes: anonymous }),
+      ...(Object.keys(mounts).length > 0 && { NetworkMounts: mounts }),
     };
     if (canonicalText(found) === canonicalText(this.#reported)) return;
     if (Object.keys(found.Volumes).length === VOLUMES_MAX)
       this.#logger.warn({ limit: VOLUMES_MAX }, "too many volumes: the managers only know some");
     this.#reported = found;
     this.#onChange();
+  }
+
+  /** The directories themselves are never touched, because a lost file server would block the call. */
+  async #readNetworkMounts(): Promise<Record<string, string>> {
+    try {
+      return networkMounts(await readFile("/proc/self/mountinfo", "utf8"));
+    } catch (error) {
+      this.#logger.debug({ error }, "cannot read the mounts of the host");
+      return {};
+    }
   }
 
   /**

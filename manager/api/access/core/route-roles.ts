@@ -129,6 +129,7 @@ const ROUTE_ROLES: RouteRoles = {
   "POST /skep/v1/networks/:id/encryption": "operator",
   "GET /skep/v1/volumes": "viewer",
   "GET /skep/v1/volumes/:id": "viewer",
+  "GET /skep/v1/host-data": "viewer",
   "GET /skep/v1/volume-status": "viewer",
   "GET /skep/v1/volume-operations/:id": "viewer",
   "GET /skep/v1/backups": "viewer",

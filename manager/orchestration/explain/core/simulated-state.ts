@@ -140,14 +140,14 @@ export class SimulatedState {
 
   /** Builds the node loads in steps; otherwise the first pass of the scheduler does so at once. */
   *loadScheduler(): Generator<undefined, void> {
-    const scheduler = new ClusterState(this.#state);
+    const scheduler = new ClusterState(this.#state, () => this.#state);
     yield* observeInSteps(scheduler, this.#state);
     this.#scheduler = scheduler;
   }
 
   #schedulerState(): ClusterState {
     if (this.#scheduler === undefined) {
-      this.#scheduler = new ClusterState(this.#state);
+      this.#scheduler = new ClusterState(this.#state, () => this.#state);
       observeAll(this.#scheduler, this.#state);
     }
     return this.#scheduler;

@@ -11,9 +11,11 @@ import type { StoredRecord } from "../../../../shared/records/record.js";
 import { listRecords, recordChange } from "../../../records/core/read-records.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { DirectoryIndex } from "../../../volumes/core/directories/directory-index.js";
 import { hasUnreportedNodes } from "../../../volumes/core/lookup/awaited-nodes.js";
 import { VolumeIndex } from "../../../volumes/core/lookup/volume-index.js";
 import { servicesOnShare } from "../../../volumes/core/model/distributed.js";
+import { parseSlot } from "../../../volumes/core/model/mounts.js";
 import { holdsOfTasks } from "../../../volumes/core/placement/volume-stops.js";
 import { affectsEligibility, waitsForNetwork } from "./node-eligibility.js";
 import { isRefused, slotKey, tasksOfSlot } from "./slot.js";
@@ -151,6 +153,11 @@ function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
   const record = recordChange(event);
   if (record?.kind === "one-off" || record?.kind === "absent-tasks")
     return { services: [record.key as ServiceId], nodes: [] };
+  if (record?.kind === "directories") {
+    const owner = view.serviceByName(parseSlot(record.key).owner);
+    const services = [...(owner ? [owner] : []), ...view.index(DirectoryIndex).services()];
+    return { services: services.map(({ id }) => id), nodes: [] };
+  }
   const index = view.index(VolumeIndex);
   const onShares = [record?.before, record?.after]
     .flatMap(stoppedShares)

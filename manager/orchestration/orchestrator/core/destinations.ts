@@ -9,11 +9,12 @@ import type { Node } from "../../../../shared/model/node.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { networkDirectories } from "../../../volumes/core/directories/directory-place.js";
 import { type Demand, demandOf } from "../../scheduler/core/demand.js";
 import type { FilterFailure } from "../../scheduler/core/filter-failure.js";
 import { classAccepts, filterFailures, nodeAccepts } from "../../scheduler/core/filters.js";
 import { NodeLoad } from "../../scheduler/core/node-load.js";
-import { withMemberVolumes } from "../../scheduler/core/revision-state.js";
+import { withMemberVolumes, withNetworkDirectories } from "../../scheduler/core/revision-state.js";
 
 export class Destinations {
   readonly #view: StoreView;
@@ -38,7 +39,9 @@ export class Destinations {
     this.#view = view;
     this.#encryptedNetworks = view.networks().filter(needsIpsec);
     this.#serviceId = serviceId;
-    this.#demand = this.#demandOf(serviceId, revision);
+    const demand = this.#demandOf(serviceId, revision);
+    const shares = networkDirectories(view, serviceId, revision);
+    this.#demand = demand && withNetworkDirectories(demand, shares);
   }
 
   /** Labels to spread over, outermost first. */

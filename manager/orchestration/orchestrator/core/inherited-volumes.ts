@@ -1,33 +1,24 @@
 /**
- * The anonymous volumes that a new task takes over from its slot. They may hold a database or only a
- * cache, so the task goes to their node while that accepts it, and waits only for its network.
+ * The anonymous volumes that a new task takes over from its slot. If it does not wait for their node, it still
+ * goes there while that accepts it.
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isDown, type Node } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import {
-  compareUse,
-  INHERITED_VOLUMES_FORMAT,
-  tracksAnonymousVolumes,
-} from "../../../../shared/model/volumes/anonymous-volumes.js";
-import { findRecord } from "../../../records/core/read-records.js";
-import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import {
-  anonymousCopies,
-  type AnonymousCopy,
-  keepsAnonymousVolumes,
+  canInherit,
+  copiesToInherit,
+  inheritedCopies,
   mountedCopies,
 } from "../../../volumes/core/model/anonymous-volumes.js";
-import { slotName } from "../../../volumes/core/model/mounts.js";
 import { hasMembers } from "../../../volumes/core/placement/members.js";
 import type { VolumePlace } from "../../../volumes/core/placement/slot-placement.js";
 import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { Destinations } from "./destinations.js";
-import { type SlotKey, slotOf, tasksOfSlot } from "./slot.js";
+import type { SlotKey } from "./slot.js";
 
 interface UnplacedTask {
   readonly slot: SlotKey;
@@ -42,13 +33,9 @@ export function volumesToInherit(
   slot: SlotKey,
   revision: number,
 ): string[] {
-  const labels = view.revision(service.id, revision)?.template.ContainerSpec?.Labels;
-  if (!tracksAnonymousVolumes(labels)) return [];
-  const { active, past, removing } = slotOf(slot, tasksOfSlot(view, service.id, slot));
-  const predecessor = active[0] ?? past.at(-1) ?? removing.at(-1);
-  const copies = predecessor ? copiesAfter(view, predecessor) : lastCopies(view, service, slot);
-  if (copies.length === 0 || !canInherit(view, service, revision)) return [];
-  return copies.map(({ Name }) => Name).sort();
+  return copiesToInherit(view, { service, slot }, revision)
+    .map(({ Name }) => Name)
+    .sort();
 }
 
 /** Whether one of these tasks has anonymous volumes that its successor would take over. */
@@ -83,42 +70,4 @@ function preferredNode(view: StoreView, service: Service, task: UnplacedTask): N
   // A fault of the network may be on all hosts, and is no reason to leave the data behind.
   const repaired: Node = { ...connected, description: { ...node.description, Network: {} } };
   return destinations.accepts(repaired) ? node.id : undefined;
-}
-
-function canInherit(view: StoreView, service: Service, revision: number): boolean {
-  return (
-    keepsAnonymousVolumes(view, service, revision) &&
-    isReadableByManagers(view, INHERITED_VOLUMES_FORMAT)
-  );
-}
-
-/** The volumes that are the slot's after this task. All are on one node. */
-function copiesAfter(view: StoreView, task: Task): AnonymousCopy[] {
-  const mounted = mountedCopies(view, task);
-  const inherited = inheritedCopies(view, task);
-  // The copies on another node are outdated once the task has served without them.
-  if (inherited.some(({ node }) => node.id !== task.nodeId))
-    return task.ranAtMs === undefined ? inherited : mounted;
-  // A rollback needs the volumes for which this task had no use.
-  const unused = inherited.filter(({ Target }) => !mounted.some((copy) => copy.Target === Target));
-  return [...mounted, ...unused];
-}
-
-function inheritedCopies(view: StoreView, { inheritedVolumes }: UnplacedTask): AnonymousCopy[] {
-  if (inheritedVolumes === undefined) return [];
-  return anonymousCopies(view.nodes(), ({ Name }) => inheritedVolumes.includes(Name));
-}
-
-/** A slot that was scaled away has no task left that knows its volumes. */
-function lastCopies(view: StoreView, service: Service, slot: SlotKey): AnonymousCopy[] {
-  const name = slotName({ service, slot });
-  // A rollback creates a pruned service again, with another id.
-  const running = findRecord(view, "deployment", service.frame.Labels?.[STACK_LABEL] ?? "");
-  const isRestored = running?.facts.release.RollbackOf !== undefined;
-  const copies = anonymousCopies(
-    view.nodes(),
-    ({ ServiceID, Slot }) => (isRestored || ServiceID === service.id) && Slot === name,
-  );
-  const lastTaskId = copies.sort(compareUse).at(-1)?.Tasks[0];
-  return copies.filter(({ Tasks }) => Tasks[0] === lastTaskId);
 }

@@ -20,13 +20,15 @@ import { primaryOf } from "../../../../shared/model/primary.js";
 import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
-import { isGlobal, isJob, type Service } from "../../../../shared/model/service.js";
+import { isGlobal, isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { SUCCESSOR_FORMAT } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { DirectoryIndex } from "../../../volumes/core/directories/directory-index.js";
 import {
+  mayStayOnNode,
   startsTooEarly,
   staysOnNode,
   usesWrongCopy,
@@ -69,6 +71,7 @@ export class ServiceContext {
   /** The difference of each revision from the current one. */
   readonly #differences = new Map<number, RevisionDifference>();
   readonly #isJob: boolean;
+  readonly #isRelocated: boolean;
   #availability: Availability | undefined;
   #primary: { readonly task: Task | undefined } | undefined;
   #preparesSuccessors: boolean | undefined;
@@ -87,6 +90,7 @@ export class ServiceContext {
     this.time = time;
     this.#readySince = readySince;
     this.#isJob = isJob(service.frame) || service.schedule !== undefined;
+    this.#isRelocated = view.index(DirectoryIndex).isRelocated(serviceName(service.frame));
   }
 
   /**
@@ -188,7 +192,8 @@ export class ServiceContext {
     const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
     const { constraints, hasVolumes } = this.#factsOf(task.revision);
     const eligibility = nodeEligibility(task, node, constraints);
-    if (eligibility === "eligible" && hasVolumes && usesWrongCopy(this.view, task))
+    const mayBeMisplaced = hasVolumes || this.#isRelocated;
+    if (eligibility === "eligible" && mayBeMisplaced && usesWrongCopy(this.view, task))
       return "leaving";
     if (hasVolumes && startsTooEarly(this.view, task))
       return eligibility === "lost" ? "lost" : "leaving";
@@ -206,10 +211,9 @@ export class ServiceContext {
 
   /** Leaves out slots that wait for their volumes, because the node that has them is down. */
   withoutAbsent(slots: readonly Slot[]): readonly Slot[] {
-    const { id, revision } = this.service;
+    const { revision } = this.service;
     // Fast path: most services have no volumes, and some have 100,000 slots.
-    const template = this.view.revision(id, revision)?.template ?? {};
-    if (localVolumes(template).length === 0) return slots;
+    if (!mayStayOnNode(this.view, this.service, revision)) return slots;
     const isAbsent = (task: Task): boolean => {
       const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
       return node?.status.state === "down" && staysOnNode(this.view, task, revision);

@@ -16,7 +16,6 @@ import type { Service } from "../../../../shared/model/service.js";
 import type { TaskLookup } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { hasMembers } from "../../../volumes/core/placement/members.js";
 import { AvoidedNodes } from "./avoided-nodes.js";
 import type { Demand } from "./demand.js";
 import { couldUnblock, freesCapacity, hasEnded, hasSameLoad, isWaiting } from "./event-effects.js";
@@ -25,7 +24,7 @@ import { NodeIndex } from "./node-index.js";
 import type { NodeLoad } from "./node-load.js";
 import { placeBoundTasks, type Placement, type TriedNodes } from "./place-tasks.js";
 import { type Refusal, refusalsOf } from "./refusals.js";
-import { RevisionState } from "./revision-state.js";
+import { RevisionState, type ViewSource } from "./revision-state.js";
 import { nodesOfStackVolumes } from "./stack-volumes.js";
 import { Successions } from "./successions.js";
 import { TaskKind } from "./task-kind.js";
@@ -77,11 +76,13 @@ export class ClusterState {
   #strategy: PlacementStrategy = "spread";
   readonly #pendingPlacements = new Map<TaskId, PendingPlacement>();
   readonly #successions: Successions;
+  readonly #view: ViewSource;
 
   /**
    * @param tasks the state whose events are observed, in which successors find their predecessors
    */
-  constructor(tasks: TaskLookup = { task: () => undefined }) {
+  constructor(tasks: TaskLookup = { task: () => undefined }, view: ViewSource = () => undefined) {
+    this.#view = view;
     this.#successions = new Successions({
       index: this.#index,
       tasks,
@@ -150,7 +151,8 @@ export class ClusterState {
       } else if (placed.length < count) {
         this.#ready.delete(revision);
         this.#blocked.add(revision);
-        refusals.push(...refusalsOf(revision, this.#index, this.#services.get(revision.serviceId)));
+        const service = this.#services.get(revision.serviceId);
+        refusals.push(...refusalsOf(revision, this.#index, service, this.#view()));
       }
     }
     return { placements, refusals };
@@ -178,7 +180,7 @@ export class ClusterState {
   ): PlacementFacts | undefined {
     const state = this.#revisions.get(serviceId)?.find(({ number }) => number === revision);
     if (state === undefined) return undefined;
-    const { demand, failures, unboundDemand } = state;
+    const { boundDemand: demand, failures, unboundDemand } = state;
     return {
       demand,
       unboundDemand,
@@ -211,7 +213,7 @@ export class ClusterState {
       return this.#successions.placeInOldRoom(group, limit);
     };
     place(bound, (limit) => this.#placeBound(revision, limit));
-    place(bound, (limit) => inOldRoom(bound, revision.demand, limit));
+    place(bound, (limit) => inOldRoom(bound, revision.boundDemand, limit));
     place(waiting, (limit) => this.#placeOn("working", revision, limit, wallMs));
     place(waiting, (limit) => inOldRoom(waiting, revision.unboundDemand, limit));
     place(waiting, (limit) => this.#placeOn("faulty", revision, limit, wallMs));
@@ -219,7 +221,7 @@ export class ClusterState {
   }
 
   #placeBound(revision: RevisionState, count: number): readonly Placement[] {
-    const { demand, bound } = revision;
+    const { boundDemand: demand, bound } = revision;
     const group = { kind: this.#kindOf(revision), demand, tasks: [...bound.values()] };
     return placeBoundTasks(this.#index, group, count);
   }
@@ -259,8 +261,8 @@ export class ClusterState {
   #observeService(before: Service | undefined, after: Service | undefined): void {
     if (after !== undefined) this.#services.set(after.id, after);
     else if (before !== undefined) this.#services.delete(before.id);
-    // Labels declare members, and change without a revision.
-    if (before && before.frame !== after?.frame && hasMembers(before)) this.retryBlocked();
+    // Labels declare members and shared directories, and change without a revision.
+    if (before && before.frame.Labels !== after?.frame.Labels) this.retryBlocked();
   }
 
   #observeNetwork(before: Network | undefined, after: Network | undefined): void {
@@ -319,7 +321,7 @@ export class ClusterState {
   #observeRevision(before: Revision | undefined, after: Revision | undefined): void {
     if (after !== undefined) {
       const { serviceId } = after;
-      const state = new RevisionState(after, this.#encryptedNetworks, this.#services);
+      const state = new RevisionState(after, this.#encryptedNetworks, this.#services, this.#view);
       const others = this.#revisions.get(serviceId);
       if (others === undefined) this.#revisions.set(serviceId, [state]);
       else others.push(state);

@@ -64,6 +64,8 @@ export interface Demand {
    * member.
    */
   readonly newVolumesOn?: (node: Node) => readonly string[];
+  /** The directories of the task that are on network file systems, which the node must have mounted. */
+  readonly networkDirectories?: readonly string[];
   /** The helpers of backups go to the volume, also on a node that is drained, paused or full. */
   readonly purpose?: "backup";
   /** This key is equal for demands that accept the same node classes. */

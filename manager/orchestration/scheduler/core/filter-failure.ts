@@ -29,6 +29,7 @@ export const FILTER_NAMES = [
   "host ports",
   "replicas per node",
   "member volumes",
+  "network file systems",
 ] as const;
 export type FilterName = (typeof FILTER_NAMES)[number];
 

@@ -17,6 +17,7 @@ import { missingSupport } from "../../../../shared/model/option-support.js";
 import { matchesPlatform } from "../../../../shared/model/platform.js";
 import { ADDRESS_JOB_FORMAT } from "../../../../shared/model/schedule.js";
 import { IMAGES_FORMAT } from "../../../../shared/model/stored-image.js";
+import { canReachNetwork } from "../../../../shared/model/volumes/host-directories.js";
 import { reportOf } from "../../../volumes/core/model/reports.js";
 import type { Demand, Feature } from "./demand.js";
 import {
@@ -232,6 +233,23 @@ function takenVolume(load: NodeLoad, demand: Demand, service: ServiceId): string
     .find((name) => load.tasksOf(service) > 0 || reportOf(load.node, name) !== undefined);
 }
 
+/** Without the file system, the task would get the empty directory on which it is to be mounted. */
+const networkFileSystems: Filter = {
+  name: "network file systems",
+  accepts: (node, demand) => unmountedPath(node, demand) === undefined,
+  explain: (refused, { networkDirectories = [] }) =>
+    `no network file system at ${networkDirectories.join(", ")} on ${nodes(refused)}`,
+  failure: (node, demand) => ({
+    filter: "network file systems",
+    reason: `has not mounted the network file system of ${unmountedPath(node, demand) ?? ""}`,
+    shortfall: COMPLETE,
+  }),
+};
+
+function unmountedPath({ node }: NodeLoad, { networkDirectories }: Demand): string | undefined {
+  return networkDirectories?.find((path) => !canReachNetwork(node.description, path));
+}
+
 /** Same result for all nodes of a class. */
 const CLASS_FILTERS: readonly Filter[] = [
   ready,
@@ -252,6 +270,7 @@ const NODE_FILTERS: readonly Filter[] = [
   hostPorts,
   maxReplicas,
   memberVolumes,
+  networkFileSystems,
 ];
 const FILTERS: readonly Filter[] = [...CLASS_FILTERS, ...NODE_FILTERS];
 

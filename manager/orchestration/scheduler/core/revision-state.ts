@@ -10,12 +10,17 @@ import type { Revision } from "../../../../shared/model/revision.js";
 import { isAddressJob } from "../../../../shared/model/schedule.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { networkDirectories } from "../../../volumes/core/directories/directory-place.js";
 import { mountedName } from "../../../volumes/core/model/mounts.js";
 import { commonMemberSources } from "../../../volumes/core/placement/members.js";
 import { asAddressJob, asBackupHelper, type Demand, demandOf } from "./demand.js";
 import { FailureLog } from "./failure-log.js";
 import type { RefusalCause } from "./filters.js";
 import type { TaskKind } from "./task-kind.js";
+
+/** The state whose events the scheduler observes. Without one, no task has directories that tie it to a host. */
+export type ViewSource = () => StoreView | undefined;
 
 export class RevisionState {
   readonly revision: Revision;
@@ -25,6 +30,7 @@ export class RevisionState {
   refusalCause: RefusalCause | undefined;
   readonly #encrypted: ReadonlyMap<NetworkId, Network>;
   readonly #services: ReadonlyMap<ServiceId, Service>;
+  readonly #view: ViewSource;
   #demand: Demand | undefined;
   #waiting: Map<TaskId, Task> | undefined;
   #bound: Map<TaskId, Task> | undefined;
@@ -35,7 +41,9 @@ export class RevisionState {
     revision: Revision,
     encrypted: ReadonlyMap<NetworkId, Network>,
     services: ReadonlyMap<ServiceId, Service>,
+    view: ViewSource,
   ) {
+    this.#view = view;
     this.revision = revision;
     this.#encrypted = encrypted;
     this.#services = services;
@@ -62,13 +70,20 @@ export class RevisionState {
     this.#demand = undefined;
   }
 
+  /** The demand of the tasks in `bound`. It changes with what hosts have mounted, so it is not cached. */
+  get boundDemand(): Demand {
+    const view = this.#view();
+    const shares = view ? networkDirectories(view, this.serviceId, this.number) : [];
+    return withNetworkDirectories(this.demand, shares);
+  }
+
   /**
    * The demand of the tasks in `waiting`. A member among them must create its volumes, because a
    * member that already has them is bound to their node.
    */
   get unboundDemand(): Demand {
     const service = this.#services.get(this.serviceId);
-    return withMemberVolumes(this.demand, service, this.revision.template);
+    return withMemberVolumes(this.boundDemand, service, this.revision.template);
   }
 
   /** Tasks that may go to any eligible node. */
@@ -112,4 +127,8 @@ export function withMemberVolumes(
         .map((source) => mountedName(source, anyMember, node))
         .filter((name) => name !== undefined),
   };
+}
+
+export function withNetworkDirectories(demand: Demand, paths: readonly string[]): Demand {
+  return paths.length === 0 ? demand : { ...demand, networkDirectories: paths };
 }

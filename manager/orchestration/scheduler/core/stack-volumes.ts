@@ -1,8 +1,10 @@
-/** A stack depends on every host that has one of its single volumes, so a new one joins the others. */
+/** A stack depends on every host that has one of its single volumes or directories, so a new one joins the others. */
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
+import { DIRECTORIES } from "../../../../shared/model/settings/table/volumes.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { hostDirectories } from "../../../../shared/model/volumes/host-directories.js";
 import { hasOneCopy, localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
 import type { NodeIndex } from "./node-index.js";
 
@@ -21,8 +23,11 @@ export function nodesOfStackVolumes(
 ): ReadonlySet<NodeId> {
   const service = services.get(serviceId);
   const stack = service?.frame.Labels?.[STACK_LABEL];
+  const writesToDirectory = (other: Service): boolean =>
+    hostDirectories(templateOf(other)).some(({ isWritten }) => isWritten) &&
+    DIRECTORIES.read(other.frame.Labels).stay === true;
   const hasSingleVolume = (other: Service): boolean =>
-    localVolumes(templateOf(other)).length > 0 && hasOneCopy(other);
+    (localVolumes(templateOf(other)).length > 0 || writesToDirectory(other)) && hasOneCopy(other);
   if (service === undefined || stack === undefined || !hasSingleVolume(service)) return NONE;
   const others = [...services.values()].filter(
     (other) =>

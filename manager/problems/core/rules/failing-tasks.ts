@@ -10,6 +10,7 @@ import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
+import { slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import {
   isRollback,
   isUpdateInProgress,
@@ -18,7 +19,8 @@ import { findRecord } from "../../../records/core/read-records.js";
 import { releasesOf } from "../../../releases/core/read-releases.js";
 import { runningWatch } from "../../../releases/watch/core/watched-services.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { whyTaskStaysOnDownNode } from "../../../volumes/core/placement/volume-node.js";
+import { adviseRelocation, describeTie } from "../../../volumes/core/directories/host-ties.js";
+import { tieOfSlot, whyTaskStaysOnDownNode } from "../../../volumes/core/placement/volume-node.js";
 import { DAMPING_MS } from "../damping.js";
 import { type Finding, findingKey } from "../finding.js";
 import {
@@ -150,6 +152,12 @@ function remedyOf(view: StoreView, service: Service, { kind, task }: SlotFault):
   const name = serviceName(service.frame);
   const explain = `\`skep service explain ${name}\``;
   if (kind === "stopped-for-volume") return "`skep operation ls` shows how far that operation is.";
+  const isWaiting = kind === "not-placed" || kind === "on-down-node";
+  const tie = isWaiting
+    ? tieOfSlot(view, { service, slot: slotKey(task) }, task.revision)
+    : undefined;
+  if (tie !== undefined)
+    return `The task starts only on ${tie.hostname}, which has its ${describeTie(tie)}; ${adviseRelocation(view, tie)}.`;
   if (kind === "not-placed")
     return `${explain} says what each host lacks. Give a host that, add a host, or let the service ask for less. The task then starts by itself.`;
   if (kind === "on-down-node" || kind === "starting")

@@ -3,7 +3,7 @@ import type { ContainerSpec } from "../../../../shared/docker-api/container-spec
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
-import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { isGlobal, isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
@@ -14,6 +14,10 @@ import {
   isAnonymousMount,
   mountAt,
 } from "../../../../shared/model/volumes/anonymous-volumes.js";
+import {
+  volumesAreReplicated,
+  volumesStay,
+} from "../../../../shared/model/volumes/local-volumes.js";
 import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
 import { isRollback } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
@@ -22,7 +26,9 @@ import {
   type AnonymousCopy,
   keepsAnonymousVolumes,
   mountedCopies,
+  waitsForAnonymousVolumes,
 } from "../../../volumes/core/model/anonymous-volumes.js";
+import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 
 /** Why a volume does not reach the new task. */
 type Loss =
@@ -74,7 +80,25 @@ export function anonymousVolumeWarnings(
   const hasNewImage = containerOf(before, former).Image !== container.Image;
   if (kept.length > 0 && hasNewImage && policy === undefined)
     warnings.push(describeHiddenFiles(service, kept));
+  const written = kept.filter(({ Untouched }) => Untouched !== true);
+  if (written.length > 0 && policy === undefined && leavesVolumesBehind(after, service))
+    warnings.push(describeFailover(service, written));
   return warnings;
+}
+
+/** The user has not said anything about the data, and the service does not wait for it. */
+function leavesVolumesBehind(view: StoreView, service: Service): boolean {
+  const { Labels } = service.frame;
+  if (isGlobal(service) || !volumesStay(Labels) || volumesAreReplicated(Labels)) return false;
+  if (waitsForAnonymousVolumes(view, service, service.revision)) return false;
+  return volumePlace(view, service, 1, service.revision).nodeId === undefined;
+}
+
+function describeFailover({ frame }: Service, copies: readonly AnonymousCopy[]): string {
+  return (
+    `A replica of ${serviceName(frame)} starts with an empty ${describeVolumes(copies)} when its host is lost or drained.` +
+    ` If it must wait for that host instead, add \`labels: [${ANONYMOUS_VOLUMES_LABEL}=keep]\`. The value renew ends this warning.`
+  );
 }
 
 /** A pruned service may go on under another name, which does not get its volumes. */

@@ -29,7 +29,13 @@ import { isNumbered, parseSlot, taskMounts } from "../../../volumes/core/model/m
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
 import { homeOf, reportsCopy, requireHome, tasksOfUser, volumeOf } from "../copies.js";
 import { eligibleNodes } from "./distributed-access.js";
-import { constraintRefusal, imageRefusal, isBoundFor, roomRefusal } from "./service-fit.js";
+import {
+  constraintRefusal,
+  directoryRefusal,
+  imageRefusal,
+  isBoundFor,
+  roomRefusal,
+} from "./service-fit.js";
 
 /** How many nodes a refusal describes. */
 const REASONS_SHOWN = 3;
@@ -186,6 +192,7 @@ function targetRefusal(view: StoreView, intent: Intent, node: Node): string | un
   const needsImages = intent.operation === "move" || intent.by === "recovery";
   return (
     nameRefusal(view, volumes, node) ??
+    directoryRefusal(view, volumes, node) ??
     roomRefusal(view, volumes, node) ??
     (needsImages ? imageRefusal(view, volumes) : undefined)
   );

@@ -13,6 +13,7 @@ import { holdsResources } from "../../../../shared/model/resources.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { parseStoreReference } from "../../../../shared/model/stored-image.js";
 import type { Task } from "../../../../shared/model/task.js";
+import { canReachNetwork } from "../../../../shared/model/volumes/host-directories.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { holdersOf } from "../../../images/core/image-use.js";
@@ -21,6 +22,12 @@ import type { FilterFailure } from "../../../orchestration/scheduler/core/filter
 import { filterFailures } from "../../../orchestration/scheduler/core/filters.js";
 import { NodeLoad } from "../../../orchestration/scheduler/core/node-load.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { networkDirectories } from "../../../volumes/core/directories/directory-place.js";
+import {
+  adviseRelocation,
+  describeTie,
+  directoryTies,
+} from "../../../volumes/core/directories/host-ties.js";
 import { allOperations } from "../../../volumes/core/lookup/read-volumes.js";
 import { usersOf } from "../../../volumes/core/lookup/volume-users.js";
 import type { VolumeUser } from "../../../volumes/core/model/mounts.js";
@@ -38,6 +45,28 @@ export function constraintRefusal(
     user &&
     `the constraints of service ${serviceName(user.service.frame)} exclude node ${nodeHostname(node)}`
   );
+}
+
+/** A service would wait with its volumes on one host and its directories on another. */
+export function directoryRefusal(
+  view: StoreView,
+  volumes: readonly Volume[],
+  node: Node,
+): string | undefined {
+  const host = nodeHostname(node);
+  for (const user of slotsOf(view, volumes)) {
+    const { frame, id, revision } = user.service;
+    const name = `service ${serviceName(frame)}`;
+    const tie = directoryTies(view, user, revision).find(({ nodeId }) => nodeId !== node.id);
+    if (tie !== undefined)
+      return `${name} also needs the ${describeTie(tie)} of ${tie.hostname}: first, ${adviseRelocation(view, tie, host)}`;
+    const unmounted = networkDirectories(view, id, revision).find(
+      (path) => !canReachNetwork(node.description, path),
+    );
+    if (unmounted !== undefined)
+      return `${name} needs the network file system of ${unmounted}, which ${host} has not mounted`;
+  }
+  return undefined;
 }
 
 /** The slots that other operations are bringing to the node count as if they were there. */

@@ -100,6 +100,12 @@ function findSources(name: string, template: TaskSpec = {}): readonly string[] {
   return [...sources.get(name), ...sources.get("")];
 }
 
+/** Replicas that know their slot are members of a cluster, and are meant to have their own data. */
+export function knowsItsSlot({ ContainerSpec }: TaskSpec): boolean {
+  const { Env = [], Hostname = "" } = ContainerSpec ?? {};
+  return [Hostname, ...Env].some((text) => text.includes(".Task.Slot"));
+}
+
 export function hasPlaceholders(source: string): boolean {
   return source.includes("{{");
 }

@@ -1,22 +1,31 @@
 /**
- * The node that has the local volumes of a slot. A new task of the slot is bound to it, so that it
- * does not start elsewhere with empty volumes.
+ * The node that has the data of a slot: its local volumes, its directories or its anonymous volumes. A new
+ * task of the slot is bound to that node, so that it does not start elsewhere without its data.
  */
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
-import { describeNodeState } from "../../../../shared/model/node.js";
+import { describeNodeState, nodeHostname } from "../../../../shared/model/node.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, observedRank, shouldRun } from "../../../../shared/model/task-state.js";
+import { hostDirectories } from "../../../../shared/model/volumes/host-directories.js";
 import {
   hasOneCopy,
   localVolumes,
   volumesStay,
 } from "../../../../shared/model/volumes/local-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
+import {
+  anonymousTie,
+  chosenNodeId,
+  describeWait,
+  directoryTies,
+  type HostTie,
+} from "../directories/host-ties.js";
 import { awaitedNodes } from "../lookup/awaited-nodes.js";
 import { blockingOperationOf, sameNameVolumes } from "../lookup/read-volumes.js";
 import { namesOfSlot } from "../lookup/volume-users.js";
+import { waitsForAnonymousVolumes } from "../model/anonymous-volumes.js";
 import { namesOfTask, slotName, sourcesOf, userOfTask, type VolumeUser } from "../model/mounts.js";
 import { currentCopy } from "../model/volume-state.js";
 import { oneOffPlace } from "./one-off-place.js";
@@ -24,6 +33,7 @@ import { ANYWHERE, SlotPlacement, type VolumePlace } from "./slot-placement.js";
 import { describeVolumes, type SlotVolumes } from "./slot-volumes.js";
 import { volumePeers } from "./volume-peers.js";
 import { stopReason } from "./volume-stops.js";
+import { withDirectories } from "./with-directories.js";
 
 export function volumePlace(
   view: StoreView,
@@ -59,6 +69,57 @@ function recordedPlace(
 ): VolumePlace {
   const stopped = stopReason(view, service, slot, revision);
   if (stopped !== undefined) return { wait: { for: "backup", reason: stopped } };
+  const user = { service, slot };
+  const named = placeOfNamedVolumes(view, user, revision);
+  if (typeof slot !== "number") return named;
+  const place = withDirectories(view, user, revision, named);
+  const tie = place === ANYWHERE ? anonymousTie(view, user, revision) : undefined;
+  return tie === undefined ? place : { nodeId: tie.nodeId };
+}
+
+/** Whether `volumePlace` can bind any task of the revision. It spares large services a look at each slot. */
+export function mayStayOnNode(view: StoreView, service: Service, revision: number): boolean {
+  const template = view.revision(service.id, revision)?.template ?? {};
+  return (
+    localVolumes(template).length > 0 ||
+    hostDirectories(template).length > 0 ||
+    waitsForAnonymousVolumes(view, service, revision)
+  );
+}
+
+/** The directories or the anonymous volumes that decide the slot's node. Named volumes take precedence over anonymous ones. */
+export function tieOfSlot(
+  view: StoreView,
+  user: VolumeUser,
+  revision: number,
+): HostTie | undefined {
+  if (typeof user.slot !== "number") return undefined;
+  const [ofDirectories] = directoryTies(view, user, revision);
+  const tie = ofDirectories ?? anonymousTie(view, user, revision);
+  if (tie?.kind !== "anonymous volume") return tie;
+  const isDecided =
+    chosenNodeId(view, user) !== undefined ||
+    placeOfNamedVolumes(view, user, revision) !== ANYWHERE;
+  return isDecided ? undefined : tie;
+}
+
+/**
+ * Says why a task waits for its node, with the remedy; undefined unless directories or anonymous volumes tie it there.
+ * @param state a phrase that follows "which"
+ */
+export function describeTiedTask(view: StoreView, task: Task, state: string): string | undefined {
+  const user = userOfTask(view, task);
+  const tie = user && tieOfSlot(view, user, task.revision);
+  return tie !== undefined && tie.nodeId === task.nodeId
+    ? describeWait(view, tie, state)
+    : undefined;
+}
+
+function placeOfNamedVolumes(
+  view: StoreView,
+  { service, slot }: VolumeUser,
+  revision: number,
+): VolumePlace {
   if (isOneOff(service.frame)) {
     const template = view.revision(service.id, revision)?.template ?? {};
     const known = oneOffPlace(view, service);
@@ -75,14 +136,19 @@ function recordedPlace(
   );
 }
 
-/** Whether the task has mounted another copy than its slot's current one. An operation stops its tasks itself. */
+/**
+ * Whether the task has mounted another copy than its slot's current one, or a user has relocated its slot.
+ * An operation stops its tasks itself.
+ */
 export function usesWrongCopy(view: StoreView, task: Task): boolean {
   if (!isPlaced(task) || isTerminal(task.status.state)) return false;
+  const user = userOfTask(view, task);
+  if (user === undefined) return false;
+  if ((chosenNodeId(view, user) ?? task.nodeId) !== task.nodeId) return true;
   return namesOfTask(view, task).some((name) => {
     const { byNode, bySlot } = sameNameVolumes(view, name);
     const present = task.nodeId && byNode.get(task.nodeId);
-    const user = userOfTask(view, task);
-    if (present === undefined || user === undefined) return false;
+    if (present === undefined) return false;
     const { key } = bySlot.get(slotName(user)) ?? present.volume;
     const isWrong = present.copy.role === "kept" || key !== present.volume.key;
     return isWrong && blockingOperationOf(view, key) === undefined;
@@ -103,8 +169,10 @@ export function whyTaskStaysOnDownNode(view: StoreView, task: Task): string | un
   if (node?.status.state !== "down" || !shouldRun(task.desired)) return undefined;
   const service = view.service(task.serviceId);
   if (service === undefined || !staysOnNode(view, task)) return undefined;
+  const tied = describeTiedTask(view, task, describeNodeState(node));
+  if (tied !== undefined) return tied;
   const template = view.revision(service.id, task.revision)?.template ?? {};
-  return `${describeVolumes(node, { service, slot: task.slot, template }) ?? ""}, which ${describeNodeState(node)}`;
+  return `${describeVolumes(node, { service, slot: task.slot, template }) ?? `it was relocated to node ${nodeHostname(node)}`}, which ${describeNodeState(node)}`;
 }
 
 /** Release 0.1.0 reports no volumes, so they have no records: its node has those of the slot's last task. */

@@ -17,6 +17,7 @@ import {
 } from "../../../../shared/model/volumes/local-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { replicatedKey } from "../model/distributed.js";
+import { knowsItsSlot } from "../model/mounts.js";
 import { volumePlace } from "./volume-node.js";
 import { volumePeers } from "./volume-peers.js";
 
@@ -45,10 +46,8 @@ export function volumeWarnings(view: StoreView, id: ServiceId): string[] {
   return [...own.map((text) => `${name}: ${text}`), ...apart];
 }
 
-/** Replicas that know their slot are members of a cluster, and are meant to have their own data. */
 function replicaWarnings(view: StoreView, service: Service, template: TaskSpec): string[] {
   const { Labels, Mode } = service.frame;
-  const { Env = [], Hostname = "" } = template.ContainerSpec ?? {};
   const names = localVolumes(template).filter(
     (name) => !name.includes("{{") && !replicatedKey(service, name),
   );
@@ -56,7 +55,7 @@ function replicaWarnings(view: StoreView, service: Service, template: TaskSpec):
   const isMeant =
     volumesAreReplicated(Labels) ||
     Labels?.[VOLUMES_STAY_LABEL] !== undefined ||
-    [Hostname, ...Env].some((text) => text.includes(".Task.Slot"));
+    knowsItsSlot(template);
   if (isMeant || possibleNodes(view, service).length <= 1) return [];
   return [
     `replicas on different hosts do not share ${quoted(names)}: each host has its own. Use one replica, one host or shared storage. If this is meant, give the service the label ${VOLUMES_STAY_LABEL}=true.`,

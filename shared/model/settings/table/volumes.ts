@@ -9,6 +9,15 @@ const TRUE_OR_FALSE: Syntax<boolean> = {
   parse: (text) => [true, false].find((value) => String(value) === text.trim()),
 };
 
+const PATHS: Syntax<readonly string[]> = {
+  expected: "absolute paths, separated by commas",
+  notation: "list",
+  parse(text) {
+    const paths = text.split(",").map((path) => path.trim());
+    return paths.every((path) => path.startsWith("/")) ? paths : undefined;
+  },
+};
+
 export const VOLUMES = group(
   {
     title: "Volumes",
@@ -29,6 +38,31 @@ export const VOLUMES = group(
       summary: "A task that starts with empty volumes gets their data from the other tasks",
       syntax: TRUE_OR_FALSE,
       default: "false",
+      role: "operator",
+    },
+  },
+);
+
+export const DIRECTORIES = group(
+  {
+    title: "Directories of hosts",
+    page: "concepts/host-directories.md",
+    place: "service",
+    labelPrefix: "skep.directories",
+    compose: { section: "service", key: "x-directories" },
+    unknown: "refused",
+  },
+  {
+    stay: {
+      summary:
+        "Keep tasks on the host whose directories they have used, as is the default after skep deploy",
+      // With the notation of a flag, the value false would set no label.
+      syntax: { ...TRUE_OR_FALSE, notation: "boolean-or-text" },
+      role: "operator",
+    },
+    shared: {
+      summary: "Every host has the same files in these directories",
+      syntax: PATHS,
       role: "operator",
     },
   },

@@ -10,6 +10,7 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { moveCommand } from "../../../../volumes/core/lookup/advice.js";
 import { sameNameVolumes } from "../../../../volumes/core/lookup/read-volumes.js";
 import { volumesOfSlot } from "../../../../volumes/core/lookup/volume-users.js";
+import { describeTiedTask } from "../../../../volumes/core/placement/volume-node.js";
 import { slotKey } from "../slot.js";
 import { type Succession, SuccessorRoom } from "./successor-room.js";
 
@@ -44,6 +45,8 @@ export function describeBlockedSuccessor(
   const [home] = candidates;
   const slot = slotKey(next);
   const isBound = next.nodeId !== undefined && typeof slot === "number";
+  const tied = home && !isPaused(home) && describeTiedTask(view, next, lackOf(home));
+  if (typeof tied === "string") return `a new task cannot start, because its ${tied}`;
   const volumes = isBound ? volumesOfSlot(view, service, slot, next.revision) : [];
   const [volume] = volumes;
   if (home !== undefined && volume !== undefined) {

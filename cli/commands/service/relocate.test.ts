@@ -1,0 +1,318 @@
+// Where tasks with directories of their hosts run, and what the commands say about it, in a simulated swarm.
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+
+import { findProblems } from "../../../manager/problems/core/find-problems.js";
+import { ruleInput } from "../../../manager/problems/rule-input.js";
+import { listRecords } from "../../../manager/records/core/read-records.js";
+import { removeRecord } from "../../../manager/records/write-records.js";
+import { nodeHostname } from "../../../shared/model/node.js";
+import { isPlaced } from "../../../shared/model/task.js";
+import { runAdvice } from "../../../test/setup/advice.js";
+import { ReleasedProject } from "../../../test/setup/released-project.js";
+import type { SkepRun } from "../../../test/setup/run-skep.js";
+
+let project: ReleasedProject;
+beforeEach(async () => {
+  project = await ReleasedProject.start();
+});
+afterEach(() => project[Symbol.asyncDispose]());
+
+const DATA = 'volumes: ["/srv/app:/data"]';
+
+/** @param services the keys of each service, besides its image */
+function file(services: Record<string, string>, version = 1): string {
+  const lines = Object.entries(services).map(
+    ([name, keys]) => `  ${name}: { image: "${name}:${version}", ${keys} }\n`,
+  );
+  return `services:\n${lines.join("")}`;
+}
+
+function settle(): Promise<void> {
+  return project.swarm.clock.advance(20_000);
+}
+
+/** @returns the warnings */
+async function deploy(compose: string, flags = "-d"): Promise<string> {
+  const { stderr } = await project.deployed(compose, flags);
+  await settle();
+  return stderr;
+}
+
+async function skep(line: string): Promise<SkepRun> {
+  const { composeFile, files } = project.folder;
+  const result = await project.swarm.skep(line, { files, env: { COMPOSE_FILE: composeFile } });
+  await settle();
+  return result;
+}
+
+/** @returns all output, with single spaces */
+async function run(line: string): Promise<string> {
+  const { status, stderr, stdout } = await skep(line);
+  expect(status, stderr).toBe(0);
+  return (stdout + stderr).replaceAll(/\s+/g, " ");
+}
+
+async function report(host: string, state: "down" | "ready"): Promise<void> {
+  await project.swarm.report(host, {}, state);
+  await settle();
+}
+
+function placedTasks(name: string) {
+  const { state } = project;
+  return state
+    .tasksOfService(state.serviceByName(`myshop_${name}`)!.id)
+    .filter((task) => task.desired === "running" && isPlaced(task))
+    .sort((a, b) => a.slot - b.slot);
+}
+
+function hosts(name = "web"): string[] {
+  return placedTasks(name).map(({ nodeId }) => nodeHostname(project.state.node(nodeId!)!));
+}
+
+/** Deploys on n1, and then makes n1 the last host that a free task would choose. */
+async function deployOnN1(compose: string): Promise<string> {
+  await run("node update --availability pause n2");
+  await run("node update --availability pause manager1");
+  const warnings = await deploy(compose);
+  await run("node update --availability active n2");
+  await run("node update --availability active manager1");
+  await run(
+    "service create -d --no-resolve-image --replicas 5 --constraint node.hostname==n1 load",
+  );
+  return warnings;
+}
+
+describe("a task stays with its directory", () => {
+  test("through an update, a rollback, a rebalance, a scale to 0 and a new deployment", async () => {
+    expect(await deployOnN1(file({ web: DATA }))).toContain(
+      "myshop_web keeps its data in /srv/app of the host on which it first starts, and then waits",
+    );
+    expect(await deploy(file({ web: DATA }, 2))).not.toContain("/srv/app");
+    expect(hosts()).toEqual(["n1"]);
+    await run("rollback -p myshop");
+    await run("service rebalance -d myshop_web");
+    expect(hosts()).toEqual(["n1"]);
+    await run("service scale -d myshop_web=0");
+    await run("service scale -d myshop_web=1");
+    expect(hosts()).toEqual(["n1"]);
+    await run("stack rm myshop");
+    expect(await deploy(file({ web: DATA }))).toContain("keeps its data in /srv/app of n1");
+    expect(hosts()).toEqual(["n1"]);
+  });
+
+  test("under another name, and after a release without the directory", async () => {
+    await deployOnN1(file({ web: DATA }));
+    await deploy(file({ web: "" }));
+    expect(hosts()).not.toEqual(["n1"]);
+    await deploy(file({ app: DATA }), "-d --prune");
+    expect(hosts("app")).toEqual(["n1"]);
+  });
+
+  test("of a volume that binds it", async () => {
+    const options = "{ type: none, o: bind, device: /srv/app }";
+    const volumes = `volumes: { data: { driver_opts: ${options} } }`;
+    await deployOnN1(file({ web: "volumes: [data:/data]" }) + volumes);
+    await run("node drain n1");
+    expect(hosts()).toEqual([]);
+  });
+
+  test("while its host is down, without a restart", async () => {
+    await deployOnN1(file({ web: DATA }));
+    const [{ id } = {}] = placedTasks("web");
+    await report("n1", "down");
+    expect(await run("service ps --no-trunc myshop_web")).toContain(
+      "directory /srv/app is on node n1, which is down",
+    );
+    await report("n1", "ready");
+    expect(placedTasks("web")).toMatchObject([{ id }]);
+  });
+
+  test("against a constraint, which the deployment refuses", async () => {
+    await deployOnN1(file({ web: DATA }));
+    const onN2 = file({
+      web: `${DATA}, deploy: { placement: { constraints: [node.hostname==n2] } }`,
+    });
+    const { status, stderr } = await project.deploy(onN2);
+    expect([status, hosts()]).toEqual([1, ["n1"]]);
+    await runAdvice(stderr, "service relocate", skep, { NODE: "n2" });
+    await deploy(onN2, "");
+    expect(hosts()).toEqual(["n2"]);
+  });
+
+  test("also for `skep run`, whose writes the first deployment finds", async () => {
+    const hostOfRun = async (): Promise<string[]> => {
+      const known = new Set(project.state.tasks().map(({ id }) => id));
+      await run("run -d web true");
+      const added = project.state.tasks().filter(({ id }) => !known.has(id));
+      return added.map(({ nodeId }) => nodeHostname(project.state.node(nodeId!)!));
+    };
+    for (const host of ["manager1", "n1", "n2"])
+      await project.swarm.report(host, { ContainerOptions: {} });
+    await deployOnN1(file({ other: "" }));
+    project.folder.write("compose.yaml", file({ other: "", web: `${DATA}, pull_policy: missing` }));
+    const [first = ""] = await hostOfRun();
+    await run(
+      `service create -d --no-resolve-image --replicas 9 --constraint node.hostname==${first} x`,
+    );
+    await deploy(file({ other: "", web: DATA }));
+    expect([hosts(), await hostOfRun()]).toEqual([[first], [first]]);
+  });
+});
+
+describe("the advice starts the task on another host", () => {
+  test.each([
+    ["node drain --plan n1", ""],
+    ["node drain n1", ""],
+    ["service ps --no-trunc myshop_web", "node drain n1"],
+    ["service explain myshop_web", "node drain n1"],
+    ["node rm --force n1", ""],
+    ["service ps --no-trunc myshop_web", "node rm --force n1"],
+    ["drill n1", ""],
+  ])("of `%s` after `%s`", async (line, before) => {
+    await deployOnN1(file({ web: DATA }));
+    for (const { id } of project.state.nodes()) {
+      const names = { memberId: id, nodeId: id, hostname: id, address: id };
+      project.swarm.api.members.push({ ...names, role: "follower", reachability: "reachable" });
+    }
+    if (before !== "") await run(before);
+    const { stderr, stdout } = await skep(line);
+    const text = (stdout + stderr).replaceAll(/\s+/g, " ");
+    expect(text).toContain("/srv/app");
+    expect(hosts().filter((host) => host !== "n1")).toEqual([]);
+    await runAdvice(text, "service relocate", skep, { NODE: "n2" });
+    expect(hosts()).toEqual(["n2"]);
+    await run("service update -d --force myshop_web");
+    expect(hosts()).toEqual(["n2"]);
+  });
+
+  test("of a host that is down, and the task does not return with that host", async () => {
+    await deployOnN1(file({ web: DATA }));
+    await report("n1", "down");
+    const input = ruleInput(
+      project.state,
+      { managerStatus: () => undefined },
+      project.swarm.clock.wallMs(),
+    );
+    const remedies = findProblems(input).map(({ remedy }) => remedy);
+    await runAdvice(remedies.join("\n"), "service relocate", skep, { NODE: "n2" });
+    await report("n1", "ready");
+    await run("service update -d --force myshop_web");
+    expect(hosts()).toEqual(["n2"]);
+  });
+
+  test("only together with a named volume, which cannot leave alone", async () => {
+    for (const host of ["n1", "n2"])
+      await project.swarm.report(host, { Volumes: {}, VolumeDetails: {} });
+    await deployOnN1(`${file({ web: 'volumes: ["/srv/app:/a", "data:/b"]' })}volumes: { data: }`);
+    const { stderr } = await skep("volume move --stop --to n2 myshop_data");
+    const relocated = await runAdvice(stderr, "service relocate", skep);
+    expect(relocated.stderr).toContain("`skep volume move --stop --to n2 myshop_data`");
+    expect(hosts()).toEqual([]);
+  });
+
+  test.each([
+    ["--to n9 myshop_web", "n9"],
+    ["myshop_web", "--to is required"],
+    ["--to n2 load", "no directory or anonymous volume ties service load to a host"],
+    ["--to n2 nothing", "nothing not found"],
+    ["--from n2 --to manager1 myshop_web", "service myshop_web has no data on n2"],
+  ])("but not for `%s`", async (words, error) => {
+    await deployOnN1(file({ web: DATA }));
+    await run("service create -d --no-resolve-image --name load load");
+    const { status, stderr } = await skep(`service relocate ${words}`);
+    expect(stderr).toContain(error);
+    expect([status, hosts()]).toEqual([1, ["n1"]]);
+  });
+});
+
+describe("tasks that share a directory run on one host", () => {
+  const SHARING = {
+    web: `${DATA}, deploy: { replicas: 3 }`,
+    worker: 'volumes: ["/srv/app/jobs/:/jobs"]',
+    backup: 'volumes: ["/srv:/srv:ro"]',
+  };
+
+  test("from the first deployment, and leave it only together", async () => {
+    await deploy(file(SHARING));
+    const all = (): string[] => Object.keys(SHARING).flatMap((name) => hosts(name));
+    const [first = ""] = all();
+    expect(all()).toEqual(Array(5).fill(first));
+    const target = first === "n2" ? "n1" : "n2";
+    const { stderr } = await skep(`service relocate --to ${target} myshop_worker`);
+    expect(all()).toEqual(Array(5).fill(first));
+    await runAdvice(stderr, "service relocate", skep);
+    expect(all()).toEqual(Array(5).fill(target));
+  });
+
+  test("unless the replicas must spread, which the plan says", async () => {
+    const spread = `${DATA}, deploy: { replicas: 2, placement: { max_replicas_per_node: 1 } }`;
+    expect(await deploy(file({ web: spread }))).toContain(
+      "its replicas on different hosts do not share /srv/app",
+    );
+    const [first = "", second = ""] = hosts();
+    const drained = await run(`node drain ${first}`);
+    expect(hosts()).toEqual([second]);
+    const line = `service relocate --from ${first} --to ${second} myshop_web`;
+    expect((await skep(line)).stderr).toContain("another replica");
+    const free = ["manager1", "n1", "n2"].find((host) => host !== first && host !== second)!;
+    await runAdvice(drained, "service relocate", skep, { NODE: free });
+    expect(hosts()).toEqual([free, second]);
+  });
+});
+
+describe("a task is free", () => {
+  test.each([
+    ['volumes: ["/srv/app:/data:ro"]'],
+    ['volumes: ["/var/run/docker.sock:/s", "/dev/dri:/d", "/sys:/y", "/etc/localtime:/l"]'],
+    [`${DATA}, x-directories: { shared: [/srv] }`],
+    [`${DATA}, x-directories: { stay: false }`],
+  ])("with %s", async (keys) => {
+    expect(await deployOnN1(file({ web: keys }))).not.toContain("keeps its data");
+    await report("n1", "down");
+    expect(hosts()).toEqual([expect.not.stringMatching("n1")]);
+  });
+
+  test("under `stack deploy`", async () => {
+    await project.swarm.deploy(file({ web: DATA }));
+    await settle();
+    const running = () => project.state.tasks().filter(({ desired }) => desired === "running");
+    const { nodeId } = running()[0]!;
+    await run(`node drain ${nodeId}`);
+    expect(running()).toMatchObject([{ status: { state: "running" } }]);
+    expect(running()[0]!.nodeId).not.toBe(nodeId);
+  });
+
+  test("on a network file system, among the hosts that have mounted it", async () => {
+    const mounted = { NetworkMounts: { "/srv": "nfs4" } };
+    await project.swarm.report("n1", mounted);
+    expect(await deploy(file({ web: DATA }))).not.toContain("keeps its data");
+    expect(hosts()).toEqual(["n1"]);
+    await project.swarm.report("n1", { NetworkMounts: {} });
+    await run("service update -d --force --update-failure-action continue myshop_web");
+    await run("node drain n1");
+    expect(await run("service ps --no-trunc myshop_web")).toContain(
+      "no network file system at /srv/app on 2 nodes",
+    );
+    await project.swarm.report("n2", mounted);
+    await settle();
+    expect(hosts()).toEqual(["n2"]);
+  });
+});
+
+test("the tasks of a stack of release 0.5.0 stay where they run", async () => {
+  const compose = file({ web: `${DATA}, deploy: { replicas: 2 }` });
+  await deploy(compose.replace(DATA, `${DATA}, x-directories: { stay: false }`));
+  const tasks = placedTasks("web").map(({ id }) => ({ id }));
+  const [first = "", second] = hosts();
+  expect(second).not.toBe(first);
+  await run("service update -d --label-rm skep.directories.stay myshop_web");
+  await project.swarm.api.store.update((tx) => {
+    for (const { key, kind } of listRecords(tx.view, "directories")) removeRecord(tx, kind, key);
+  });
+  await report(first, "down");
+  await report(first, "ready");
+  expect(await deploy(compose)).toContain("have different files in /srv/app");
+  expect(placedTasks("web")).toMatchObject(tasks);
+  await deploy(file({ web: `${DATA}, deploy: { replicas: 2 }` }, 2));
+  expect(hosts()).toEqual([first, second]);
+});

@@ -1,0 +1,39 @@
+/** The directories and anonymous volumes that tie services to hosts, and the choice of another host. */
+import type { FastifyInstance } from "fastify";
+
+import { RelocateRequest } from "../../../shared/docker-api/host-data.js";
+import { checkReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
+import { listHostData } from "../../volumes/core/directories/host-ties.js";
+import {
+  planRelocation,
+  relocationWarnings,
+} from "../../services/core/plan-relocation.js";
+import { tieOfSlot } from "../../volumes/core/placement/volume-node.js";
+import { putDirectories } from "../../volumes/write-volumes.js";
+import { writerFor } from "../access/client-writer.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { idempotent, readJson } from "../request-input.js";
+import { serve } from "../route-handler.js";
+
+export function serveHostData(app: FastifyInstance, context: ApiContext): void {
+  serve(
+    app,
+    "GET /skep/v1/host-data",
+    async () =>
+      await readCommitted(context, (view) =>
+        listHostData(view, (user) => tieOfSlot(view, user, user.service.revision)),
+      ),
+  );
+
+  serve(app, "POST /skep/v1/services/relocate", async (request) => {
+    const body = readJson(request, RelocateRequest);
+    return await writerFor(request, context).update(
+      (tx) => {
+        checkReadableByManagers(tx.view, RECORDS_FORMAT);
+        for (const [slot, facts] of planRelocation(tx.view, body)) putDirectories(tx, slot, facts);
+        return { Warnings: relocationWarnings(tx.view, body) };
+      },
+      idempotent(request, "relocate-services", () => ({ Warnings: [] })),
+    );
+  });
+}

@@ -1,0 +1,206 @@
+/**
+ * Says on which host each slot has its directories. The records remember it, and the tasks that have started since
+ * correct them. Readers therefore see a task's host at once, also in a dry run and for stacks of earlier releases.
+ */
+import { compareText } from "../../../../shared/core/compare-text.js";
+import type { ServiceId } from "../../../../shared/model/ids.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
+import type { Service } from "../../../../shared/model/service.js";
+import { isPlaced, type Task } from "../../../../shared/model/task.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import {
+  hostDirectories,
+  type HostDirectory,
+  isOnNetwork,
+  pathsOverlap,
+} from "../../../../shared/model/volumes/host-directories.js";
+import type { DirectoriesFacts, UsedDirectory } from "../../../../shared/records/directories.js";
+import { listRecords } from "../../../records/core/read-records.js";
+import type { StoreEvent } from "../../../store/core/change.js";
+import type { StateIndex } from "../../../store/core/state-index.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { parseSlot, type VolumeUser } from "../model/mounts.js";
+import { mountedDirectories, slotOfDirectories } from "./mounted-directories.js";
+
+/** A path may contain the number of a release, and the record must not grow with each. */
+const PATHS_OF_SLOT_MAX = 100;
+
+/** The kinds of records that say where directories are, or whose they are. */
+const RELEVANT_RECORDS: readonly string[] = ["deployment", "directories", "one-off", "release"];
+
+export interface SlotDirectory extends UsedDirectory {
+  readonly slot: string;
+}
+
+/** `prepared`: the container exists, so the host has the directories, and may have started it without a report. */
+type Progress = "none" | "prepared" | "started";
+
+export class DirectoryIndex implements StateIndex {
+  readonly #view: StoreView;
+  /** The services of which a revision mounts, or has mounted, a directory. */
+  readonly #serviceIds = new Set<ServiceId>();
+  #stored: ReadonlyMap<string, DirectoriesFacts> | undefined;
+  #relocated: ReadonlySet<string> | undefined;
+  #writtenPaths: readonly string[] | undefined;
+  #used: readonly SlotDirectory[] | undefined;
+
+  constructor(view: StoreView) {
+    this.#view = view;
+    for (const { id } of view.services())
+      if (view.revisions(id).some(({ template }) => hostDirectories(template).length > 0))
+        this.#serviceIds.add(id);
+  }
+
+  changed(event: StoreEvent): void {
+    if (event.type === "revision" && hostDirectories(event.after?.template).length > 0)
+      this.#serviceIds.add(event.after?.serviceId as ServiceId);
+    if (event.type === "record" && (event.after ?? event.before)?.kind === "directories") {
+      this.#stored = undefined;
+      this.#relocated = undefined;
+    }
+    if (!this.isAffectedBy(event)) return;
+    this.#used = undefined;
+    if (event.type !== "task" && event.type !== "node") this.#writtenPaths = undefined;
+  }
+
+  /** Whether the event may change where a slot has its directories. */
+  isAffectedBy(event: StoreEvent): boolean {
+    if (event.type === "record")
+      return RELEVANT_RECORDS.includes((event.after ?? event.before)?.kind ?? "");
+    if (this.#serviceIds.size === 0) return false;
+    if (event.type === "node") return event.before?.description !== event.after?.description;
+    if (event.type !== "task") return event.type === "service" || event.type === "revision";
+    const { after, before } = event;
+    const task = after ?? before;
+    if (task === undefined || !this.#serviceIds.has(task.serviceId)) return false;
+    return progressOf(before) !== progressOf(after) || before?.desired !== after?.desired;
+  }
+
+  get hasServices(): boolean {
+    return this.#serviceIds.size > 0;
+  }
+
+  /** The services that may have directories, ordered by id. */
+  services(): Service[] {
+    return [...this.#serviceIds]
+      .sort()
+      .map((id) => this.#view.service(id))
+      .filter((service) => service !== undefined);
+  }
+
+  /** The records, by the names of their slots. */
+  get stored(): ReadonlyMap<string, DirectoriesFacts> {
+    this.#stored ??= new Map(
+      listRecords(this.#view, "directories").map(({ facts, key }) => [key, facts]),
+    );
+    return this.#stored;
+  }
+
+  /** Whether a slot of the service with this name has yet to start on the node that a user has chosen. */
+  isRelocated(name: string): boolean {
+    this.#relocated ??= new Set(
+      [...this.stored]
+        .filter(([, { chosenNodeId }]) => chosenNodeId !== undefined)
+        .map(([slot]) => parseSlot(slot).owner),
+    );
+    return this.#relocated.has(name);
+  }
+
+  /** The slot's directories that hold data: it writes to them, or reads what another service writes. */
+  dataDirectories(user: VolumeUser, revision: number): readonly HostDirectory[] {
+    return mountedDirectories(this.#view, user, revision).filter(
+      ({ isWritten, path }) =>
+        isWritten || this.#written().some((written) => pathsOverlap(written, path)),
+    );
+  }
+
+  /** The directories of all slots, ordered by slot. */
+  get used(): readonly SlotDirectory[] {
+    this.#used ??= [...this.records("prepared")]
+      .sort(([a], [b]) => compareText(a, b))
+      .flatMap(([slot, { directories }]) => directories.map((used) => ({ ...used, slot })));
+    return this.#used;
+  }
+
+  /**
+   * The records as the tasks correct them.
+   * @param needed how far a task must have come to count
+   */
+  records(needed: "prepared" | "started"): ReadonlyMap<string, DirectoriesFacts> {
+    const view = this.#view;
+    const records = new Map(this.stored);
+    for (const service of this.services()) {
+      const tasks = view
+        .tasksOfService(service.id)
+        .filter((task) => [needed, "started"].includes(progressOf(task)))
+        .sort(mostRecentFirst);
+      const decided = new Set<string>();
+      for (const task of tasks) {
+        const node = task.nodeId && view.node(task.nodeId);
+        const user = { service, slot: task.slot };
+        const slot = slotOfDirectories(view, user);
+        const { chosenNodeId, directories: known = [] } = records.get(slot) ?? {};
+        if (node === undefined || (chosenNodeId ?? node.id) !== node.id) continue;
+        // A task that was stopped, or that only borrows the slot, never overrules what is known.
+        const overrules = shouldRun(task.desired) && !isOneOff(service.frame) && !decided.has(slot);
+        decided.add(slot);
+        const mounted = this.dataDirectories(user, task.revision).filter(
+          ({ path }) => overrules || known.every((used) => used.path !== path),
+        );
+        if (mounted.length === 0) continue;
+        const directories = withDirectories(known, mounted, node);
+        records.set(slot, { directories, ...(chosenNodeId !== undefined && { chosenNodeId }) });
+      }
+    }
+    return records;
+  }
+
+  #written(): readonly string[] {
+    if (this.#writtenPaths !== undefined) return this.#writtenPaths;
+    const mounted = this.services().flatMap((service) =>
+      mountedDirectories(this.#view, { service, slot: 1 }, service.revision),
+    );
+    const recorded = [...this.stored.values()].flatMap(({ directories }) => directories);
+    const written = [...mounted, ...recorded].filter(({ isWritten }) => isWritten);
+    this.#writtenPaths = [...new Set(written.map(({ path }) => path))];
+    return this.#writtenPaths;
+  }
+}
+
+export function progressOf(task: Task | undefined): Progress {
+  if (task === undefined || !isPlaced(task)) return "none";
+  const { container, state } = task.status;
+  if (task.ranAtMs !== undefined || ["starting", "running", "complete"].includes(state))
+    return "started";
+  if (state === "failed" && container?.exitCode !== undefined) return "started";
+  return state === "ready" && shouldRun(task.desired) ? "prepared" : "none";
+}
+
+/** The tasks that should run come first, and among them those that have started. */
+function mostRecentFirst(a: Task, b: Task): number {
+  if (shouldRun(a.desired) !== shouldRun(b.desired)) return shouldRun(a.desired) ? -1 : 1;
+  if (progressOf(a) !== progressOf(b)) return progressOf(a) === "started" ? -1 : 1;
+  return b.version - a.version || compareText(a.id, b.id);
+}
+
+function withDirectories(
+  known: readonly UsedDirectory[],
+  mounted: readonly HostDirectory[],
+  node: Node,
+): UsedDirectory[] {
+  const used = mounted.map(({ isWritten, path }): UsedDirectory => {
+    const before = known.find((other) => other.path === path);
+    return {
+      path,
+      nodeId: node.id,
+      hostname: nodeHostname(node),
+      isWritten: isWritten || before?.isWritten === true,
+      isOnNetwork: isOnNetwork(node.description, path) || before?.isOnNetwork === true,
+    };
+  });
+  const isKnown = ({ path }: UsedDirectory): boolean => known.some((other) => other.path === path);
+  const updated = known.map((before) => used.find(({ path }) => path === before.path) ?? before);
+  const added = used.filter((directory) => !isKnown(directory));
+  return [...added, ...updated].slice(0, Math.max(PATHS_OF_SLOT_MAX, used.length));
+}

@@ -1,0 +1,114 @@
+/** Tells the user of a plan which host a service will wait for, and which tasks will not see the same files. */
+import { replicaCount } from "../../../../shared/model/autoscaling.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { DIRECTORIES } from "../../../../shared/model/settings/table/volumes.js";
+import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import { pathsOverlap } from "../../../../shared/model/volumes/host-directories.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { parseSlot } from "../model/mounts.js";
+import { DirectoryIndex, type SlotDirectory } from "./directory-index.js";
+import { DirectoryPlacement } from "./directory-place.js";
+import { isInUse } from "./host-ties.js";
+import { mountedDirectories, replicasSpread } from "./mounted-directories.js";
+
+/**
+ * A change that leaves the directories as they are repeats none of this.
+ * @param after the state at the end of the dry run
+ * @param service the service as it is in `after`
+ */
+export function directoryWarnings(before: StoreView, after: StoreView, service: Service): string[] {
+  const name = serviceName(service.frame);
+  const former = before.serviceByName(name);
+  if (mountedDirectories(after, { service, slot: 1 }, service.revision).length === 0) return [];
+  if (former !== undefined && summary(before, former) === summary(after, service)) return [];
+  const { paths } = new DirectoryPlacement(after, { service, slot: 1 }, service.revision);
+  if (paths.length === 0) return [];
+  const concerns = (used: SlotDirectory): boolean =>
+    !used.isOnNetwork && paths.some((path) => pathsOverlap(path, used.path));
+  const all = after.index(DirectoryIndex).used.filter(concerns);
+  const own = all.filter(({ slot }) => parseSlot(slot).owner === name);
+  const others = all.filter(
+    (used) =>
+      !own.includes(used) &&
+      after.serviceByName(parseSlot(used.slot).owner) !== undefined &&
+      isInUse(after, used),
+  );
+  // The deployment need not choose the same host as its dry run.
+  const known = before.index(DirectoryIndex).used.filter(concerns);
+  const settled = own.filter(({ nodeId }) => known.some((used) => used.nodeId === nodeId));
+  const place =
+    settled.length === 0
+      ? "of the host on which it first starts, and then waits whenever that host is away. A constraint chooses the host."
+      : `of ${hostsOf(settled)}, and waits whenever its host is away.`;
+  const sentences = [
+    `${name} keeps its data in ${paths.join(", ")} ${place}`,
+    ...describeCompany(after, service, own, others),
+    `If every host has the same files there, add \`x-directories: { shared: [${paths.join(", ")}] }\`.`,
+  ];
+  return [sentences.join(" "), ...describeApart(after, service, own, others)];
+}
+
+function summary(view: StoreView, service: Service): string {
+  return canonicalText([
+    mountedDirectories(view, { service, slot: 1 }, service.revision),
+    DIRECTORIES.read(service.frame.Labels),
+    replicaCount(service.frame) > 1,
+    replicasSpread(view, service, service.revision),
+  ]);
+}
+
+function describeCompany(
+  view: StoreView,
+  service: Service,
+  own: readonly SlotDirectory[],
+  others: readonly SlotDirectory[],
+): string[] {
+  const sentences: string[] = [];
+  const nodeIds = new Set(own.map(({ nodeId }) => nodeId));
+  const spreads = replicasSpread(view, service, service.revision);
+  if (replicaCount(service.frame) > 1 && nodeIds.size === 1 && !spreads)
+    sentences.push("All its replicas run on that host.");
+  const beside = others.filter(({ nodeId }) => nodeIds.has(nodeId));
+  if (beside.length > 0) sentences.push(`It shares these files with ${ownersOf(beside)}.`);
+  return sentences;
+}
+
+function describeApart(
+  view: StoreView,
+  service: Service,
+  own: readonly SlotDirectory[],
+  others: readonly SlotDirectory[],
+): string[] {
+  const name = serviceName(service.frame);
+  const isApart = (used: SlotDirectory): boolean =>
+    own.some(({ nodeId, path }) => nodeId !== used.nodeId && pathsOverlap(path, used.path));
+  const replicas = own.filter(isApart);
+  const elsewhere = others.filter(isApart);
+  if (replicas.length > 0 && replicasSpread(view, service, service.revision))
+    return [
+      `${name}: its replicas on different hosts do not share ${pathsOf(replicas)}: each host has its own.`,
+    ];
+  const apart = [...replicas, ...elsewhere];
+  if (apart.length === 0) return [];
+  const all = [...own, ...others];
+  const names = [...new Set(all.map(({ slot }) => parseSlot(slot).owner))].sort().join(" ");
+  return [
+    `The tasks of ${ownersOf(all)} on ${hostsOf(all)} have different files in ${pathsOf(apart)}. If they should have the same, merge the files on one host, and run \`skep service relocate --to NODE ${names}\`.`,
+  ];
+}
+
+function hostsOf(all: readonly SlotDirectory[]): string {
+  return listOf(all.map(({ hostname }) => hostname));
+}
+
+function ownersOf(all: readonly SlotDirectory[]): string {
+  return listOf(all.map(({ slot }) => parseSlot(slot).owner));
+}
+
+function pathsOf(all: readonly SlotDirectory[]): string {
+  return listOf(all.map(({ path }) => path));
+}
+
+function listOf(texts: readonly string[]): string {
+  return [...new Set(texts)].sort().join(", ");
+}

@@ -1,0 +1,185 @@
+/** The data on a host that only a user can take elsewhere: directories, and anonymous volumes. */
+import type { HostData } from "../../../../shared/docker-api/host-data.js";
+import type { NodeId } from "../../../../shared/model/ids.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
+import type { Service } from "../../../../shared/model/service.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import {
+  hostDirectories,
+  pathsOverlap,
+} from "../../../../shared/model/volumes/host-directories.js";
+import { findRecord } from "../../../records/core/read-records.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { awaitedCopies, waitsForAnonymousVolumes } from "../model/anonymous-volumes.js";
+import { parseSlot, slotName, type VolumeUser } from "../model/mounts.js";
+import { DirectoryIndex, type SlotDirectory } from "./directory-index.js";
+import { DirectoryPlacement } from "./directory-place.js";
+import { mountedDirectories } from "./mounted-directories.js";
+
+export interface HostTie {
+  /** The node may have been removed. */
+  readonly nodeId: NodeId;
+  readonly hostname: string;
+  /** The slot whose data it is. A slot that has not run yet is tied to the data of another. */
+  readonly slot: string;
+  readonly kind: "directory" | "anonymous volume";
+  /** The paths of directories on the host, or of anonymous volumes in the container. */
+  readonly paths: readonly string[];
+}
+
+/** One tie for each host that has directories of the slot. */
+export function directoryTies(view: StoreView, user: VolumeUser, revision: number): HostTie[] {
+  if (hostDirectories(view.revision(user.service.id, revision)?.template).length === 0) return [];
+  const ties = new Map<string, HostTie>();
+  for (const used of new DirectoryPlacement(view, user, revision).locate()) {
+    const tie = ties.get(used.nodeId) ?? { ...tieOf(used), paths: [] };
+    ties.set(used.nodeId, { ...tie, paths: [...new Set([...tie.paths, used.path])] });
+  }
+  return [...ties.values()];
+}
+
+function tieOf({ hostname, nodeId, path, slot }: SlotDirectory): HostTie {
+  return { nodeId: nodeId as NodeId, hostname, slot, kind: "directory", paths: [path] };
+}
+
+export function anonymousTie(
+  view: StoreView,
+  user: VolumeUser,
+  revision: number,
+): HostTie | undefined {
+  const copies = awaitedCopies(view, user, revision);
+  const node = copies[0]?.node;
+  if (node === undefined) return undefined;
+  const paths = copies.map(({ Target }) => Target);
+  const host = { nodeId: node.id, hostname: nodeHostname(node) };
+  return { ...host, slot: slotName(user), kind: "anonymous volume", paths };
+}
+
+/** The node that a user has chosen for the slot, until a task has started there. */
+export function chosenNodeId(view: StoreView, user: VolumeUser): NodeId | undefined {
+  if (!view.index(DirectoryIndex).isRelocated(user.service.frame.Name ?? "")) return undefined;
+  const { service } = user;
+  const id = findRecord(view, "directories", slotName(user))?.facts.chosenNodeId;
+  // The choice ends if the service has been freed from its hosts since.
+  const hasData =
+    mountedDirectories(view, user, service.revision).length > 0 ||
+    waitsForAnonymousVolumes(view, service, service.revision);
+  return id === undefined || !hasData ? undefined : view.node(id as NodeId)?.id;
+}
+
+/** `directory /srv/app`, or `anonymous volume at /data`. */
+export function describeTie({ kind, paths }: Pick<HostTie, "kind" | "paths">): string {
+  const list = paths.join(", ");
+  if (kind === "directory") return paths.length === 1 ? `directory ${list}` : `directories ${list}`;
+  return `anonymous ${paths.length === 1 ? "volume" : "volumes"} at ${list}`;
+}
+
+/** @param state what keeps the task from that node, as a phrase that follows "which" */
+export function describeWait(view: StoreView, tie: HostTie, state: string): string {
+  const verb = tie.paths.length === 1 ? "is" : "are";
+  return `${describeTie(tie)} ${verb} on node ${tie.hostname}, which ${state}; ${adviseRelocation(view, tie)}`;
+}
+
+/** A clause that begins with "to". */
+export function adviseRelocation(view: StoreView, tie: HostTie, target = "NODE"): string {
+  const command = relocateCommand(view, tie, target);
+  const host = target === "NODE" ? "another host" : target;
+  return tie.kind === "directory"
+    ? `to start on ${host}, copy the data there and run ${command}`
+    : `to start on ${host} without that data, run ${command}`;
+}
+
+export function relocateCommand(view: StoreView, tie: HostTie, target: string): string {
+  const { owner } = parseSlot(tie.slot);
+  const sharing = sharingOwners(view, [owner], tie.nodeId).filter(
+    (name) => name === owner || view.serviceByName(name) !== undefined,
+  );
+  const hasOtherHosts = sharing
+    .flatMap((name) => tiesOfOwner(view, name))
+    .some(({ nodeId }) => nodeId !== tie.nodeId);
+  // A host of the same name may have joined since the node was removed.
+  const source = view.node(tie.nodeId) === undefined ? tie.nodeId : tie.hostname;
+  const from = hasOtherHosts ? `--from ${source} ` : "";
+  return `\`skep service relocate ${from}--to ${target} ${sharing.join(" ")}\``;
+}
+
+/** The names of these services, and of all that have files in common with them on the node. They may be removed. */
+export function sharingOwners(
+  view: StoreView,
+  owners: readonly string[],
+  nodeId: NodeId,
+): string[] {
+  const onNode = view
+    .index(DirectoryIndex)
+    .used.filter((used) => used.nodeId === nodeId && !used.isOnNetwork && isInUse(view, used));
+  const group = new Set(owners);
+  for (const name of group) {
+    const own = onNode.filter(({ slot }) => parseSlot(slot).owner === name);
+    for (const other of onNode)
+      if (own.some(({ path }) => pathsOverlap(path, other.path)))
+        group.add(parseSlot(other.slot).owner);
+  }
+  return [...group].sort();
+}
+
+/** A removed service may return with any of its directories. */
+export function isInUse(view: StoreView, used: SlotDirectory): boolean {
+  const { owner, slot } = parseSlot(used.slot);
+  const service = view.serviceByName(owner);
+  if (service === undefined) return true;
+  const mounted = mountedDirectories(view, { service, slot }, service.revision);
+  return mounted.some(({ path }) => pathsOverlap(path, used.path));
+}
+
+/** The data of all slots of the service with this name, also of those that are scaled away. */
+export function tiesOfOwner(view: StoreView, name: string): HostTie[] {
+  const directories = view
+    .index(DirectoryIndex)
+    .used.filter((used) => parseSlot(used.slot).owner === name);
+  const service = view.serviceByName(name);
+  const users = service === undefined ? [] : slotsOfService(view, service);
+  const ofSlots = users.flatMap((user) => [
+    ...directoryTies(view, user, user.service.revision),
+    anonymousTie(view, user, user.service.revision),
+  ]);
+  return [
+    ...directories.filter((used) => isInUse(view, used)).map(tieOf),
+    ...ofSlots
+      .filter((tie) => tie !== undefined)
+      .filter((tie) => parseSlot(tie.slot).owner === name),
+  ];
+}
+
+/** The first slot counts also while the service has no replica. */
+export function slotsOfService(view: StoreView, service: Service): VolumeUser[] {
+  const active = view.tasksOfService(service.id).filter(({ desired }) => shouldRun(desired));
+  const slots = new Set(active.map(({ slot }) => slot));
+  return (slots.size === 0 ? [1] : [...slots])
+    .sort((a, b) => a - b)
+    .map((slot) => ({ service, slot }));
+}
+
+/** Lists, for each service and host, the slots that are tied to it. */
+export function listHostData(
+  view: StoreView,
+  tieOfSlot: (user: VolumeUser) => HostTie | undefined,
+): HostData[] {
+  const items = new Map<string, HostData>();
+  for (const service of view.services().filter(({ frame }) => !isOneOff(frame))) {
+    for (const user of slotsOfService(view, service)) {
+      const tie = tieOfSlot(user);
+      if (tie === undefined) continue;
+      const key = `${service.id} ${tie.nodeId}`;
+      const item = items.get(key) ?? {
+        NodeID: tie.nodeId,
+        Slots: [],
+        Directories: tie.kind === "directory" ? [...tie.paths] : [],
+        AnonymousVolumes: tie.kind === "directory" ? [] : [...tie.paths],
+        Remedy: adviseRelocation(view, tie),
+      };
+      items.set(key, { ...item, Slots: [...item.Slots, slotName(user)] });
+    }
+  }
+  return [...items.values()];
+}

@@ -1,0 +1,66 @@
+/** Which directories of hosts a service must stay with, according to its mounts and its labels. */
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { isBackupHelper } from "../../../../shared/model/backup.js";
+import { ONE_OFF_LABEL } from "../../../../shared/model/one-off.js";
+import { isGlobal, type Service } from "../../../../shared/model/service.js";
+import { DIRECTORIES } from "../../../../shared/model/settings/table/volumes.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import {
+  containsPath,
+  hostDirectories,
+  type HostDirectory,
+  normalPath,
+} from "../../../../shared/model/volumes/host-directories.js";
+import { findRecord } from "../../../records/core/read-records.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { isComposeProject } from "../model/compose-projects.js";
+import { knowsItsSlot, mountedName, slotName, type VolumeUser } from "../model/mounts.js";
+import { hasMembers } from "../placement/members.js";
+
+/** The directories of the slot's revision, without those that the user has declared to be the same everywhere. */
+export function mountedDirectories(
+  view: StoreView,
+  user: VolumeUser,
+  revision: number,
+): readonly HostDirectory[] {
+  const directories = hostDirectories(view.revision(user.service.id, revision)?.template);
+  if (directories.length === 0) return [];
+  const { frame } = user.service;
+  const original = view.serviceByName(frame.Labels?.[ONE_OFF_LABEL] ?? "") ?? user.service;
+  if (!directoriesStay(view, original)) return [];
+  const { shared = [] } = DIRECTORIES.read(original.frame.Labels);
+  return directories
+    .filter(({ path }) => !shared.some((outer) => containsPath(normalPath(outer), path)))
+    .map(({ isWritten, path }) => ({
+      path: mountedName(path, user, undefined) ?? path,
+      isWritten,
+    }));
+}
+
+/**
+ * `skep deploy` sets the label. Its earlier releases did not, so the stack decides for a service without it.
+ * A one-off task of a service that is not deployed can only come from a Compose file.
+ */
+function directoriesStay(view: StoreView, service: Service): boolean {
+  const { Labels = {} } = service.frame;
+  if (isGlobal(service) || isBackupHelper(service.frame)) return false;
+  if (ONE_OFF_LABEL in Labels) return true;
+  return DIRECTORIES.read(Labels).stay ?? isComposeProject(view, Labels[STACK_LABEL]);
+}
+
+/** A one-off task uses the directories of the slot that it was made from. */
+export function slotOfDirectories(view: StoreView, user: VolumeUser): string {
+  return findRecord(view, "one-off", user.service.id)?.facts.slot ?? slotName(user);
+}
+
+/** Whether the replicas cannot share a host or its directories, so that each has a directory of its own. */
+export function replicasSpread(view: StoreView, service: Service, revision: number): boolean {
+  const template: TaskSpec = view.revision(service.id, revision)?.template ?? {};
+  const ports = service.frame.EndpointSpec?.Ports ?? [];
+  return (
+    hasMembers(service) ||
+    knowsItsSlot(template) ||
+    (template.Placement?.MaxReplicas ?? 0) > 0 ||
+    ports.some(({ PublishedPort = 0, PublishMode }) => PublishMode === "host" && PublishedPort > 0)
+  );
+}

@@ -1,0 +1,35 @@
+/** Which records of directories the leader stores, and which it removes. */
+import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
+import type { DirectoriesFacts } from "../../../../shared/records/directories.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { userOfSlot } from "../model/mounts.js";
+import { DirectoryIndex, progressOf } from "./directory-index.js";
+import { chosenNodeId } from "./host-ties.js";
+
+/** @returns the facts of the slots whose records change; undefined for a record that has nothing left to say */
+export function planDirectories(view: StoreView): Map<string, DirectoriesFacts | undefined> {
+  const index = view.index(DirectoryIndex);
+  const changes = new Map<string, DirectoriesFacts | undefined>();
+  for (const [slot, facts] of index.records("started")) {
+    const { directories } = facts;
+    const isChoiceOpen = isOpen(view, slot);
+    const wanted = isChoiceOpen ? facts : { directories };
+    if (!isChoiceOpen && directories.length === 0) changes.set(slot, undefined);
+    else if (canonicalText(wanted) !== canonicalText(index.stored.get(slot)))
+      changes.set(slot, wanted);
+  }
+  return changes;
+}
+
+/** A user's choice is carried out once the last task that the slot has started is on the node. */
+function isOpen(view: StoreView, slot: string): boolean {
+  const user = userOfSlot(view, slot);
+  const nodeId = user && chosenNodeId(view, user);
+  if (nodeId === undefined || typeof user?.slot !== "number") return false;
+  const [latest] = view
+    .tasksOfSlot(user.service.id, user.slot)
+    .filter((task) => shouldRun(task.desired) && progressOf(task) === "started")
+    .sort((a, b) => b.version - a.version);
+  return latest?.nodeId !== nodeId;
+}

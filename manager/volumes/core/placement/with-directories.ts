@@ -1,0 +1,68 @@
+/** Reconciles the node of a slot's named volumes with the host of its directories. */
+import { replicaCount } from "../../../../shared/model/autoscaling.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
+import { hostDirectories } from "../../../../shared/model/volumes/host-directories.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { DirectoryPlacement } from "../directories/directory-place.js";
+import {
+  adviseRelocation,
+  chosenNodeId,
+  describeTie,
+  describeWait,
+  directoryTies,
+  type HostTie,
+} from "../directories/host-ties.js";
+import { moveCommand } from "../lookup/advice.js";
+import { volumesOfSlot } from "../lookup/volume-users.js";
+import { slotName, type VolumeUser } from "../model/mounts.js";
+import { ANYWHERE, type VolumePlace } from "./slot-placement.js";
+
+/** @param named the place of the slot's named volumes, which is the result if it has no directories */
+export function withDirectories(
+  view: StoreView,
+  user: VolumeUser,
+  revision: number,
+  named: VolumePlace,
+): VolumePlace {
+  if (named.wait !== undefined && named.wait.for !== "peer") return named;
+  const [tie, second] = directoryTies(view, user, revision);
+  if (tie === undefined) return named === ANYWHERE ? placeWithoutTie(view, user, revision) : named;
+  const removed = [tie, second].find((one) => one && view.node(one.nodeId) === undefined);
+  if (removed !== undefined) return waitForUser(describeWait(view, removed, "was removed"));
+  if (second !== undefined)
+    return waitForUser(
+      `${describePlace(tie)}, and ${describePlace(second)}; ${adviseRelocation(view, second, tie.hostname)}`,
+    );
+  const other = named.nodeId && view.node(named.nodeId);
+  if (other === undefined || other.id === tie.nodeId) return { nodeId: tie.nodeId };
+  // Replicas that have their own volumes on several hosts cannot all follow one directory.
+  if (tie.slot !== slotName(user) && replicaCount(user.service.frame) > 1) return named;
+  const host = nodeHostname(other);
+  const [volume] = volumesOfSlot(view, user.service, user.slot, revision);
+  const remedy = adviseRelocation(view, tie, host);
+  if (volume === undefined)
+    return waitForUser(`${describePlace(tie)}, and its volumes are on ${host}; ${remedy}`);
+  const move = moveCommand(view, volume, tie.hostname);
+  return waitForUser(
+    `${describePlace(tie)}, and volume "${volume.name}" is on ${host}: bring the volume along with ${move}, or, ${remedy}`,
+  );
+}
+
+function placeWithoutTie(view: StoreView, user: VolumeUser, revision: number): VolumePlace {
+  const nodeId = chosenNodeId(view, user);
+  if (nodeId !== undefined) return { nodeId };
+  const template = view.revision(user.service.id, revision)?.template;
+  if (hostDirectories(template).length === 0) return ANYWHERE;
+  const path = new DirectoryPlacement(view, user, revision).awaitedPath();
+  if (path === undefined) return ANYWHERE;
+  const reason = `waits for the node of another task, with which it shares ${path}`;
+  return { wait: { for: "peer", reason } };
+}
+
+function describePlace(tie: HostTie): string {
+  return `${describeTie(tie)} ${tie.paths.length === 1 ? "is" : "are"} on ${tie.hostname}`;
+}
+
+function waitForUser(reason: string): VolumePlace {
+  return { wait: { for: "user", reason } };
+}

@@ -1,0 +1,26 @@
+/**
+ * The hosts whose directories a slot has used. The key is the slot's name, such as `shop_app.1`, so
+ * the record outlasts the service.
+ */
+import { type Static, Type } from "@sinclair/typebox";
+
+import { Flag, Text } from "../docker-api/schema.js";
+
+export const UsedDirectory = Type.Object({
+  path: Text,
+  nodeId: Text,
+  /** Messages name the host also after its node was removed. */
+  hostname: Text,
+  isWritten: Flag,
+  /** The host had a network file system there. An unmount does not change this. */
+  isOnNetwork: Flag,
+});
+export type UsedDirectory = Static<typeof UsedDirectory>;
+
+export const DirectoriesFacts = Type.Object({
+  /** Each path appears once. The path that was added last comes first. */
+  directories: Type.Array(UsedDirectory),
+  /** The node that a user has chosen for the slot, until a task has started there. */
+  chosenNodeId: Type.Optional(Text),
+});
+export type DirectoriesFacts = Static<typeof DirectoriesFacts>;
