@@ -81,6 +81,7 @@ const ADDED = [
   ...["router inspect", "router ls", "router update"],
   "service history",
   "service rebalance",
+  "service relocate",
   "service run",
   "service stats",
   "top",

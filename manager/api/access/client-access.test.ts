@@ -99,6 +99,7 @@ describe("every route of the API", () => {
       "POST /skep/v1/nodes/:id/isolate",
       "POST /skep/v1/nodes/:id/isolate/plan",
       "POST /skep/v1/reboot",
+      "POST /skep/v1/services/relocate",
       "POST /skep/v1/swarm/restore",
       "POST /skep/v1/swarm/restore/list",
       "POST /skep/v1/swarm/restore/repository",
