@@ -104,7 +104,9 @@ describe("a task stays with its directory", () => {
     await deployOnN1(file({ web: DATA }));
     await deploy(file({ web: "" }));
     expect(hosts()).not.toEqual(["n1"]);
-    await deploy(file({ app: DATA }), "-d --prune");
+    await run("node update --availability pause n1");
+    expect(await deploy(file({ app: DATA }), "-d --prune")).toContain("/srv/app of n1");
+    await run("node update --availability active n1");
     expect(hosts("app")).toEqual(["n1"]);
   });
 
@@ -280,6 +282,13 @@ describe("a task is free", () => {
     await run(`node drain ${nodeId}`);
     expect(running()).toMatchObject([{ status: { state: "running" } }]);
     expect(running()[0]!.nodeId).not.toBe(nodeId);
+  });
+
+  test("on a network file system within the directory of another service", async () => {
+    await deployOnN1(file({ files: 'volumes: ["/srv:/srv"]' }));
+    await project.swarm.report("n2", { NetworkMounts: { "/srv/app": "cifs" } });
+    await deploy(file({ files: 'volumes: ["/srv:/srv"]', web: DATA }));
+    expect(hosts()).toEqual(["n2"]);
   });
 
   test("on a network file system, among the hosts that have mounted it", async () => {

@@ -94,14 +94,16 @@ export class DirectoryPlacement {
     const { owner } = parseSlot(this.#slot);
     const around = this.#index.used.filter((used) => containsPath(used.path, path));
     const own = around.filter((used) => used.path === path && parseSlot(used.slot).owner === owner);
-    const known = own.length > 0 ? own : around.filter((used) => this.#mayJoin(used));
-    if (known.length > 0)
-      return known.every(
-        (used) => used.isOnNetwork || isOnNetwork(this.#nodeOf(used.nodeId)?.description, path),
-      );
-    return this.#view
+    const mounting = this.#view
       .nodes()
-      .some((node) => isOnNetwork(node.description, path) && this.#accepts(node));
+      .filter((node) => isOnNetwork(node.description, path) && this.#accepts(node));
+    // A directory says nothing about a file system that is mounted within it.
+    const isOfSameMount = (used: SlotDirectory): boolean =>
+      mounting.length === 0 || mounting.some((node) => isOnNetwork(node.description, used.path));
+    const known =
+      own.length > 0 ? own : around.filter((used) => this.#mayJoin(used) && isOfSameMount(used));
+    if (known.length === 0) return mounting.length > 0;
+    return known.every((used) => used.isOnNetwork || mounting.some(({ id }) => id === used.nodeId));
   }
 
   /** The uses of the path by other slots, with the likeliest first. */

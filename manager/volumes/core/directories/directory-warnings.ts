@@ -21,7 +21,8 @@ export function directoryWarnings(before: StoreView, after: StoreView, service: 
   const former = before.serviceByName(name);
   if (mountedDirectories(after, { service, slot: 1 }, service.revision).length === 0) return [];
   if (former !== undefined && summary(before, former) === summary(after, service)) return [];
-  const { paths } = new DirectoryPlacement(after, { service, slot: 1 }, service.revision);
+  const placement = new DirectoryPlacement(after, { service, slot: 1 }, service.revision);
+  const { paths } = placement;
   if (paths.length === 0) return [];
   const concerns = (used: SlotDirectory): boolean =>
     !used.isOnNetwork && paths.some((path) => pathsOverlap(path, used.path));
@@ -35,7 +36,9 @@ export function directoryWarnings(before: StoreView, after: StoreView, service: 
   );
   // The deployment need not choose the same host as its dry run.
   const known = before.index(DirectoryIndex).used.filter(concerns);
-  const settled = own.filter(({ nodeId }) => known.some((used) => used.nodeId === nodeId));
+  const settled = [...own, ...placement.locate()].filter(({ nodeId }) =>
+    known.some((used) => used.nodeId === nodeId),
+  );
   const place =
     settled.length === 0
       ? "of the host on which it first starts, and then waits whenever that host is away. A constraint chooses the host."

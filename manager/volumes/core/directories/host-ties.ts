@@ -90,7 +90,7 @@ export function adviseRelocation(view: StoreView, tie: HostTie, target = "NODE")
     : `to start on ${host} without that data, run ${command}`;
 }
 
-export function relocateCommand(view: StoreView, tie: HostTie, target: string): string {
+function relocateCommand(view: StoreView, tie: HostTie, target: string): string {
   const { owner } = parseSlot(tie.slot);
   const sharing = sharingOwners(view, [owner], tie.nodeId).filter(
     (name) => name === owner || view.serviceByName(name) !== undefined,
