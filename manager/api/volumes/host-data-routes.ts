@@ -2,12 +2,9 @@
 import type { FastifyInstance } from "fastify";
 
 import { RelocateRequest } from "../../../shared/docker-api/host-data.js";
+import { planRelocation, relocationWarnings } from "../../services/core/plan-relocation.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
 import { listHostData } from "../../volumes/core/directories/host-ties.js";
-import {
-  planRelocation,
-  relocationWarnings,
-} from "../../services/core/plan-relocation.js";
 import { tieOfSlot } from "../../volumes/core/placement/volume-node.js";
 import { putDirectories } from "../../volumes/write-volumes.js";
 import { writerFor } from "../access/client-writer.js";

@@ -11,7 +11,7 @@ import type { Task } from "../../../shared/model/task.js";
 import type { DeploymentFailure } from "../../../shared/records/deployment.js";
 import type { StoreView } from "../../store/core/view.js";
 import { hasServed } from "../../volumes/core/history/volume-use.js";
-import { hasMembers } from "../../volumes/core/placement/members.js";
+import { hasMembers } from "../../volumes/core/model/distributed.js";
 
 export interface FailedRelease {
   readonly policy: UndoPolicy;

@@ -8,7 +8,7 @@ import { hasPrimaryCheck } from "../../../shared/model/primary.js";
 import { serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
-import { hasMembers } from "../../volumes/core/placement/members.js";
+import { hasMembers } from "../../volumes/core/model/distributed.js";
 import type { StagedService } from "./stage.js";
 
 /** Lists the secrets of the databases among these services. A database is a service with a primary check. */

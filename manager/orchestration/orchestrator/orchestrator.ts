@@ -17,7 +17,7 @@ import type { Random } from "../../../shared/ports/random.js";
 import { ControlLoop } from "../../loops/control-loop.js";
 import { updateInBatches } from "../../store/batches.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
-import { hasMembers } from "../../volumes/core/placement/members.js";
+import { hasMembers } from "../../volumes/core/model/distributed.js";
 import type { TrafficTable } from "../canaries/traffic-table.js";
 import { CanaryJudge } from "./canary-judge.js";
 import { ClockJumps } from "./clock-jumps.js";

@@ -11,12 +11,17 @@ import { isOnNetwork } from "../../../shared/model/volumes/host-directories.js";
 import type { DirectoriesFacts } from "../../../shared/records/directories.js";
 import { findNode, findService } from "../../lookup/core/find-object.js";
 import type { StoreView } from "../../store/core/view.js";
+import { DirectoryIndex } from "../../volumes/core/directories/directory-index.js";
+import {
+  type HostTie,
+  sharingOwners,
+  slotsOfService,
+  tiesOfOwner,
+} from "../../volumes/core/directories/host-ties.js";
+import { replicasSpread } from "../../volumes/core/directories/mounted-directories.js";
 import { parseSlot } from "../../volumes/core/model/mounts.js";
 import { isAvailable } from "../../volumes/core/placement/slot-placement.js";
 import { tieOfSlot, volumePlace } from "../../volumes/core/placement/volume-node.js";
-import { DirectoryIndex } from "../../volumes/core/directories/directory-index.js";
-import { type HostTie, sharingOwners, slotsOfService, tiesOfOwner } from "../../volumes/core/directories/host-ties.js";
-import { replicasSpread } from "../../volumes/core/directories/mounted-directories.js";
 
 /**
  * @returns the new records, by the names of their slots

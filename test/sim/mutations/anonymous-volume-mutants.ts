@@ -31,7 +31,7 @@ export const ANONYMOUS_VOLUME_MUTANTS: readonly Mutant[] = [
     file: "manager/volumes/directory-keeper.ts",
     find: "if (hasRoom(tx)) putDirectories(tx, slot, facts);",
     replace: "if (!hasRoom(tx)) putDirectories(tx, slot, facts);",
-    caughtBy: "cli/commands/service/relocate.test.ts",
+    caughtBy: "test/host-directories.test.ts",
   },
   {
     name: "restarts remove the anonymous volume that was used longest",

@@ -14,7 +14,7 @@ import {
   inheritedCopies,
   mountedCopies,
 } from "../../../volumes/core/model/anonymous-volumes.js";
-import { hasMembers } from "../../../volumes/core/placement/members.js";
+import { hasMembers } from "../../../volumes/core/model/distributed.js";
 import type { VolumePlace } from "../../../volumes/core/placement/slot-placement.js";
 import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { Destinations } from "./destinations.js";

@@ -14,8 +14,8 @@ import {
 import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { isComposeProject } from "../model/compose-projects.js";
+import { hasMembers } from "../model/distributed.js";
 import { knowsItsSlot, mountedName, slotName, type VolumeUser } from "../model/mounts.js";
-import { hasMembers } from "../placement/members.js";
 
 /** The directories of the slot's revision, without those that the user has declared to be the same everywhere. */
 export function mountedDirectories(

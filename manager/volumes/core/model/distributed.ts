@@ -9,6 +9,7 @@ import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { BOOLEAN } from "../../../../shared/model/settings/syntax.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { volumesAreReplicated } from "../../../../shared/model/volumes/local-volumes.js";
 import { isSharedMount, sharedVolumes } from "../../../../shared/model/volumes/shared-volumes.js";
 import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Volume } from "../../../../shared/records/volume.js";
@@ -78,5 +79,15 @@ export function tasksOnShare(view: StoreView, name: string): readonly Task[] {
       .tasksOfService(service.id)
       .filter((task) => isPlaced(task) && !isTerminal(task.status.state))
       .filter(({ revision }) => mountOf(view, service, name, revision)),
+  );
+}
+
+/** Whether the service's tasks replicate any of its volumes. */
+export function hasMembers(service: Service): boolean {
+  return (
+    volumesAreReplicated(service.frame.Labels) ||
+    [...backupSettingsOf(service.frame.Labels).keys()].some((source) =>
+      replicatedKey(service, source),
+    )
   );
 }

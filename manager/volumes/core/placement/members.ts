@@ -1,7 +1,6 @@
 /** The volumes of a service whose tasks replicate their data. The others fill a member that starts empty. */
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { isAvailable } from "../../../../shared/model/availability.js";
-import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
 import type { Service } from "../../../../shared/model/service.js";
 import {
   volumesAreReplicated,
@@ -83,14 +82,4 @@ export function commonMemberSources(service: Service, template: TaskSpec): reado
 
 function isReplicated(service: Service, source: string): boolean {
   return volumesAreReplicated(service.frame.Labels) || replicatedKey(service, source) !== undefined;
-}
-
-/** Whether the service's tasks replicate any of its volumes. */
-export function hasMembers(service: Service): boolean {
-  return (
-    volumesAreReplicated(service.frame.Labels) ||
-    [...backupSettingsOf(service.frame.Labels).keys()].some((source) =>
-      replicatedKey(service, source),
-    )
-  );
 }

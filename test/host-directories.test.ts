@@ -1,15 +1,15 @@
 // Where tasks with directories of their hosts run, and what the commands say about it, in a simulated swarm.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { findProblems } from "../../../manager/problems/core/find-problems.js";
-import { ruleInput } from "../../../manager/problems/rule-input.js";
-import { listRecords } from "../../../manager/records/core/read-records.js";
-import { removeRecord } from "../../../manager/records/write-records.js";
-import { nodeHostname } from "../../../shared/model/node.js";
-import { isPlaced } from "../../../shared/model/task.js";
-import { runAdvice } from "../../../test/setup/advice.js";
-import { ReleasedProject } from "../../../test/setup/released-project.js";
-import type { SkepRun } from "../../../test/setup/run-skep.js";
+import { findProblems } from "../manager/problems/core/find-problems.js";
+import { ruleInput } from "../manager/problems/rule-input.js";
+import { listRecords } from "../manager/records/core/read-records.js";
+import { removeRecord } from "../manager/records/write-records.js";
+import { nodeHostname } from "../shared/model/node.js";
+import { isPlaced } from "../shared/model/task.js";
+import { runAdvice } from "./setup/advice.js";
+import { ReleasedProject } from "./setup/released-project.js";
+import type { SkepRun } from "./setup/run-skep.js";
 
 let project: ReleasedProject;
 beforeEach(async () => {
