@@ -5,11 +5,12 @@ import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { eventually } from "../../e2e/eventually.js";
 import { requestApi } from "../../setup/api-client.js";
+import { patienceMs } from "../../setup/patience.js";
 import { RunningDatabase } from "../running-database.js";
 import type { Scene } from "./faults.js";
 import { lostRows, silentWriters, worstGapMs } from "./judge.js";
 import { describePlan, type PlannedFault } from "./plan.js";
-import { POLL_MS, waitFor } from "./wait-for.js";
+import { inTime, POLL_MS, waitFor } from "./wait-for.js";
 import { startWriters } from "./writers.js";
 
 export interface TrialOptions {
@@ -27,6 +28,8 @@ interface Trial extends Pick<Scene, "lab" | "database" | "writers"> {
 const LASTS_MIN_MS = 8_000;
 /** More than Patroni's lease. */
 const AMBIGUOUS_MAX_MS = 25_000;
+/** More than the limits of its waits, whose errors say more. A wait has no limit for a command that hangs. */
+const FAULT_LIMIT_MS = patienceMs(1_200_000);
 
 /**
  * Prints a line for each fault.
@@ -47,7 +50,8 @@ export async function runTrial(lab: Laboratory, options: TrialOptions): Promise<
     await lab.exec(host, ["sync", "--file-system", lab.host(host).dockerData]);
   for (const plan of faults) {
     try {
-      console.log(`${describePlan(plan)}: ${await runFault(trial, plan)}`);
+      const seen = await inTime("a step of the fault", FAULT_LIMIT_MS, runFault(trial, plan));
+      console.log(`${describePlan(plan)}: ${seen}`);
     } catch (cause) {
       throw new Error(`seed ${seed}, ${describePlan(plan)}: ${String(cause)}`, { cause });
     }

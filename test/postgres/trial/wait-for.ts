@@ -16,3 +16,16 @@ export async function waitFor(
   };
   await eventually(what, check, patienceMs(240_000));
 }
+
+/** Gives up on work that has no limit of its own, such as a command on a frozen host. */
+export async function inTime<T>(what: string, limitMs: number, work: Promise<T>): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error(`timed out after ${limitMs} ms: ${what}`)), limitMs);
+  });
+  try {
+    return await Promise.race([work, late]);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -5,8 +5,10 @@
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
 import type { RunningDatabase } from "../running-database.js";
 import { type Acknowledgement, parseRecord } from "./judge.js";
+import { inTime } from "./wait-for.js";
 
 export interface Writers extends AsyncDisposable {
   record(): Acknowledgement[];
@@ -40,7 +42,8 @@ export async function startWriters(labFolder: string, database: RunningDatabase)
     },
     // Without a check of the result, which would hide the failure of a trial.
     [Symbol.asyncDispose]: async () => {
-      await database.run(["service", "rm", name]);
+      const removal = database.run(["service", "rm", name]);
+      await inTime("the removal of the writers", WAIT_TIMEOUT_MS, removal).catch(console.error);
     },
   };
 }

@@ -60,10 +60,9 @@ describeWithLab("PostgreSQL with writers on all hosts", () => {
     },
   );
 
-  // Each wait of the trial has its own limit.
   test(
     `loses no row, and returns by itself (seed ${seed}, faults ${ranges})`,
-    { timeout: 0 },
+    { timeout: (numbers.length + 1) * 2 * STEP_TIMEOUT_MS },
     async () => {
       const faults = numbers.map((number) => planFault(seed, number));
       await runTrial(cluster.lab, { stack: database.stack, faults, seed });
