@@ -54,4 +54,9 @@ export const POSTGRES_CHANGES: readonly RecipeChange[] = [
     kind: "fix",
     summary: "Moving a database in keeps its collation, or says that the order of rows changes.",
   },
+  {
+    id: "full-disk",
+    kind: "fix",
+    summary: "A primary whose disk is full hands over to a member that has room.",
+  },
 ];

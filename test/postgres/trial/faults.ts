@@ -120,7 +120,7 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   { name: "stalls of etcd's members", breaks: "nothing", inject: stallEtcd },
-  { name: "full disk", breaks: "link", inject: ({ lab, target }) => fillDisks(lab, [target]) },
+  { name: "full disk", breaks: "host", inject: ({ lab, target }) => fillDisks(lab, [target]) },
   {
     name: "full disks of all hosts",
     breaks: "link",
