@@ -152,7 +152,12 @@ async function fillDisks(lab: Laboratory, hosts: readonly string[]): Promise<Rep
       ),
     );
   await onEach(FILL_DISK);
-  return () => onEach('rm "$1/filler"');
+  return async () => {
+    await onEach('rm "$1/filler"');
+    // A daemon that cannot write its state ends. The hosts have no systemd that would start it again.
+    const ended = hosts.filter((host) => lab.daemonsOf(host).pidOf("skepd") === undefined);
+    await Promise.all(ended.map((host) => lab.start(host, "skepd")));
+  };
 }
 
 async function cutPower(lab: Laboratory, hosts: readonly string[]): Promise<Repair> {
