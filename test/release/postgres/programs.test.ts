@@ -116,6 +116,29 @@ describeWithEngine("the recipe's programs", (socket) => {
     });
   });
 
+  describe("db-ready", { timeout: SET_UP_TIMEOUT_MS }, () => {
+    test("lets a new standby wait until Skep knows how setup.sql fares on the primary", () => {
+      const script = `
+        initdb --no-sync --auth=trust > /dev/null; pg_ctl start --silent --log=/tmp/primary.log
+        pg_basebackup --host=127.0.0.1 --checkpoint=fast --no-sync --write-recovery-conf -D /data/standby
+        export PGPORT=5433; pg_ctl start --silent --log=/tmp/standby.log -D /data/standby
+        cd /tmp; echo '{"restapi": {"listen": "127.0.0.1:8008"}}' > patroni.json
+        echo '{"state": "running", "replication_state": "streaming"}' > read-only-quorum
+        python3 -m http.server --bind=127.0.0.1 8008 &> /dev/null &
+        until psql -Atc 'select status from pg_stat_wal_receiver' | grep -q streaming && db-ready > /dev/null; do sleep 0.2; done
+        as_new() { rm -f data-checked; db-ready && echo ready; }
+        touch setup-due; db-ready && echo ready; as_new
+        touch --date='1 minute ago' setup-awaited; as_new
+        rm setup-due setup-awaited; as_new`;
+      expect(run(`as_postgres bash -c "$(cat <<'END'\n${script}\nEND\n)"`).split("\n")).toEqual([
+        "ready",
+        "it waits for setup.sql on the primary",
+        "ready",
+        "ready",
+      ]);
+    });
+  });
+
   describe("db-store-settings", { timeout: SET_UP_TIMEOUT_MS }, () => {
     test("applies and takes back changes of the files, and keeps a value from edit-config", () => {
       const show = "db-store-settings joins; stored '[.ttl, .postgresql.parameters]'";
