@@ -59,4 +59,24 @@ export const POSTGRES_CHANGES: readonly RecipeChange[] = [
     kind: "fix",
     summary: "A primary whose disk is full hands over to a member that has room.",
   },
+  {
+    id: "archive-storage",
+    kind: "fix",
+    summary: "The archive copes with idle limits of SFTP, throttling, and any host key or region.",
+  },
+  {
+    id: "archive-expiry",
+    kind: "fix",
+    summary: "A failed removal of the archive's old backups is repeated, and is a problem.",
+  },
+  {
+    id: "archive-reached",
+    kind: "fix",
+    summary: "The archive reports the time up to which it has all commits.",
+  },
+  {
+    id: "setup-awaited",
+    kind: "fix",
+    summary: "A deployment no longer succeeds before the new primary has begun setup.sql.",
+  },
 ];

@@ -36,7 +36,7 @@ export function acceptArchive(
   const hasKeys = has("AWS_ACCESS_KEY_ID") && has("AWS_SECRET_ACCESS_KEY");
   if (S3.test(given) && !hasKeys && !has("PGBACKREST_REPO1_S3_KEY_TYPE"))
     throw new InvalidArgumentError(
-      "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (--env-file)",
+      "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (--env-file), also on EC2, where containers do not get the instance's role",
     );
   const address = `${given.replace(/\/+$/, "")}/${directory}`;
   const settings = JSON.stringify({

@@ -12,8 +12,8 @@ RUN mkdir /etc/postgresql-common \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
       postgresql-17 'patroni=4.0.*' 'etcd-server=3.5.*' 'etcd-client=3.5.*' \
       python3-etcd python3-psycopg2 jq procps wget \
-      pgbackrest ca-certificates \
- && rm -rf /var/lib/apt/lists/* \
+      pgbackrest ca-certificates openssl openssh-server systemd-standalone-sysusers \
+ && rm -rf /var/lib/apt/lists/* /etc/ssh/ssh_host_* \
  && install --directory --owner postgres --group postgres /data
 
 # The locales by which a database may sort its text, besides C.UTF-8. The official image uses en_US.UTF-8.

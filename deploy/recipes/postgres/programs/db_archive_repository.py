@@ -8,14 +8,27 @@ import os
 import re
 import socket
 import subprocess
+import tempfile
 from dataclasses import dataclass
-from typing import Any
+from functools import cached_property
+from typing import IO, Any
 from urllib.parse import ParseResult, urlparse
 
+from db_archive_relay import LOOPBACK, read_file, relay_s3, relay_sftp, write_file
+
 SECRET = "/run/secrets/db_archive"
-# pgBackRest's own limit of a minute would hold up a shutdown.
+# Short commands give up early and are repeated, so that the cause of a failure is soon known.
 IO_TIMEOUT_S = 10
+# These have much to lose, or delete 1,000 objects with one request. They keep pgBackRest's limit of a minute.
+LONG_COMMANDS = ("backup", "expire", "restore", "stanza-delete")
+# With one of these variables, the user has chosen how pgBackRest connects, so it does that without the relay.
+OWN_CONNECTION = re.compile(r"PGBACKREST_REPO1_(SFTP_|S3_(ENDPOINT|HOST|PORT|CA_|VERIFY)|STORAGE_(HOST|PORT|CA_|VERIFY))")
 NO_VALID_BACKUP = 2  # the status of a stanza that only lacks its first backup
+METADATA_SERVICE = r"169\.254\.169\.254|/latest/meta-data/"
+NO_ROLE = (
+    "the container gets no credentials of the instance's role, which a hop limit of 1 keeps from all containers: "
+    "give the archive its own AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+)
 
 
 class ArchiveError(Exception):
@@ -42,6 +55,8 @@ class Repository:
         self.address: str = settings["Address"]
         self.keep_days: int = settings["KeepDays"]
         self.folder = folder
+        self.given = dict(variable.split("=", 1) for variable in settings["Env"])
+        self.is_sftp = self.address.startswith("sftp:")
         os.makedirs(folder, mode=0o700, exist_ok=True)
 
     @staticmethod
@@ -51,10 +66,13 @@ class Repository:
             text = file.read()
         return Repository(json.loads(text)) if text.startswith("{") else None
 
-    def start(self, *arguments: str) -> subprocess.Popen[str]:
+    def start(self, command: str, *arguments: str) -> subprocess.Popen[str]:
+        variables = self._variables(command)
+        if self.is_sftp:
+            self._ssh_log.read()  # These lines are about earlier commands.
         return subprocess.Popen(
-            ["pgbackrest", *arguments],
-            env={**os.environ, **self._variables()},
+            ["pgbackrest", command, *arguments],
+            env={**os.environ, **variables},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
@@ -63,11 +81,23 @@ class Repository:
         )
 
     def run(self, *arguments: str) -> str:
+        region = self._named_region()
         process = self.start(*arguments)
         output, errors = process.communicate()
+        if self._named_region() != region:
+            process = self.start(*arguments)
+            output, errors = process.communicate()
         if process.returncode != 0:
-            raise ArchiveError(first_error(errors))
+            raise ArchiveError(self.explain(errors))
         return output
+
+    def explain(self, errors: str) -> str:
+        """Turns pgBackRest's errors into one sentence. It knows the storage only as the relay."""
+        if self.is_sftp and (lines := self._ssh_log.read().splitlines()):
+            return " ".join(dict.fromkeys(lines[-2:]))
+        if self.given.get("PGBACKREST_REPO1_S3_KEY_TYPE") == "auto" and re.search(METADATA_SERVICE, errors):
+            return f"{NO_ROLE} ({first_error(errors)})"
+        return re.sub(rf"{LOOPBACK}:\d+", self._url().netloc, first_error(errors))
 
     def stanzas(self) -> list[Stanza]:
         self._check_reachable()
@@ -76,7 +106,7 @@ class Repository:
             if found["db"] and found["status"]["code"] in (0, NO_VALID_BACKUP):
                 stanzas.append(read_stanza(found))
             elif found["status"]["message"] == "other":
-                raise ArchiveError(first_error(found["repo"][0]["status"]["message"]))
+                raise ArchiveError(self.explain(found["repo"][0]["status"]["message"]))
         return stanzas
 
     def end_of(self, stanza: Stanza) -> int:
@@ -88,7 +118,7 @@ class Repository:
 
     def _url(self) -> ParseResult:
         """An address for SFTP is sftp:USER@HOST:/PATH, or with a port sftp://USER@HOST:PORT//PATH."""
-        if self.address.startswith("sftp:"):
+        if self.is_sftp:
             return urlparse(re.sub(r"^sftp:(?!//)(.*?):/", r"sftp://\1//", self.address))
         return urlparse("https://" + self.address.removeprefix("s3:").removeprefix("https://"))
 
@@ -101,11 +131,11 @@ class Repository:
         except (OSError, ValueError) as error:
             raise ArchiveError(f"cannot connect to {url.hostname}: {error}") from error
 
-    def _variables(self) -> dict[str, str]:
-        given = dict(variable.split("=", 1) for variable in self.settings["Env"])
-        storage = self._sftp() if self.address.startswith("sftp:") else self._s3(given)
+    def _variables(self, command: str) -> dict[str, str]:
         options = {
-            **storage,
+            **(self._sftp() if self.is_sftp else self._s3()),
+            **self._relay,
+            **({} if command in LONG_COMMANDS else {"io-timeout": str(IO_TIMEOUT_S)}),
             "repo1-cipher-type": "aes-256-cbc",
             "repo1-cipher-pass": self.settings["Password"],
             "repo1-bundle": "y",
@@ -115,7 +145,6 @@ class Repository:
             "pg1-path": os.environ["PGDATA"],
             "compress-type": "zst",
             "archive-mode-check": "n",
-            "io-timeout": str(IO_TIMEOUT_S),
             "lock-path": self.folder,
             "spool-path": self.folder,
             "log-level-console": "off",
@@ -123,20 +152,43 @@ class Repository:
             "log-level-stderr": "error",
         }
         own = {f"PGBACKREST_{name.upper().replace('-', '_')}": value for name, value in options.items()}
-        return own | {name: value for name, value in given.items() if name.startswith("PGBACKREST_")}
+        return own | {name: value for name, value in self.given.items() if name.startswith("PGBACKREST_")}
 
-    def _s3(self, given: dict[str, str]) -> dict[str, str]:
-        url = self._url()
+    @cached_property
+    def _relay(self) -> dict[str, str]:
+        if any(OWN_CONNECTION.match(name) for name in self.given):
+            return {}
+        url, folder = self._url(), self.folder
+        try:
+            if self.is_sftp:
+                return relay_sftp(url, folder, self._file("SSHKey"), self._file("KnownHosts"), self._ssh_log.name)
+            return relay_s3(url, folder, self._file("CACerts"), lambda name: write_file(f"{folder}/region", name))
+        except (OSError, subprocess.CalledProcessError) as error:
+            raise ArchiveError(f"cannot prepare the connection to {url.hostname}: {error}") from error
+
+    @cached_property
+    def _ssh_log(self) -> IO[str]:
+        return tempfile.NamedTemporaryFile("r", dir=self.folder, errors="replace")
+
+    def _named_region(self) -> str:
+        """The region of the bucket, once the storage has refused a request for another one."""
+        return read_file(f"{self.folder}/region")
+
+    def _s3(self) -> dict[str, str]:
+        url, given = self._url(), self.given
         bucket, _, path = url.path.strip("/").partition("/")
         region_in_name = re.fullmatch(r"s3[.-]([a-z\d-]+)\.amazonaws\.com", url.hostname or "")
         default_region = region_in_name[1] if region_in_name else "us-east-1"
+        region = self._named_region() or given.get("AWS_DEFAULT_REGION") or given.get("AWS_REGION") or default_region
+        # AWS serves a bucket only at the endpoints of its region.
+        is_redirected = self._named_region() and (region_in_name or url.hostname == "s3.amazonaws.com")
         options = {
             "repo1-type": "s3",
             "repo1-path": f"/{path}",
             "repo1-s3-bucket": bucket,
-            "repo1-s3-endpoint": url.netloc,
+            "repo1-s3-endpoint": f"s3.{region}.amazonaws.com" if is_redirected else url.netloc,
             "repo1-s3-uri-style": "path",
-            "repo1-s3-region": given.get("AWS_DEFAULT_REGION") or given.get("AWS_REGION") or default_region,
+            "repo1-s3-region": region,
             "repo1-s3-key": given.get("AWS_ACCESS_KEY_ID"),
             "repo1-s3-key-secret": given.get("AWS_SECRET_ACCESS_KEY"),
             "repo1-s3-token": given.get("AWS_SESSION_TOKEN"),
@@ -158,14 +210,9 @@ class Repository:
         }
 
     def _file(self, setting: str) -> str:
-        if not self.settings[setting]:
-            return ""
-        path = f"{self.folder}/{setting}"
-        if not os.path.exists(path):
-            with open(f"{path}.{os.getpid()}", "w") as file:
-                file.write(self.settings[setting])
-            os.rename(file.name, path)
-        return path
+        """OpenSSH reads no key whose last line lacks its end."""
+        lines = self.settings[setting].splitlines()
+        return write_file(f"{self.folder}/{setting}", "\n".join([*lines, ""])) if lines else ""
 
 
 def read_stanza(found: dict[str, Any]) -> Stanza:

@@ -4,7 +4,7 @@ import re
 import subprocess
 import time
 
-from db_archive_repository import ArchiveError, Repository, first_error
+from db_archive_repository import ArchiveError, Repository
 
 PGDATA = os.environ["PGDATA"]
 LOG = "/data/recovery.log"
@@ -76,5 +76,5 @@ def fetch(repository: Repository, stanza: str, name: str, path: str) -> int:
         if process.returncode in (0, NOT_IN_ARCHIVE):
             return process.returncode
         time.sleep(5)
-    print(f"The WAL {name} could not be read: {first_error(errors)}")
+    print(f"The WAL {name} could not be read: {repository.explain(errors)}")
     return ABORT_RECOVERY

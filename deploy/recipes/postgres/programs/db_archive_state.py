@@ -30,17 +30,25 @@ class State:
     def __init__(self, repository: Repository) -> None:
         self.position_key = f"/archive/{repository.address}/position"
         self.spans_key = f"/archive/{repository.address}/spans"
+        self.reached_prefix = f"/archive/{repository.address}/reached/"
 
     def position(self) -> Position:
         entry = db_etcd.read(self.position_key)
         stanza, first, last = entry.value if entry else (None, "", "")
         return Position(stanza, first, last, entry)
 
-    def move(self, former: Position, stanza: str | None, first: str = "", last: str = "") -> None:
-        """A former primary that still runs must not undo what its successor has written."""
-        values = {self.position_key: [stanza, first, last]}
-        if not db_etcd.write_if_unchanged(self.position_key, former.entry, values):
-            raise ArchiveError("another member writes to the archive")
+    def move(self, former: Position, stanza: str | None, first: str = "") -> None:
+        self._write(former, {self.position_key: [stanza, first, ""]})
+
+    def advance(self, former: Position, segment: str, closed_at: int) -> None:
+        """Notes a segment that the stanza has got. It then has all commits up to the segment's last write."""
+        position = [former.stanza, former.first, segment]
+        self._write(former, {self.position_key: position, f"{self.reached_prefix}{former.stanza}": closed_at})
+
+    def reached(self) -> dict[str, int]:
+        """For each stanza, the time up to which it has all commits."""
+        entries = db_etcd.read_directory(self.reached_prefix)
+        return {key.removeprefix(self.reached_prefix): entry.value for key, entry in entries.items()}
 
     def spans(self) -> list[dict[str, Any]]:
         entry = db_etcd.read(self.spans_key)
@@ -48,6 +56,11 @@ class State:
 
     def store_spans(self, spans: list[dict[str, Any]]) -> None:
         db_etcd.write(self.spans_key, spans)
+
+    def _write(self, former: Position, values: dict[str, Any]) -> None:
+        """A former primary that still runs must not undo what its successor has written."""
+        if not db_etcd.write_if_unchanged(self.position_key, former.entry, values):
+            raise ArchiveError("another member writes to the archive")
 
 
 def sql(*statements: str) -> str:
