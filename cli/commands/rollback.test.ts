@@ -271,11 +271,13 @@ volumes: { data: { x-backup: { keep: ${tag} } } }`;
 test.each([
   ["generated", "x-generate: true"],
   ["given", "content: 'off'"],
+  ["file's", "file: ./key"],
 ])("keeps the settings of an archive that was turned on later, in a %s secret", async (_, key) => {
   const file = (tag: number): string =>
     `${web(`web:${tag}`, "secrets: [key], volumes: [data:/data], deploy: { replicas: 1, placement: { max_replicas_per_node: 1 } }")}
 secrets: { key: { ${key} } }
 volumes: { data: { x-backup: { replicated: true, dump: a, load: b, archive: c, archive_secret: key } } }`;
+  shop.folder.write("key", "off");
   for (const tag of [1, 2]) await shop.deployed(file(tag));
   expect((await shop.swarm.skep("secret rotate myshop_key -", { input: "on" })).status).toBe(0);
   await shop.output("rollback -p myshop 1");

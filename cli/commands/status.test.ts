@@ -251,6 +251,20 @@ describe("what is missing for production", () => {
     expect(await missingKinds()).toEqual(["backups", "notifications", "monitor"]);
   });
 
+  test("it names the databases whose archive is off", async () => {
+    const database = { HasPolicy: true, CanArchive: true };
+    const Volumes = [
+      { Name: "shop_data", HasPolicy: true },
+      { ...database, Name: "shop_db@replicated" },
+      { ...database, Name: "blog_db@replicated", Archive: { Address: "s3:x", Spans: [] } },
+    ];
+    answer("backups", { Repository: "/b", Volumes });
+    expect(await missingKinds()).toEqual(["archive", ...ALL.slice(1)]);
+    expect((await skep("status")).stdout).toContain(
+      "- An archive of shop_db: see `skep docs point-in-time`",
+    );
+  });
+
   test("a webhook that gets no problems does not count", async () => {
     answer("webhooks", [{ Events: ["deployment.failed"] }]);
     expect(await missingKinds()).toEqual(ALL);

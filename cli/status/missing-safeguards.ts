@@ -11,7 +11,7 @@ import { someOf } from "../../shared/model/verdict.js";
 import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 
 export interface MissingSafeguard {
-  readonly Kind: "backups" | "notifications" | "monitor" | "address";
+  readonly Kind: "backups" | "archive" | "notifications" | "monitor" | "address";
   /** What is missing, with the command that adds it or that shows its page. */
   readonly Message: string;
 }
@@ -32,6 +32,7 @@ export function missingSafeguards(setUp: ClusterSetUp): MissingSafeguard[] {
   if (setUp.stacks.length === 0) return [];
   const safeguards = [
     missingBackups(setUp),
+    missingArchive(setUp),
     missingNotifications(setUp),
     missingMonitor(setUp),
     missingAddress(setUp),
@@ -63,6 +64,18 @@ function soleCopiesWithoutPolicy(copies: readonly ClusterVolume[], backups: Back
     .filter(({ Name, Tasks }) => Tasks.length > 0 && copyCounts.get(Name) === 1)
     .map(({ Name }) => Name)
     .filter((name) => !protectedNames.has(name));
+}
+
+function missingArchive({ backups }: ClusterSetUp): MissingSafeguard | undefined {
+  const names = backups.Volumes.filter(({ Archive, CanArchive }) => CanArchive && !Archive).map(
+    ({ Name }) => volumeNameOf(Name),
+  );
+  // An archive needs the repository, which has its own hint.
+  if (backups.Repository === undefined || names.length === 0) return undefined;
+  return {
+    Kind: "archive",
+    Message: `An archive of ${someOf(names)}: see ${docsCommand("point-in-time")}`,
+  };
 }
 
 function missingNotifications({ webhooks }: ClusterSetUp): MissingSafeguard | undefined {

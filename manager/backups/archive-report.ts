@@ -22,6 +22,7 @@ const Report = Type.Union([
         id: Type.String({ pattern: "^\\w[\\w.-]{0,99}$" }),
         from: Seconds,
         to: Type.Optional(Seconds),
+        reached: Type.Optional(Seconds),
         bytes: Type.Number({ minimum: 0 }),
       }),
     ),
@@ -39,10 +40,11 @@ export function parseArchiveReport(json: string): Archive | undefined {
   return {
     address: printable(address),
     database,
-    spans: spans.slice(-SPANS_MAX).map(({ bytes, from, id, to }) => ({
+    spans: spans.slice(-SPANS_MAX).map(({ bytes, from, id, reached, to }) => ({
       id,
       fromMs: from * SECOND_MS,
       ...(to !== undefined && { toMs: to * SECOND_MS }),
+      ...(reached !== undefined && { reachedMs: reached * SECOND_MS }),
       bytes,
     })),
     ...(problem !== "" && { problem: printable(problem.slice(0, PROBLEM_LENGTH_MAX)) }),

@@ -63,7 +63,7 @@ export async function restoreArchive(
   context: JobContext,
   restore: ArchiveRestore,
 ): Promise<Restored> {
-  const { key, purpose, span, untilMs } = restore;
+  const { hasAllCommits, key, purpose, span, untilMs } = restore;
   const { archive, check, service } = archiveCommands(context, key);
   const original = context.store.committed.revision(service.id, service.revision)?.template ?? {};
   const template = forArchive(
@@ -76,8 +76,7 @@ export async function restoreArchive(
 
   context.onStep("restoring the archive");
   const until = untilMs === undefined ? "latest" : new Date(untilMs).toISOString();
-  // Only a later commit shows that the time was reached, and a span that has ended gets no later commit.
-  const ifNotReached = span.toMs === undefined ? "fail" : "accept";
+  const ifNotReached = hasAllCommits ? "accept" : "fail";
   const line = [archive.command, "restore", span.id, until, ifNotReached].join(" ");
   const output = await call(context, copy, line, { title: "restoring the archive" });
   if (purpose === "check" && check !== undefined) {

@@ -67,12 +67,23 @@ describe("an archive", () => {
     expect(world.ports.calls.at(-1)).toBe("read archive on n1");
   });
 
+  test("shows how far its open span has got, also once the primary gives no report", async () => {
+    const world = await withArchive({ ...ARCHIVE, spans: [{ ...OPEN, reachedMs: 20_000 }] });
+    world.ports.refuse("read archive", "no route to host");
+    await world.pass(60);
+    expect(statusOf(world).Archive!.Spans.map(({ Reached }) => Date.parse(Reached!))).toEqual([
+      20_000,
+    ]);
+  });
+
   test("is a problem while it fails or gives no report, and keeps its spans", async () => {
     const world = await withArchive(ARCHIVE);
     expect(problemsOf(world)).toEqual([]);
     world.ports.archive = { ...ARCHIVE, problem: "no route to host" };
     await world.pass(60);
-    expect(problemsOf(world)).toEqual([expect.stringContaining("s3:x/a: no route to host")]);
+    expect(problemsOf(world)).toEqual([
+      `The archive s3:x/a of volume ${KEY} fails: no route to host`,
+    ]);
     expect(statusOf(world).Problems).toContain("the archive fails: no route to host");
     world.ports.refuse("read archive", "the command is missing");
     await world.pass(5);
@@ -81,6 +92,11 @@ describe("an archive", () => {
     world.ports.archive = ARCHIVE;
     await world.pass(5);
     expect(problemsOf(world)).toEqual([]);
+  });
+
+  test("can be turned on where the policy has an archive command", async () => {
+    const worlds = [await start(ARCHIVED), await start(DUMPED)];
+    expect(worlds.map((world) => statusOf(world).CanArchive)).toEqual([true, undefined]);
   });
 
   test("is verified when a span begins, and then on the schedule", async () => {
@@ -154,7 +170,7 @@ describe("a restore beside the live data", () => {
   test("refuses a time in a gap, and names the spans", async () => {
     const world = await withArchive(ARCHIVE);
     await expect(world.begin("restore-beside", { ...GROUP, untilMs: 7_000 })).rejects.toThrow(
-      "from 1970-01-01T00:00:01Z to 1970-01-01T00:00:05Z, and from 1970-01-01T00:00:09Z to now",
+      "from 1970-01-01T00:00:01Z to 1970-01-01T00:00:05Z, and from 1970-01-01T00:00:09Z to its last archived commit",
     );
   });
 
@@ -164,6 +180,20 @@ describe("a restore beside the live data", () => {
     expect(await world.run("restore-beside", GROUP)).toMatch(/^failed: .*no route to host/);
     world.ports.refuse("flush", "no route to host");
     expect(await world.run("restore-beside", { ...GROUP, untilMs: 9_000 })).toMatch(/^completed/);
+  });
+
+  test("goes on if its span closes meanwhile, so that the archive itself decides", async () => {
+    const world = await withArchive(ARCHIVE);
+    const { startCopy } = world.ports;
+    world.ports.startCopy = async (...copy) => {
+      world.ports.archive = { ...ARCHIVE, spans: [ENDED, { ...OPEN, toMs: 9_500 }] };
+      await new Promise<void>((resolve) => world.clock.after(70_000, resolve));
+      return await startCopy(...copy);
+    };
+    await world.begin("restore-beside", { ...GROUP, untilMs: 9_700 });
+    await world.pass(80);
+    expect(statusOf(world).Archive!.Spans.at(-1)!.To).toBeDefined();
+    expect(statusOf(world).History[0]!.Message).toContain("app-restored has the archive up to");
   });
 
   test("is advised for a time that a restore in place would miss", async () => {

@@ -35,9 +35,15 @@ export type ArchiveRequest = Static<typeof ArchiveRequest>;
 
 export interface ArchiveStatus {
   readonly Address: string;
-  /** The times that can be restored, oldest first. A span without `To` lasts until now. */
-  readonly Spans: readonly { readonly From: string; readonly To?: string }[];
-  /** Why new commits do not reach the archive. */
+  /** The times that can be restored, oldest first. */
+  readonly Spans: readonly {
+    readonly From: string;
+    /** Absent while the span gets new commits. */
+    readonly To?: string;
+    /** A span without `To` has all commits up to this time. Absent with the recipe of release 0.5.0. */
+    readonly Reached?: string;
+  }[];
+  /** Why new commits do not reach the archive, or why its upkeep fails. */
   readonly Problem?: string;
 }
 
@@ -72,6 +78,8 @@ export interface BackupStatus {
   /** Newest first, as are the snapshots. */
   readonly History: readonly EndedOperationStatus[];
   readonly Snapshots: readonly ShownSnapshot[];
+  /** The policy has an archive command, so `skep backup archive` can turn the archive on. */
+  readonly CanArchive?: true;
   /** Absent while archiving is off. */
   readonly Archive?: ArchiveStatus;
   /** The service that a restore has left beside the live one. */

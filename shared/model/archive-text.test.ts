@@ -9,11 +9,13 @@ function spanSentences(Spans: NonNullable<BackupStatus["Archive"]>["Spans"]): st
   return describeSpans({ Name: "rows", Archive: { Address: "s3:archive", Spans } }, day);
 }
 
-test("each span of an archive has a sentence, and an open span lasts until now", () => {
+test("each span of an archive has a sentence, and an open span promises only what is archived", () => {
   const closed = { From: "2026-03-01T10:00:00Z", To: "2026-03-02T10:00:00Z" };
-  expect(spanSentences([closed, { From: "2026-03-03T10:00:00Z" }])).toEqual([
+  const open = { From: "2026-03-03T10:00:00Z" };
+  expect(spanSentences([closed, { ...open, Reached: "2026-03-04T10:00:00Z" }, open])).toEqual([
     "rows can be restored to any time from 2026-03-01 to 2026-03-02.",
-    "rows can be restored to any time from 2026-03-03 to now.",
+    "rows can be restored to any time from 2026-03-03 to 2026-03-04. Later times follow as they are archived.",
+    "rows can be restored to any time from 2026-03-03 to its last archived commit.",
   ]);
 });
 

@@ -8,10 +8,12 @@ export function describeSpans(
 ): string[] {
   if (Archive === undefined) return [];
   if (Archive.Spans.length === 0) return [`The archive of ${Name} has no full backup yet.`];
-  return Archive.Spans.map(({ From, To }) => {
-    const from = formatTime(Date.parse(From));
-    const to = To === undefined ? "now" : formatTime(Date.parse(To));
-    return `${Name} can be restored to any time from ${from} to ${to}.`;
+  return Archive.Spans.map(({ From, Reached, To }) => {
+    const start = `${Name} can be restored to any time from ${formatTime(Date.parse(From))}`;
+    if (To !== undefined) return `${start} to ${formatTime(Date.parse(To))}.`;
+    // The archive may have begun to fail since its last report, so no span is said to last until now.
+    if (Reached === undefined) return `${start} to its last archived commit.`;
+    return `${start} to ${formatTime(Date.parse(Reached))}. Later times follow as they are archived.`;
   });
 }
 

@@ -28,6 +28,8 @@ export const ArchiveSpan = Type.Object({
   fromMs: Type.Number(),
   /** Absent while the span gets every new commit. */
   toMs: Type.Optional(Type.Number()),
+  /** A span without an end has all commits up to this time. Absent if the archive's command does not say. */
+  reachedMs: Type.Optional(Type.Number()),
   /** The size of a restored copy. */
   bytes: Type.Number(),
 });
@@ -40,7 +42,7 @@ export const Archive = Type.Object({
   database: Text,
   /** The spans, with the newest last. */
   spans: Type.Array(ArchiveSpan),
-  /** Why new commits do not reach the archive. */
+  /** Why new commits do not reach the archive, or why its upkeep fails. */
   problem: Type.Optional(Text),
 });
 export type Archive = Static<typeof Archive>;

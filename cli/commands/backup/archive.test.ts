@@ -145,11 +145,14 @@ test("replace names the copy before it asks", async () => {
 });
 
 test("ls shows each span, and a restored copy that has stopped", async () => {
-  const Spans = [{ From: "2026-12-01T00:00:00Z", To: "2026-12-02T00:00:00Z" }, { From }];
+  const Spans = [
+    { From: "2026-12-01T00:00:00Z", To: "2026-12-02T00:00:00Z" },
+    { From, Reached: "2027-01-01T11:00:00Z" },
+  ];
   states = [{ Archive: { ...ARCHIVE, Spans }, RestoredCopy: { ...COPY, IsRunning: false } }];
   expect((await skep("ls")).stdout.split("\n").slice(-4, -1)).toEqual([
     expect.stringMatching(/from .*2026-12-01 00:00:00 UTC\)? to .*2026-12-02 00:00:00 UTC/),
-    expect.stringMatching(/from .*2027-01-01 10:00:00 UTC\)? to now\.$/),
+    expect.stringMatching(/from .*2027-01-01 10:00:00 UTC\)? to .*11:00:00 UTC\)?\. Later/),
     "The restored copy db-restored has stopped. To remove it: skep service rm db-restored",
   ]);
 });

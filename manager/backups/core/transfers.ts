@@ -58,6 +58,8 @@ export interface ArchiveRestore {
   readonly span: ArchiveSpan;
   /** Without a time, the restore goes up to the last commit of the span. */
   readonly untilMs: number | undefined;
+  /** The span is known to reach that time. Otherwise only a later commit in it shows that. */
+  readonly hasAllCommits: boolean;
   /** `keep` gives the copy the name of a restored copy, and `check` runs the policy's check in it. */
   readonly purpose: "check" | "keep";
 }

@@ -121,7 +121,9 @@ describeIf("in Chromium", chromiumObstacle(), () =>
       );
       onTestFinished(() => page.unrouteAll());
       await open("");
-      await see(/any time from .* to .*any time from .* to now\. .* db-restored has the archive/);
+      await see(
+        /any time from .* to .*any time from .* to its last archived commit\. .* db-restored has the archive/,
+      );
       await reviewPage(page, "archive");
     });
 

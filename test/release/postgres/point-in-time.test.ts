@@ -73,7 +73,9 @@ describeIf("the archive of the database", condaObstacle(MINIO), () => {
         expect(await database.skep("backup", "archive", VOLUME, ...archive)).toContain(
           "the archive was restored, and has passed the check",
         );
-        expect(await database.skep("backup", "ls")).toMatch(/to any time from 2.* to now\./);
+        expect(await database.skep("backup", "ls")).toMatch(
+          /to any time from 2.* to 2.*\. Later times/,
+        );
         expect((await database.deploy(["--plan"])).stdout).not.toContain("update service");
       });
 
@@ -122,7 +124,9 @@ describeIf("the archive of the database", condaObstacle(MINIO), () => {
         expect(lostRows(later, restored)).toHaveLength(later.length);
         expect(later.filter(({ sentMs }) => sentMs < droppedMs)).not.toEqual([]);
         expect(silentWriters(record, MEMBER_HOSTS, droppedMs)).toEqual([]);
-        expect((await status()).Archive!.Spans).toEqual(Spans);
+        expect((await status()).Archive!.Spans).toEqual([
+          { From: Spans[0]!.From, Reached: expect.any(String) as string },
+        ]);
 
         const copyBack = COPY_BACK.replaceAll("shop_", "pg_").replace("orders", "trial");
         await cluster.run(MEMBER_HOSTS[0]!, ["bash", "-o", "pipefail", "-c", copyBack]);

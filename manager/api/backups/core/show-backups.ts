@@ -100,6 +100,7 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
     ...(running && { Running: showRunning(running) }),
     History: log.history.map(showEnded),
     Snapshots: log.snapshots.map(showSnapshot),
+    ...(policy?.archive && { CanArchive: true }),
     ...(log.archive && { Archive: showArchive(log.archive) }),
     ...(copy && { RestoredCopy: showCopy(copy) }),
   };
@@ -108,9 +109,10 @@ function showStatus(view: StoreView, key: string, atMs: number): BackupStatus {
 function showArchive({ address, problem, spans }: Archive): ArchiveStatus {
   return {
     Address: address,
-    Spans: spans.map(({ fromMs, toMs }) => ({
+    Spans: spans.map(({ fromMs, reachedMs, toMs }) => ({
       From: formatTime(fromMs),
       ...(toMs !== undefined && { To: formatTime(toMs) }),
+      ...(reachedMs !== undefined && { Reached: formatTime(reachedMs) }),
     })),
     ...(problem !== undefined && { Problem: problem }),
   };

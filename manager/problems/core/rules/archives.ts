@@ -1,10 +1,11 @@
-/** Finds the archives of replicated data that miss new commits, or cannot be restored. */
+/** Finds the archives of replicated data that miss new commits, cannot be kept up, or cannot be restored. */
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { isLasting, lastFailure } from "../../../volume-operations/core/backup-log/failures.js";
+import { openSpan } from "../../../volume-operations/core/backups/archive-spans.js";
 import { allVolumes, policyOf } from "../../../volumes/core/lookup/read-volumes.js";
 import type { Finding, RuleInput } from "../finding.js";
 import { taskCauses } from "./service-causes.js";
@@ -30,7 +31,10 @@ function archiveProblem(view: StoreView, { backups, key }: Volume): Finding | un
   if (problem !== undefined)
     return {
       ...common,
-      cause: `New commits of volume ${key} do not reach the archive ${address}: ${problem}`,
+      // An open span still gets the commits, for example while old backups cannot be removed.
+      cause: openSpan(backups.archive)
+        ? `The archive ${address} of volume ${key} fails: ${problem}`
+        : `New commits of volume ${key} do not reach the archive ${address}: ${problem}`,
       remedy: `Repair the storage, or the access to it. The archive then continues by itself. See ${docsCommand("point-in-time")}.`,
       causedBy: taskCauses(serviceName(service.frame)),
     };

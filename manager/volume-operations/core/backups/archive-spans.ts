@@ -12,6 +12,24 @@ export function spanAt({ spans }: Archive, atMs: number): ArchiveSpan | undefine
   return spans.findLast(({ fromMs, toMs = Infinity }) => fromMs <= atMs && atMs <= toMs);
 }
 
+/**
+ * The span of a restore that was accepted. It may have closed since, at an earlier time than its last
+ * commit, so only the restore itself can tell whether it has the time.
+ */
+export function acceptedSpan(archive: Archive, untilMs: number | undefined): ArchiveSpan {
+  const begun = archive.spans.findLast(({ fromMs }) => fromMs <= (untilMs ?? Infinity));
+  return begun ?? chooseSpan(archive, untilMs);
+}
+
+/** Whether the span is known to have all commits up to the time, even if it has no later one. */
+export function hasAllCommits(
+  { reachedMs, toMs }: ArchiveSpan,
+  untilMs: number | undefined,
+): boolean {
+  if (untilMs === undefined) return toMs !== undefined;
+  return untilMs <= (toMs ?? reachedMs ?? -Infinity);
+}
+
 /** Without a time, the newest span. @throws FailedPreconditionError */
 export function chooseSpan(archive: Archive, untilMs: number | undefined): ArchiveSpan {
   const { spans } = archive;
@@ -21,7 +39,7 @@ export function chooseSpan(archive: Archive, untilMs: number | undefined): Archi
   if (span !== undefined) return span;
   const covered = spans.map(
     ({ fromMs, toMs }) =>
-      `from ${formatUtc(fromMs)} to ${toMs === undefined ? "now" : formatUtc(toMs)}`,
+      `from ${formatUtc(fromMs)} to ${toMs === undefined ? "its last archived commit" : formatUtc(toMs)}`,
   );
   return fail(
     `the archive cannot be restored to ${formatUtc(untilMs)}: it reaches ${covered.join(", and ")}. For a dump of another time, give its --id`,

@@ -38,7 +38,7 @@ import {
   type VolumePlanningInput,
 } from "../step.js";
 import { hasFoundRoom, untilRoomForCopies } from "../steps/room.js";
-import { chooseSpan } from "./archive-spans.js";
+import { acceptedSpan, chooseSpan, hasAllCommits } from "./archive-spans.js";
 import { newMomentMs } from "./back-up.js";
 
 const RESTORE = "restore";
@@ -154,8 +154,8 @@ function restoreArchive(run: Run, purpose: ArchiveRestore["purpose"]): Step | un
   const { untilMs } = operation;
   const key = firstKey(operation);
   const archive = requireArchive(view, key);
-  const span = chooseSpan(archive, untilMs);
-  const restore = { key, span, untilMs, purpose };
+  const span = acceptedSpan(archive, untilMs);
+  const restore = { key, span, untilMs, hasAllCommits: hasAllCommits(span, untilMs), purpose };
   return (
     (span.toMs === undefined ? flush(run, key) : undefined) ??
     untilRoomForCopies(run, [{ key, bytes: span.bytes }]) ??
