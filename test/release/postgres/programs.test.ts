@@ -110,7 +110,7 @@ describeWithEngine("the recipe's programs", (socket) => {
   describe("db-archive", { timeout: SET_UP_TIMEOUT_MS }, () => {
     test.each(["try", "patroni-settings joins"])("%s refuses an own archive_command", (words) => {
       const output = run(`${append("postgresql.conf", "archive_command = 'wal-g wal-push %p'")}
-        echo '{"Address": "s3:example.invalid/a", "KeepDays": 1}' > /run/secrets/db_archive
+        echo '{"Address": "s3:example.invalid/a", "KeepDays": 1, "Env": []}' > /run/secrets/db_archive
         db-archive ${words} < /run/secrets/db_archive; echo "exit $?"`);
       expect(output).toMatch(/^postgresql.conf sets archive_command, .*\nexit 1$/);
     });
