@@ -2,6 +2,7 @@
  * The primary of a service. Its tasks elect it among themselves; Skep only asks each of them, and picks one
  * if several claim the role.
  */
+import type { ServiceSpec } from "../docker-api/service-spec.js";
 import type { TaskSpec } from "../docker-api/task-spec.js";
 import type { NodeId, ServiceId } from "./ids.js";
 import { isDown, type Node } from "./node.js";
@@ -74,6 +75,14 @@ export function isSameRole(a: TaskRole | undefined, b: TaskRole | undefined): bo
 export function hasPrimaryCheck(template: TaskSpec | undefined): boolean {
   const labels = template?.ContainerSpec?.Labels;
   return (labels?.[PRIMARY.labels.cmd] ?? labels?.[PRIMARY.labels.port]) !== undefined;
+}
+
+/** Lists the secrets of the databases among these services. A database is a service with a primary check. */
+export function passwordNames(specs: readonly ServiceSpec[]): string[] {
+  return specs
+    .filter(({ TaskTemplate }) => hasPrimaryCheck(TaskTemplate))
+    .flatMap(({ TaskTemplate }) => TaskTemplate?.ContainerSpec?.Secrets ?? [])
+    .map(({ SecretName = "" }) => SecretName);
 }
 
 export function primaryCheck({ ContainerSpec }: TaskSpec): Check | undefined {

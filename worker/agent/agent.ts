@@ -43,7 +43,7 @@ import {
 } from "./manager-sessions.js";
 import { RunnerSet } from "./runner-set.js";
 import { StatusReporter } from "./status-reporter.js";
-import { stopOptionsOf } from "./task-runner.js";
+import { stopOptionsOf } from "./stop-options.js";
 
 export interface AgentOptions extends ManagerSessionsOptions {
   readonly engine: Engine;

@@ -7,7 +7,6 @@
 import { type Failure, retry } from "../../shared/async/retry.js";
 import { childController } from "../../shared/async/signals.js";
 import { Wakeup } from "../../shared/async/wakeup.js";
-import { NS_PER_MS } from "../../shared/core/time.js";
 import { isBug } from "../../shared/errors/bugs.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { EngineUnavailableError, TaskRefusedError } from "../../shared/errors/engine-errors.js";
@@ -34,12 +33,11 @@ import {
   type TaskStepInput,
 } from "./core/task-machine.js";
 import { maskOutput } from "./output-mask.js";
+import { stopOptionsOf } from "./stop-options.js";
 import { startChecks, type TaskChecks } from "./task-checks.js";
 
 /** Delay after the engine did not answer; a trigger ends it early. */
 const RETRY = { firstMs: 100, limitMs: 5_000 };
-/** Docker's default where the spec sets none. */
-const DEFAULT_GRACE_MS = 10_000;
 
 /** What all runners of an agent share. */
 export interface RunnerPorts {
@@ -387,21 +385,3 @@ export class TaskRunner {
 
 /** The running step was aborted because the desired state changed. */
 class PreemptedError extends Error {}
-
-/**
- * Stop signal and grace period of the task's spec, or Docker's defaults.
- * @param withinMs upper limit for a task that already runs on another node. Not applied to a spec
- *   that asks for more than Docker's default grace period.
- */
-export function stopOptionsOf(assignment: Assignment | undefined, withinMs?: number): StopOptions {
-  const { StopSignal, StopGracePeriod } = assignment?.template?.template.ContainerSpec ?? {};
-  const specifiedMs =
-    StopGracePeriod === undefined ? DEFAULT_GRACE_MS : StopGracePeriod / NS_PER_MS;
-  const graceMs =
-    withinMs !== undefined && specifiedMs <= DEFAULT_GRACE_MS
-      ? Math.min(specifiedMs, withinMs)
-      : specifiedMs;
-  return StopSignal === undefined || StopSignal === ""
-    ? { graceMs }
-    : { graceMs, stopSignal: StopSignal };
-}

@@ -10,6 +10,7 @@ import type { RouteMove, RouteSwitch } from "../../../shared/docker-api/routes.j
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { FileStep, PlannedFile, ServiceStep } from "../../../shared/docker-api/stack-plan.js";
 import { assert } from "../../../shared/errors/assert.js";
+import { passwordNames } from "../../../shared/model/primary.js";
 import { routesOf } from "../../../shared/model/route.js";
 import {
   hasSwitch,
@@ -24,7 +25,7 @@ import type { Dependency, Dependent } from "../../../shared/rollout/core/depende
 import type { StoreView } from "../../store/core/view.js";
 import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
 import { imageCheckStages } from "./image-check.js";
-import { passwordNames, updatedBeforeClients } from "./passwords.js";
+import { updatedBeforeClients } from "./passwords.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
 
 /** The changes of a deployment or of a rollback, in a form that both share. */

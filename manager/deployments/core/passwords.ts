@@ -4,21 +4,12 @@
  */
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import { hasPrimaryCheck } from "../../../shared/model/primary.js";
+import { passwordNames } from "../../../shared/model/primary.js";
 import { serviceName } from "../../../shared/model/service.js";
 import { shouldRun } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
 import { hasMembers } from "../../volumes/core/model/distributed.js";
 import type { StagedService } from "./stage.js";
-
-/** Lists the secrets of the databases among these services. A database is a service with a primary check. */
-export function passwordNames(specs: readonly ServiceSpec[]): string[] {
-  return specs
-    .map(({ TaskTemplate }) => TaskTemplate)
-    .filter(hasPrimaryCheck)
-    .flatMap(secretsOf)
-    .map(({ name }) => name);
-}
 
 /**
  * Lists the services that must have converged before any other service changes.
@@ -63,15 +54,7 @@ function getsNewPassword(
   return passwordNames([spec]).some((name) => {
     const currentId = view.secretByName(name)?.id;
     const hasCurrent = (template: TaskSpec | undefined): boolean =>
-      secretsOf(template).some(({ id }) => id === currentId);
+      template?.ContainerSpec?.Secrets?.some(({ SecretID }) => SecretID === currentId) === true;
     return changedSecrets.includes(name) || !templates.every(hasCurrent);
   });
-}
-
-function secretsOf(template: TaskSpec | undefined): { id: string; name: string }[] {
-  const references = template?.ContainerSpec?.Secrets ?? [];
-  return references.map(({ SecretID = "", SecretName = "" }) => ({
-    id: SecretID,
-    name: SecretName,
-  }));
 }

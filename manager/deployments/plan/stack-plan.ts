@@ -24,6 +24,7 @@ import {
 import { canaryRevision } from "../../../shared/model/canary.js";
 import { inComposeWords } from "../../../shared/model/compose-keys.js";
 import { type NetworkId, newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
+import { passwordNames } from "../../../shared/model/primary.js";
 import { isUpdatePaused, type Service, serviceName } from "../../../shared/model/service.js";
 import { namedLabelWarnings } from "../../../shared/model/settings/check-labels.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
@@ -51,7 +52,6 @@ import {
 import { checkIsCurrent } from "../../secrets/rotate.js";
 import { acceptSpec, createChange, updateChange } from "../../services/accept-service.js";
 import type { Change } from "../../store/core/change.js";
-import { passwordNames } from "../core/passwords.js";
 import { checkKeepsLogin } from "./core/check-login.js";
 import {
   type DryRunInput,

@@ -20,6 +20,7 @@ import {
   type SpecChange,
 } from "../../../shared/model/hand-overs.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { passwordNames } from "../../../shared/model/primary.js";
 import { routeMoves } from "../../../shared/model/route-moves.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
 import { SECRET } from "../../lookup/core/file-kind.js";
@@ -37,7 +38,6 @@ import { modeOf } from "../../services/core/service-changes.js";
 import { anonymousVolumeWarnings } from "../../services/core/warnings/anonymous-volume-warnings.js";
 import type { StoreView } from "../../store/core/view.js";
 import { directoryWarnings } from "../../volumes/core/directories/directory-warnings.js";
-import { passwordNames } from "../core/passwords.js";
 import { checkKeepsLogin } from "../plan/core/check-login.js";
 import {
   type DryRunInput,

@@ -4,7 +4,7 @@ import type { ContainerSpec } from "../../shared/docker-api/container-spec.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { sampleTask } from "../../test/samples/objects.js";
 import type { Assignment } from "./core/apply-assignments.js";
-import { stopOptionsOf } from "./task-runner.js";
+import { stopOptionsOf } from "./stop-options.js";
 
 const SECOND_NS = 1e9;
 
