@@ -41,9 +41,11 @@ export function changesOf(release: Release, previous: Release | undefined): stri
   return `${names.slice(0, SERVICES_SHOWN).join(", ")}${more}`;
 }
 
-/** A release has not succeeded before its watch has ended. */
-export function outcomeOf({ Outcome, Watch }: ShownRelease): Release["Outcome"] | "watched" {
-  return Outcome === "succeeded" && Watch !== undefined ? "watched" : Outcome;
+/** A watched release has not succeeded before it has passed its watch. */
+export function outcomeOf(release: ShownRelease): Release["Outcome"] | "no verdict" | "watched" {
+  if (release.Outcome !== "succeeded") return release.Outcome;
+  if (release.Watch !== undefined) return "watched";
+  return release.NoVerdict === undefined ? "succeeded" : "no verdict";
 }
 
 /** Says for how long a release is still watched, and how to wait for that. */

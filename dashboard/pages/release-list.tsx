@@ -20,6 +20,7 @@ const TONES = {
   succeeded: "good",
   failed: "bad",
   interrupted: "bad",
+  "no verdict": "off",
   detached: "off",
   found: "off",
 } as const;

@@ -6,7 +6,7 @@ import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { Facts } from "../../shared/records/record.js";
 import { findRecord } from "../records/core/read-records.js";
-import { createRecord } from "../records/write-records.js";
+import { createRecord, updateRecord } from "../records/write-records.js";
 import type { StoreView } from "../store/core/view.js";
 import { COMMAND_BYTES_MAX } from "../store/limits.js";
 import type { Transaction } from "../store/store-access.js";
@@ -40,4 +40,15 @@ export function releasedSpecs(view: StoreView, release: Release): ServiceSpec[] 
   const record = findRecord(view, "release", releaseKey(release));
   assert(record !== undefined, `release ${releaseKey(release)} is not stored`);
   return JSON.parse(gunzipSync(Buffer.from(record.data, "base64")).toString()) as ServiceSpec[];
+}
+
+/** Does nothing if the release is no longer stored. */
+export function changeRelease(
+  tx: Transaction,
+  key: Pick<Release, "Number" | "Stack">,
+  changed: (release: Release) => Release,
+): void {
+  const record = findRecord(tx.view, "release", releaseKey(key));
+  if (record !== undefined)
+    updateRecord<"release">(tx, record, { release: changed(record.facts.release) });
 }

@@ -95,6 +95,8 @@ export const Release = reply(
     Keeps: TextList,
     /** The migrations that were deployed after the target of this rollback. Their changes to the data stay. */
     Migrations: TextList,
+    /** Why its watch has ended without a verdict, although it was still the newest release. */
+    NoVerdict: Text,
     /** How the failed tasks ended and what they printed last, with the values of their variables masked. */
     LastLines: TextList,
     /** No client saw it succeed, but its services ran when the next deployment began, and it is no remainder of a failure. */

@@ -104,6 +104,8 @@ test("an undo that is refused is in the history", async () => {
 test("--watch fails without a verdict", async () => {
   await shop.deployed(web("web:1"));
   await shop.output("operation cancel myshop");
+  expect(await shop.output("history -p myshop --format {{.Status}}")).toBe("no verdict\n");
+  expect(await shop.output("history -p myshop 1")).toContain("because a user cancelled it");
   expect(await shop.deploy(web("web:1"), "--watch")).toMatchObject({ status: 1 });
   const canary = web("web:2", "deploy: { labels: { skep.canary: '1' } }");
   expect(await shop.deploy(canary, "--watch")).toMatchObject({

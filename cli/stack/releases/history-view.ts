@@ -47,6 +47,7 @@ export function releasePage(release: ShownRelease, releases: readonly Release[])
     ["Release:", `${release.Number} of ${Stack}`],
     ["Outcome:", release.WasRunning ? `${outcome}, and ran until the next deployment` : outcome],
     ...watchLines(release).map((line) => ["", line]),
+    ["", release.NoVerdict ?? ""],
     ...(Message?.split("\n") ?? []).map((line) => ["", line]),
     ...(release.LastLines ?? []).map((line) => ["", line]),
     ["Undo of:", String(release.UndoOf ?? "")],

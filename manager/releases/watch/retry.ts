@@ -7,10 +7,10 @@ import {
   reportProgress,
   updateOperation,
 } from "../../operations/operation-records.js";
-import { findRecord, listRecords } from "../../records/core/read-records.js";
-import { updateRecord } from "../../records/write-records.js";
+import { listRecords } from "../../records/core/read-records.js";
 import type { Transaction } from "../../store/store-access.js";
-import { releaseKey, releasesOf } from "../core/read-releases.js";
+import { releasesOf } from "../core/read-releases.js";
+import { changeRelease } from "../release-records.js";
 import type { RetryWrites, RunningRetry } from "./core/plan-retry.js";
 import { WATCH_KIND } from "./core/watched-services.js";
 
@@ -80,14 +80,4 @@ export function withdrawFailure(tx: Transaction, { RetryOf, Stack }: Release): v
       Outcome: "succeeded",
     }),
   );
-}
-
-function changeRelease(
-  tx: Transaction,
-  key: Pick<Release, "Number" | "Stack">,
-  changed: (release: Release) => Release,
-): void {
-  const record = findRecord(tx.view, "release", releaseKey(key));
-  if (record !== undefined)
-    updateRecord<"release">(tx, record, { release: changed(record.facts.release) });
 }

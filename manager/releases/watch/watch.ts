@@ -9,6 +9,7 @@ import { canaryRevision, hasTimedCanaries } from "../../../shared/model/canary.j
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { WatchState } from "../../../shared/records/watch.js";
 import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { Ending } from "../../operations/core/progress.js";
 import {
   changedOperations,
   findOperation,
@@ -28,8 +29,9 @@ import { updateRecord } from "../../records/write-records.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
-import { releaseKey } from "../core/read-releases.js";
+import { releaseKey, releasesOf } from "../core/read-releases.js";
 import { servicesOf, stackContent } from "../core/stack-content.js";
+import { changeRelease } from "../release-records.js";
 import { BaselineKeeper, type BaselineKeeperOptions } from "./baseline-keeper.js";
 import { absentNodes } from "./core/disturbances.js";
 import { planRetry, type RetryWrites, type RunningRetry } from "./core/plan-retry.js";
@@ -168,11 +170,7 @@ function write(tx: Transaction, step: WatchWrites, id: string, { onFailed }: Wat
     case "hosts":
       return updateOperation(tx, id, { watch: { ...watch, hosts: step.hosts } });
     case "end":
-      if (step.ending.state === "succeeded")
-        withdrawFailure(
-          tx,
-          releaseRecord(tx.view, { Stack: stack, Number: watch.number }).facts.release,
-        );
+      noteEnding(tx, { Stack: stack, Number: watch.number }, step.ending);
       return endOperation(tx, id, step.ending);
     case "live": {
       const record = releaseRecord(tx.view, { Stack: stack, Number: watch.number });
@@ -212,6 +210,13 @@ function findRetry(view: StoreView, id: string): RunningRetry | undefined {
   const facts = findOperation(view, id);
   if (facts?.retry === undefined || facts.operation.State !== "running") return undefined;
   return { ...facts, retry: facts.retry };
+}
+
+/** A release that a newer one has replaced needs no verdict, because the newer watch takes its services over. */
+function noteEnding(tx: Transaction, key: Pick<Release, "Number" | "Stack">, ending: Ending): void {
+  if (ending.state === "succeeded") withdrawFailure(tx, releaseRecord(tx.view, key).facts.release);
+  else if (releasesOf(tx.view, key.Stack).at(-1)?.Number === key.Number)
+    changeRelease(tx, key, (release) => ({ ...release, NoVerdict: ending.message ?? "" }));
 }
 
 function releaseRecord(view: StoreView, release: NewWatch["release"]): StoredRecord<"release"> {
