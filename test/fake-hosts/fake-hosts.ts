@@ -150,7 +150,9 @@ export class FakeHosts {
     }
     if (path === "/swarm/init" || path === "/swarm/join") this.#enter(host, body);
     else if (role !== "manager") throw new Error("This node is not a swarm manager.");
-    if (path === "/swarm") return { ID: "cluster", Spec: this.#spec ?? {}, JoinTokens: TOKENS };
+    if (path === "/swarm/update") this.#spec = body;
+    if (path === "/swarm")
+      return { ID: "cluster", Version: { Index: 1 }, Spec: this.#spec ?? {}, JoinTokens: TOKENS };
     const members = this.all.filter((member) => member.role !== undefined);
     if (path === "/nodes") return [...members.map(nodeOf), ...this.namelessNodes.values()];
     const nodeId = path?.replace("/nodes/", "") ?? "";

@@ -82,7 +82,14 @@ describeWithLab("on a host whose kernel lacks ESP", () => {
         ...{ engine: "docker", engineSocket, flags, launcher },
       });
       const { docker, skep } = skepd;
-      await docker.output(["swarm", "init", "--advertise-addr", "127.0.0.1"]);
+      await skep.output([
+        "swarm",
+        "init",
+        "--advertise-addr=127.0.0.1",
+        "--untrusted-range=127.0.0.0/8",
+      ]);
+      const labels = ["info", "--format", "{{json .Swarm.Cluster.Spec.Labels}}"];
+      expect(await docker.output(labels)).toBe('{"skep.ranges.untrusted":"127.0.0.0/8"}');
       await docker.output(["network", "create", "-d", "overlay", "--opt", "encrypted", "vault"]);
       const option = '{{json (index .Options "encrypted")}}';
       expect(await docker.output(["network", "inspect", "-f", option, "vault"])).toBe('""');
@@ -99,6 +106,10 @@ describeWithLab("on a host whose kernel lacks ESP", () => {
       expect(await skep.output(["service", "explain", "db"])).toContain(
         "cannot encrypt networks: its kernel lacks IPsec ESP",
       );
+      expect(await skep.run(["network", "update", "--encrypted", "ingress"])).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining("its kernel lacks IPsec ESP") as string,
+      });
     });
   });
 });

@@ -98,7 +98,8 @@ describeWithLab("the rows of a database", () => {
       await first.skep("swarm", "update", "--untrusted-range-add", "192.168.77.0/24");
       await eventuallyPasses(async () => {
         const { stdout } = await first.run(["status"]);
-        expect(stdout).toContain("skep network update --encrypted pg_default");
+        for (const network of ["pg_default", "0-pg_db-private"])
+          expect(stdout).toContain(`skep network update --encrypted ${network}`);
       }, PATIENCE_MS);
     },
   );

@@ -40,6 +40,15 @@ test("sets up a cluster, changes nothing the second time, and adds a host", asyn
   expect(contexts()).toEqual(["shop: ssh://a ssh://c ssh://admin@b"]);
 });
 
+test("stores the ranges that the cluster does not trust", async () => {
+  const { cluster, hosts } = await workplace();
+  hosts.add("a");
+  const line = "up --untrusted-range 192.0.2.0/24 a";
+  expect((await cluster(line)).stdout).toContain("192.0.2.0/24: mark this range as untrusted");
+  expect((await cluster(line)).stdout).toContain("There is nothing to change.");
+  expect((await cluster("up --trusted-range vpn a")).stderr).toContain("vpn is not a range");
+});
+
 test("a plan changes nothing", async () => {
   const { changes, cluster, contexts, hosts } = await workplace();
   hosts.add("a");
