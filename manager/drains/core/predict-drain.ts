@@ -98,9 +98,9 @@ function fateOf(after: StoreView, service: Service, task: Task): Omit<DrainedTas
 }
 
 function moveOf(view: StoreView, task: Task): Omit<DrainedTask, "Name"> {
-  const losses = mountedCopies(view, task).map(
-    ({ Target }) => `its anonymous volume at ${Target} stays behind`,
-  );
+  const losses = mountedCopies(view, task)
+    .filter(({ Untouched }) => Untouched !== true)
+    .map(({ Target }) => `its anonymous volume at ${Target} stays behind`);
   return { Outcome: "moves", ...(losses.length > 0 && { Reason: losses.join(", ") }) };
 }
 

@@ -63,6 +63,7 @@ export async function recordShop(folder: string, cluster: TestCluster): Promise<
     manager,
     `volume move --stop --to ${await otherHost(manager, "shop_uploads")} shop_uploads`,
   );
+  await useDirectory(manager);
   await beginMove(manager);
   await cluster.lab.off("host3");
   await untilRecord(manager, "absent-tasks");
@@ -82,6 +83,17 @@ export async function recordShop(folder: string, cluster: TestCluster): Promise<
     rollback,
     engine: "docker",
   });
+}
+
+/** The record of a directory outlasts its service. */
+async function useDirectory(manager: Manager): Promise<void> {
+  const flags = "--label skep.directories.stay=true --mount type=bind,src=/run,dst=/data";
+  await skep(
+    manager,
+    `service create --detach --no-resolve-image --stop-signal SIGKILL --name notes ${flags} skep/busybox:1 sleep 1000000`,
+  );
+  await untilRecord(manager, "directories");
+  await skep(manager, "service rm notes");
 }
 
 /** The backup of the state precedes the deployment, because it would contain the image with busybox. */

@@ -126,7 +126,8 @@ export function workloadOf(name: string): Workload {
 
 /** Whether the policy of every volume of the workload has this setting. */
 export function allHave({ services: [first] }: Workload, setting: string): boolean {
-  const mounts = first?.TaskTemplate?.ContainerSpec?.Mounts ?? [];
+  const { Mounts = [] } = first?.TaskTemplate?.ContainerSpec ?? {};
+  const mounts = Mounts.filter(({ Type }) => Type === "volume");
   return mounts.every(({ Source = "" }) => first?.Labels?.[`skep.backup.${Source}.${setting}`]);
 }
 

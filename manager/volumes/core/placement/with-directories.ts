@@ -1,6 +1,6 @@
 /** Reconciles the node of a slot's named volumes with the host of its directories. */
 import { replicaCount } from "../../../../shared/model/autoscaling.js";
-import { nodeHostname } from "../../../../shared/model/node.js";
+import { describeNodeState, isDown, nodeHostname } from "../../../../shared/model/node.js";
 import { hostDirectories } from "../../../../shared/model/volumes/host-directories.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { DirectoryPlacement } from "../directories/directory-place.js";
@@ -24,11 +24,17 @@ export function withDirectories(
   revision: number,
   named: VolumePlace,
 ): VolumePlace {
-  if (named.wait !== undefined && named.wait.for !== "peer") return named;
+  if (named.wait?.for === "backup") return named;
   const [tie, second] = directoryTies(view, user, revision);
   if (tie === undefined) return named === ANYWHERE ? placeWithoutTie(view, user, revision) : named;
   const removed = [tie, second].find((one) => one && view.node(one.nodeId) === undefined);
   if (removed !== undefined) return waitForUser(describeWait(view, removed, "was removed"));
+  if (named.wait?.for === "user") {
+    // A volume can be restored only on the host of the directories, so the user must choose that first.
+    const host = view.node(tie.nodeId);
+    const isAway = host !== undefined && isDown(host);
+    return isAway ? waitForUser(describeWait(view, tie, describeNodeState(host))) : named;
+  }
   if (second !== undefined)
     return waitForUser(
       `${describePlace(tie)}, and ${describePlace(second)}; ${adviseRelocation(view, second, tie.hostname)}`,

@@ -17,6 +17,13 @@ export function checkDirectories(world: World): void {
     for (const task of world.view.tasks().filter(isPlaced))
       if (workloadNameOf(task.serviceId) === workloadNameOf(service)) earlier.add(task.id);
   });
+  events.on("began", ({ by, nodeId, operation, volumes: [key = ""] }) => {
+    const disk = disks.get(workloadNameOf(key));
+    const target = world.hosts.find(({ worker }) => worker.nodeId === nodeId);
+    if (by !== "recovery" || operation !== "restore" || disk === undefined) return;
+    if (target !== undefined && !disk.startsWith(`${target.name}/`))
+      world.report("a recovery is no worse than waiting", `${key} is recovered away from ${disk}`);
+  });
   events.on("started", ({ host, service, slot, taskId }) => {
     if (workloadOf(service).hasDirectory !== true || earlier.has(taskId)) return;
     const disk = disks.get(workloadNameOf(service)) ?? diskOf(host);

@@ -1,4 +1,5 @@
 /** An operation stops only the slots that use its volumes, and a backup stops them within its limit. */
+import { findRecord } from "../../../../manager/records/core/read-records.js";
 import { leavesDataAlone } from "../../../../manager/volume-operations/core/nodes/choose-node.js";
 import { findVolume } from "../../../../manager/volumes/core/lookup/read-volumes.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
@@ -66,13 +67,17 @@ export class StopCheck {
 
   #noteCauses(run: Run): void {
     const { view } = this.#world;
-    const { copies, host, isReader, service, taskId } = run.container;
+    const { copies, host, isReader, service, slot, taskId } = run.container;
     const task = view.task(taskId);
     const node = view.node(this.#world.host(host).worker.nodeId);
     const isUpdated =
       task === undefined || view.service(task.serviceId)?.revision !== task.revision;
     const isDown = run.stoppedMs === undefined && node?.status.state !== "ready";
     if (isUpdated || isDown || node?.spec.Availability !== "active") run.isDisturbed = true;
+    const { chosenNodeId } = findRecord(view, "directories", `${service}.${slot}`)?.facts ?? {};
+    const isRelocated = chosenNodeId !== undefined && chosenNodeId !== task?.nodeId;
+    const isScaledAway = task?.desired === "remove" && workloadOf(service).hasDirectory === true;
+    if (isRelocated || isScaledAway) run.isDisturbed = true;
     const isShared = workloadOf(service).owner === undefined && !isReader;
     for (const { copyIds, key, operation } of this.#operations.values()) {
       if (workloadNameOf(key) !== workloadNameOf(service)) continue;
