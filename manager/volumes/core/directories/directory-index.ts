@@ -6,6 +6,7 @@ import { compareText } from "../../../../shared/core/compare-text.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
+import type { Revision } from "../../../../shared/model/revision.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
@@ -53,8 +54,7 @@ export class DirectoryIndex implements StateIndex {
   }
 
   changed(event: StoreEvent): void {
-    if (event.type === "revision" && hostDirectories(event.after?.template).length > 0)
-      this.#serviceIds.add(event.after?.serviceId as ServiceId);
+    if (event.type === "revision") this.#revisionChanged(event.before, event.after);
     if (event.type === "record" && (event.after ?? event.before)?.kind === "directories") {
       this.#stored = undefined;
       this.#relocated = undefined;
@@ -154,6 +154,13 @@ export class DirectoryIndex implements StateIndex {
       }
     }
     return records;
+  }
+
+  #revisionChanged(before: Revision | undefined, after: Revision | undefined): void {
+    if (after !== undefined && hostDirectories(after.template).length > 0)
+      this.#serviceIds.add(after.serviceId);
+    if (before === undefined || this.#view.revisions(before.serviceId).length > 0) return;
+    if (this.#serviceIds.delete(before.serviceId)) this.#used = undefined;
   }
 
   #written(): readonly string[] {
