@@ -111,7 +111,7 @@ services:
   });
 
   test("what Compose accepts beyond its specification is accepted", async () => {
-    const keys = "volumes: [/a:/a, /b:/a], deploy: { restart_policy: { condition: always } }";
+    const keys = "volumes: [/a:/a, /b:/a:ro], deploy: { restart_policy: { condition: always } }";
     using folder = new ProjectFolder({ "compose.yaml": web(keys) });
     expect(await deploy(folder)).toMatchObject({ status: 0, stderr: "" });
     expect(await templateOf()).toMatchObject({

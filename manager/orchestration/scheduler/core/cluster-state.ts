@@ -78,9 +78,7 @@ export class ClusterState {
   readonly #successions: Successions;
   readonly #view: ViewSource;
 
-  /**
-   * @param tasks the state whose events are observed, in which successors find their predecessors
-   */
+  /** @param tasks the state whose events are observed, in which successors find their predecessors */
   constructor(tasks: TaskLookup = { task: () => undefined }, view: ViewSource = () => undefined) {
     this.#view = view;
     this.#successions = new Successions({
