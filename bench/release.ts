@@ -17,6 +17,7 @@ import { Workstation } from "./redeploy/workstation.js";
 import {
   BROKEN_AT_ONCE,
   BROKEN_LATER,
+  MOST_REQUESTS_FAIL,
   SITE,
   STACK,
   VISITED_PATH,
@@ -51,7 +52,7 @@ export async function benchRelease(progress: Progress): Promise<Report> {
     writeShop(folder, {});
     await station.deploy({ folder }, "engine");
     const site = { station, folder, progress, clients: await prepareClients(lab, station, root) };
-    return { bench: "release", figures: [await brokenAtOnce(site), await brokenLater(site)] };
+    return { bench: "release", figures: [await brokenAtOnce(site), ...(await brokenLater(site))] };
   } finally {
     rmSync(root, { recursive: true });
   }
@@ -99,16 +100,30 @@ async function brokenAtOnce(site: Site): Promise<Figure> {
   return failedRequests("failed_requests", results);
 }
 
-async function brokenLater(site: Site): Promise<Figure> {
+async function brokenLater(site: Site): Promise<Figure[]> {
   const seconds = new Map<string, number>();
+  const results = new Map<string, ClientsResult>();
   for (const [name, faults] of Object.entries(BROKEN_LATER)) {
     writeShop(site.folder, faults);
-    await underRequests(site, name, async () => {
+    const result = await underRequests(site, name, async () => {
       seconds.set(name, await secondsUntilUndone(site));
     });
+    results.set(name, result);
   }
   const note = [...seconds].map(([name, value]) => `${name}: ${value.toFixed(1)} s`).join("; ");
-  return { name: "undone_s", value: Math.max(...seconds.values()), unit: "s", target: 60, note };
+  return [
+    { name: "undone_s", value: Math.max(...seconds.values()), unit: "s", target: 60, note },
+    outage(results.get(MOST_REQUESTS_FAIL)),
+  ];
+}
+
+/** From the first to the last failed request, as the clients saw them. */
+function outage(result: ClientsResult | undefined): Figure {
+  const timesMs = result?.failures.map(({ atMs }) => atMs) ?? [];
+  assert(timesMs.length > 0, `requests fail during the release with ${MOST_REQUESTS_FAIL}`);
+  const value = (Math.max(...timesMs) - Math.min(...timesMs)) / SECOND_MS;
+  const note = `${MOST_REQUESTS_FAIL}: ${timesMs.length} failed requests`;
+  return { name: "outage_s", value, unit: "s", target: 15, note };
 }
 
 /** From the start of the first bad container, when the client is killed, until only good containers run. */

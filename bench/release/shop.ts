@@ -25,9 +25,12 @@ export const BROKEN_AT_ONCE: Readonly<Record<string, Faults>> = {
   "a missing image": { webImage: "127.0.0.1:5000/web:mistyped" },
 };
 
+/** The release breaks the path that all visitors use. */
+export const MOST_REQUESTS_FAIL = "500 on one path";
+
 /** These go live, and the cluster must undo them by itself. */
 export const BROKEN_LATER: Readonly<Record<string, Faults>> = {
-  "500 on one path": { web: server(`request.url === "${VISITED_PATH}" ? 500 : 200`) },
+  [MOST_REQUESTS_FAIL]: { web: server(`request.url === "${VISITED_PATH}" ? 500 : 200`) },
   "a worker that crashes after 8 s": { worker: "setTimeout(() => process.exit(1), 8000);" },
 };
 
