@@ -30,6 +30,7 @@ export function interruptionLines(step: ServiceStep): string[] {
   const lines = [
     `${Plan.Name} will be interrupted: ${Interruption}`,
     `  Cause: ${causes.join("; ") || "its tasks are not up to date"}`,
+    "  This lasts until the new version is ready. A version that fails stays down until it is rolled back",
   ];
   if (tag)
     lines.push(

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { NotificationLog } from "../../manager/notifications/notification-log.js";
+import { releasesOf } from "../../manager/releases/core/read-releases.js";
 import { runningWatch } from "../../manager/releases/watch/core/watched-services.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 
@@ -125,6 +126,40 @@ describe("after a release is live", () => {
     await shop.deployed(web("crash-later"));
     const { stderr } = await shop.deploy(web("crash-later"), "--watch");
     expect(stderr).toContain("Release 2 of myshop has failed, and was rolled back to release 1.");
+  });
+});
+
+describe("a site with a volume, whose only task stops first,", () => {
+  const file = (image: string, others = "", keys = ""): string =>
+    `${web(image, `x-route: 'shop.test:80,tls=off', volumes: [data:/data], ${keys}`)}${others}volumes: { data: {} }`;
+  const slow = (keys = ""): string =>
+    `  slow: { image: warms-up-40s, healthcheck: { test: [CMD, ok], interval: 1s, start_period: 1m }, ${keys} }\n`;
+
+  /** The time from the start of the failing deployment until its undo begins. */
+  async function secondsUntilUndo(compose: string): Promise<number> {
+    shop.swarm.keepRouters();
+    await shop.deployed(file("answers-200"));
+    const { stdout } = await shop.deploy(compose);
+    expect(stdout).toContain("A version that fails stays down until it is rolled back");
+    const [failed, undo] = releasesOf(shop.state, "myshop").slice(1);
+    expect(undo?.UndoOf).toBe(2);
+    return (Date.parse(undo!.StartedAt) - Date.parse(failed!.StartedAt)) / 1_000;
+  }
+
+  test.each([
+    ["it is the only service", file("answers-500"), 10, 20],
+    ["it has a deadline", file("answers-500", "", "x-ready: { deadline: 40s }"), 40, 50],
+    ["another service is starting", file("answers-500", slow()), 30, 40],
+    [
+      "a database may be upgrading its data",
+      file("answers-500", slow("volumes: [/srv/db:/db]")),
+      40,
+      55,
+    ],
+  ])("answers 500, and is undone in time if %s", async (_, compose, fromS, toS) => {
+    const seconds = await secondsUntilUndo(compose);
+    expect(seconds).toBeGreaterThanOrEqual(fromS);
+    expect(seconds).toBeLessThan(toS);
   });
 });
 

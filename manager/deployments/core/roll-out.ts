@@ -16,6 +16,7 @@ import {
   waitedMs,
 } from "./deployment-step.js";
 import { liveTasksOf, untilMigrated, untilStopped } from "./live-tasks.js";
+import { failedOutages } from "./outages.js";
 import { changedServices, type Stage, type StagedService } from "./stage.js";
 
 export function planRollout(input: StageInput, services: readonly StagedService[]): DeploymentStep {
@@ -29,11 +30,26 @@ export function planRollout(input: StageInput, services: readonly StagedService[
   if (next !== undefined) return deploy(input, next);
   const rows = rowsOf(input, step.rows);
   if (step.verdict === "converged") return nextStage(input, { rows });
-  if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs) {
-    const failing = planServiceFailure(input, failureOf(input, services, step));
-    return failing.kind === "change" ? { ...failing, rows } : failing;
+  if (step.verdict === "failed" || waitedMs(input) >= state.timeoutMs)
+    return planFailure(input, failureOf(input, services, step), rows);
+  const outages = failedOutages(input);
+  if (outages.size > 0) {
+    // The other services have not failed, so the failure names only those that are down.
+    const down = { ...input, seen: { ...seen, states: outages } };
+    const failed = services.filter(({ name }) => outages.has(name));
+    const last = nextStep(failed, outages);
+    return planFailure(input, failureOf(down, failed, last), rowsOf(down, last.rows));
   }
   return showRows(input, rows) ?? { kind: "wait", name: "stage", wakeInMs: nextLookInMs(input) };
+}
+
+function planFailure(
+  input: StageInput,
+  failure: DeploymentFailure,
+  rows: OperationRow[],
+): DeploymentStep {
+  const step = planServiceFailure(input, failure);
+  return step.kind === "change" ? { ...step, rows } : step;
 }
 
 /** Finds the service that a change of mode has removed, and not yet created again. */

@@ -107,6 +107,25 @@ describeWithLab("a host whose engine restarts", () => {
     await cluster.expectDefaultFirewalls();
   });
 
+  test("an update is not paused by a new task that has ended with its engine", async () => {
+    const flags = ["--stop-signal=KILL", "--update-monitor=20s", "--restart-delay=1s"];
+    await cluster.serve("pinned", [...flags, "--constraint", "node.hostname==host2"]);
+    await cluster.converged();
+    await cluster.docker(["service", "update", "--detach", "--env-add", "A=1", "pinned"]);
+    const inspect = ["service", "inspect", "--format", "{{.UpdateStatus.State}}", "pinned"];
+    const tasks = ["service", "ps", "--format", "{{.CurrentState}}", "pinned"];
+    await eventuallyPasses(async () =>
+      expect(await cluster.docker(tasks)).toMatch(/^Running.*\nShutdown/),
+    );
+    await cluster.lab.stop("host2", "dockerd");
+    await cluster.lab.start("host2", "dockerd");
+    await eventuallyPasses(async () =>
+      expect(await cluster.docker(inspect)).not.toContain("updating"),
+    );
+    expect(await cluster.docker(inspect)).toContain("completed");
+    expect(await cluster.docker(tasks)).toContain("Failed");
+  });
+
   test("tasks need no monitors, and those of the host end with a killed skepd", async () => {
     const programs = async (): Promise<string[]> => {
       const listed = await cluster.run("host3", ["ps", "-eo", "args="]);

@@ -94,6 +94,20 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     caughtBy: "manager/releases/watch/watch.test.ts",
   },
   {
+    name: "the watch takes any outage for the release's own",
+    file: "manager/releases/watch/core/route-errors.ts",
+    find: "hasBegunWithRelease && ",
+    replace: "",
+    caughtBy: "manager/releases/watch/early-verdict.test.ts",
+  },
+  {
+    name: "a release returns although the former version has not failed",
+    file: "manager/releases/watch/core/plan-retry.ts",
+    find: "if (retry.failsToo !== true) {",
+    replace: "if (false) {",
+    caughtBy: "test/sim/releases/scenarios.sim.test.ts",
+  },
+  {
     name: "timed canaries are promoted despite errors",
     file: "manager/orchestration/orchestrator/core/plan-hold.ts",
     find: "!verdict.isAboveLimit",

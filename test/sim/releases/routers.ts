@@ -4,7 +4,10 @@
  */
 import { Duplex } from "node:stream";
 
-import { isServing } from "../../../manager/networks/state/core/service-endpoints.js";
+import {
+  isServing,
+  standbysAmong,
+} from "../../../manager/networks/state/core/service-endpoints.js";
 import { NODE_ROUTE_PROBE_PATH, type RouteProbe } from "../../../shared/docker-api/routes.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
@@ -80,8 +83,11 @@ function errorShare(context: ReleaseContext, router: SimWorker): number {
 function backendsOf(context: ReleaseContext, { name, routes }: SimWorker): Task[] {
   const route = routes?.routes[0];
   if (route === undefined) return [];
-  return context.view
+  const serving = context.view
     .tasksOfService(route.serviceId)
-    .filter((task) => isServing(task) && context.runs(task))
+    .filter((task) => isServing(task) && context.runs(task));
+  const standbys = standbysAmong(serving);
+  return serving
+    .filter((task) => !standbys.has(task))
     .filter((task) => context.cluster.network.isOpen(name, task.nodeId ?? ""));
 }

@@ -192,6 +192,16 @@ test("a release that fails most requests from its start serves for less than 15 
   expect(outcomes()).toEqual(["failed", "succeeded to 1"]);
 });
 
+test("the old tasks serve again if a version crashes just after it has become ready", async () => {
+  const { context } = world;
+  const former = runningTasks(context, "shop_web");
+  const id = world.clients.deploy({ ...SECOND_VERSION, defect: "web-crashes-when-ready" });
+  expect(await resultOf(id)).toBe("failed");
+  expect(runningTasks(context, "shop_web").map((task) => task.id)).toEqual(
+    former.map((task) => task.id),
+  );
+});
+
 test("a deployment without a client waits for the database's host for longer than a lease lasts", async () => {
   const id = world.clients.deploy({ ...SECOND_VERSION, databaseTag: 2 });
   await reboot(await hostOfTask(DATABASE, 2), DEPLOYMENT_LEASE.durationMs + 5_000);

@@ -51,6 +51,34 @@ test.each(["starting", "running"] as const)(
   },
 );
 
+test.each([
+  ["running", ["silent", "serving", "serving"]],
+  ["starting", ["serving", "silent", "serving"]],
+] as const)(
+  "an old task gets connections only while its successor is not running: %s",
+  (state, states) => {
+    const { service, revision } = sampleService();
+    const taskOf = (id: string, slot: number): Task => ({
+      ...sampleTask({ id, slot, node: "host-a" }),
+      addresses: [{ networkId: N1, addresses: ["10.0.0.5"] }],
+    });
+    const next = taskOf("t2", 1);
+    const view = {
+      service: () => service,
+      revision: () => revision,
+      node: () => sampleNode({ id: "host-a" }),
+      network: () => ({ id: N1, spec: { Name: "app" } }),
+      tasksOfService: () => [
+        taskOf("t1", 1),
+        { ...next, revision: 2, status: { ...next.status, state } },
+        taskOf("t3", 2),
+      ],
+    } as unknown as StoreView;
+    const { endpoints = [] } = endpointsOfService(view, service.id).networks.get(N1) ?? {};
+    expect(endpoints.map((endpoint) => endpoint.state)).toEqual(states);
+  },
+);
+
 /** The ports in the mesh, of a service that was allocated 80 and 5432. */
 function portsWith(specified: readonly number[], label?: string): string[] {
   const ports = (numbers: readonly number[]) =>

@@ -41,6 +41,7 @@ import {
   fillPlaceholders,
   placeholderValues,
 } from "../../../../shared/template/core/placeholders.js";
+import { type SlotKey, slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -69,7 +70,8 @@ export const NO_ENDPOINTS: ServiceEndpoints = { networks: new Map(), ports: [] }
 export function endpointsOfService(view: StoreView, serviceId: ServiceId): ServiceEndpoints {
   const tasks = view.tasksOfService(serviceId).filter(hasActiveEndpoint);
   const serves = tasks.some(isServing) ? isServing : waitsForHold;
-  const placed = avoidNetworkFaults(view, serviceId, tasks.map(toPlacedTask(view, serves)));
+  const reachable = avoidNetworkFaults(view, serviceId, tasks.map(toPlacedTask(view, serves)));
+  const placed = silenceStandbys(reachable);
   const networkIds = new Set([
     ...placed.flatMap(({ task }) => (task.addresses ?? []).map(({ networkId }) => networkId)),
     ...specNetworks(view, serviceId),
@@ -213,6 +215,25 @@ function avoidNetworkFaults(
     const hasSubstitute = servedPools.has(poolOf(task)) && task.status.role?.claim !== "primary";
     return isAffected(task) && hasSubstitute ? { ...endpoint, state: "silent" } : endpoint;
   });
+}
+
+function silenceStandbys(placed: readonly PlacedTask[]): readonly PlacedTask[] {
+  const serving = placed.filter(({ state }) => state === "serving").map(({ task }) => task);
+  const standbys = standbysAmong(serving);
+  if (standbys.size === 0) return placed;
+  return placed.map((endpoint) =>
+    standbys.has(endpoint.task) ? { ...endpoint, state: "silent" } : endpoint,
+  );
+}
+
+/** Finds the tasks whose successors serve. They get no connections, and only run in case the successors crash. */
+export function standbysAmong(serving: readonly Task[]): ReadonlySet<Task> {
+  // Most services have one revision, and some have 100,000 tasks.
+  if (serving.every(({ revision }) => revision === serving[0]?.revision)) return new Set();
+  const newest = new Map<SlotKey, number>();
+  for (const task of serving)
+    newest.set(slotKey(task), Math.max(task.revision, newest.get(slotKey(task)) ?? 0));
+  return new Set(serving.filter((task) => task.revision !== newest.get(slotKey(task))));
 }
 
 /** The host name that the service's spec gives the task's container, as its engine expands it. */

@@ -23,6 +23,7 @@ import type { ServiceContext } from "./service-context.js";
 import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";
 import type { SlotGroup } from "./slot-plan.js";
 import { planStop } from "./stop-slot.js";
+import { remainingStandbyMs } from "./updater/standby.js";
 
 export interface Repair {
   readonly actions: readonly Action[];
@@ -114,7 +115,8 @@ function finishReplacement(
   slot: Slot,
   context: ServiceContext,
 ): Repair {
-  const isUp = isReady(newest) || hasCompletedUnchecked(newest, context);
+  const standbyMs = remainingStandbyMs(newest, older, context);
+  const isUp = (isReady(newest) && standbyMs === 0) || hasCompletedUnchecked(newest, context);
   const obsolete = older.filter(
     (old) =>
       isUp ||
@@ -128,10 +130,9 @@ function finishReplacement(
   // again later.
   if (!stillNeeded) return { actions: [stop(newest)] };
   if (older.some((old) => holdsUpDrain(old, newest, context))) return { actions: older.map(stop) };
-  const deadlinesMs = older
-    .map((old) => context.drainDeadlineInMs(old) ?? 0)
-    .filter((ms) => ms > 0);
-  return withWakeUp(deadlinesMs, repairTask(newest, slot, context));
+  const deadlinesMs = older.map((old) => context.drainDeadlineInMs(old) ?? 0);
+  const waitsMs = [...deadlinesMs, standbyMs].filter((ms) => ms > 0);
+  return withWakeUp(waitsMs, repairTask(newest, slot, context));
 }
 
 /** Under the default order, a task that must leave its node does not wait for room elsewhere. */

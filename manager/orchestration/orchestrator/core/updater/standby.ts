@@ -1,0 +1,30 @@
+/**
+ * Tasks that start together would all have stopped their predecessors before the first of them crashes. So the old
+ * tasks keep running for a moment without connections, and serve again at once if their successors end.
+ */
+import { SECOND_MS } from "../../../../../shared/core/time.js";
+import { isReady, type Task } from "../../../../../shared/model/task.js";
+import type { ServiceContext } from "../service-context.js";
+import { updateSettings } from "./update-settings.js";
+
+/** This is the default monitor period. A longer one would hold up the new tasks that wait for the room of old ones. */
+const STANDBY_MS_MAX = 5 * SECOND_MS;
+
+/** @returns for how long the older tasks of a slot keep running although its newest task is ready */
+export function remainingStandbyMs(
+  newest: Task,
+  older: readonly Task[],
+  context: ServiceContext,
+): number {
+  const { service, time, view } = context;
+  const { monitorMs, startsTogether } = updateSettings(service);
+  if (!startsTogether || !isReady(newest)) return 0;
+  // A version that is being rolled back is not worth keeping.
+  if (view.revision(service.id, newest.revision)?.rollbackOf !== undefined) return 0;
+  const canStandBy = (old: Task): boolean =>
+    old.revision < newest.revision && isReady(old) && context.eligibilityOf(old) === "eligible";
+  const readyForMs = time.atMs - newest.updatedAtMs;
+  // The time is negative if the clock of a former leader was ahead.
+  if (!older.some(canStandBy) || readyForMs < 0) return 0;
+  return Math.max(0, Math.min(monitorMs, STANDBY_MS_MAX) - readyForMs);
+}
