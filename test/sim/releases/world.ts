@@ -9,7 +9,7 @@ import { listRecords, recordChange } from "../../../manager/records/core/read-re
 import { RouterKeeper } from "../../../manager/routes/router-keeper.js";
 import { RouteMonitor } from "../../../manager/routes/traffic/route-monitor.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
-import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { Operation } from "../../../shared/docker-api/operation.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { seededRandom } from "../../../shared/ports/random.js";
@@ -126,7 +126,12 @@ export class World {
         ({ key }) => key,
       ),
     ];
-    if (!(await this.until(() => unfinished().length === 0)) && this.violation === undefined)
+    // The watch of an undo waits for an hour if the former version is as bad as the undone one.
+    const limitMs = OPERATIONS_LIMIT_MS + HOUR_MS;
+    if (
+      !(await this.until(() => unfinished().length === 0, limitMs)) &&
+      this.violation === undefined
+    )
       this.context.reportViolation(
         "every operation ends, and leaves no lease or part",
         unfinished().join(", "),

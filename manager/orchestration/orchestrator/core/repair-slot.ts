@@ -22,8 +22,8 @@ import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
 import type { ServiceContext } from "./service-context.js";
 import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";
 import type { SlotGroup } from "./slot-plan.js";
+import { remainingStandbyMs } from "./standby.js";
 import { planStop } from "./stop-slot.js";
-import { remainingStandbyMs } from "./updater/standby.js";
 
 export interface Repair {
   readonly actions: readonly Action[];

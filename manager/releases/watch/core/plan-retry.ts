@@ -7,7 +7,6 @@ import { HOUR_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import type { Release } from "../../../../shared/docker-api/release.js";
 import { isReady, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import { addCounts, NO_COUNTS } from "../../../../shared/model/traffic.js";
 import type { OperationFacts } from "../../../../shared/records/operation.js";
 import type { RetryState, Symptom } from "../../../../shared/records/watch.js";
 import type { Ending } from "../../../operations/core/progress.js";
@@ -79,10 +78,18 @@ function failsToo(input: WatchInput, undo: Release, symptom: Symptom): boolean {
         createdAtMs >= startedAtMs && status.state === "failed" && status.endedUnobserved !== true,
     );
   }
-  const { address, percentage } = symptom;
+  const { address } = symptom;
   const periods = countsBetween(input, address, Date.parse(undo.EndedAt ?? undo.StartedAt));
-  const limit = Math.max(limitAfter(baselineOf(view, undo.Stack, address)), percentage / 2);
-  return keepsFailing(periods, limit, FAILING_PERIODS_MIN);
+  return keepsFailing(periods, limitOf(view, undo.Stack, symptom), FAILING_PERIODS_MIN);
+}
+
+/** A route fails in the same way if it has more than this percentage of errors. */
+function limitOf(
+  view: StoreView,
+  stack: string,
+  { address, percentage }: Extract<Symptom, { kind: "errors" }>,
+): number {
+  return Math.max(limitAfter(baselineOf(view, stack, address)), percentage / 2);
 }
 
 /** A route without requests has not shown that it works. */
@@ -93,9 +100,9 @@ function isOver(input: WatchInput, stack: string, symptom: Symptom): boolean {
     return tasksOf(view, symptom.service)
       .filter(({ desired }) => shouldRun(desired))
       .every((task) => isReady(task) && task.updatedAtMs <= sinceMs);
-  const counts = countsBetween(input, symptom.address, sinceMs).reduce(addCounts, NO_COUNTS);
-  const limit = limitAfter(baselineOf(view, stack, symptom.address));
-  return counts.requests > 0 && errorPercentage(counts) <= limit;
+  const periods = countsBetween(input, symptom.address, sinceMs);
+  const limit = limitOf(view, stack, symptom);
+  return periods.length > 0 && periods.every((counts) => errorPercentage(counts) <= limit);
 }
 
 /** Lists the tasks of the service's present revision. */

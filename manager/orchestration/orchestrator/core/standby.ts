@@ -2,10 +2,10 @@
  * Tasks that start together would all have stopped their predecessors before the first of them crashes. So the old
  * tasks keep running for a moment without connections, and serve again at once if their successors end.
  */
-import { SECOND_MS } from "../../../../../shared/core/time.js";
-import { isReady, type Task } from "../../../../../shared/model/task.js";
-import type { ServiceContext } from "../service-context.js";
-import { updateSettings } from "./update-settings.js";
+import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
+import { startsTogether } from "../../../../shared/model/default-parallelism.js";
+import { isReady, type Task } from "../../../../shared/model/task.js";
+import type { ServiceContext } from "./service-context.js";
 
 /** This is the default monitor period. A longer one would hold up the new tasks that wait for the room of old ones. */
 const STANDBY_MS_MAX = 5 * SECOND_MS;
@@ -17,8 +17,7 @@ export function remainingStandbyMs(
   context: ServiceContext,
 ): number {
   const { service, time, view } = context;
-  const { monitorMs, startsTogether } = updateSettings(service);
-  if (!startsTogether || !isReady(newest)) return 0;
+  if (!startsTogether(service.frame, "update") || !isReady(newest)) return 0;
   // A version that is being rolled back is not worth keeping.
   if (view.revision(service.id, newest.revision)?.rollbackOf !== undefined) return 0;
   const canStandBy = (old: Task): boolean =>
@@ -26,5 +25,6 @@ export function remainingStandbyMs(
   const readyForMs = time.atMs - newest.updatedAtMs;
   // The time is negative if the clock of a former leader was ahead.
   if (!older.some(canStandBy) || readyForMs < 0) return 0;
+  const monitorMs = (service.frame.UpdateConfig?.Monitor ?? 0) / NS_PER_MS;
   return Math.max(0, Math.min(monitorMs, STANDBY_MS_MAX) - readyForMs);
 }
