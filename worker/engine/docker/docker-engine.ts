@@ -44,6 +44,7 @@ import type {
 import type { Owner } from "../memory-files.js";
 import { AttachedContainers } from "./attached-containers.js";
 import type { Confiner } from "./confiner.js";
+import { confirmExit } from "./confirm-exit.js";
 import { containerConfig } from "./container-config.js";
 import { ContainerCreator } from "./container-creator.js";
 import { taskLabels } from "./container-labels.js";
@@ -265,7 +266,8 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
 
   async observe(taskId: TaskId, signal: AbortSignal): Promise<TaskObservation> {
     const containerId = await this.#containers.idOf(taskId, signal);
-    if (containerId !== undefined) return this.#inspect(taskId, containerId, signal);
+    if (containerId !== undefined)
+      return confirmExit(this.#client, await this.#inspect(taskId, containerId, signal), signal);
     await this.#files.remove(taskId);
     return ABSENT;
   }
