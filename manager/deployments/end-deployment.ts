@@ -37,7 +37,7 @@ export function endDeploymentOperation(
   if (
     lease?.facts.id === id &&
     lease.facts.release.UndoOf !== undefined &&
-    operation.IsCancelled !== true
+    (outcome === "succeeded" || outcome === "failed")
   )
     beginRetryWatch(tx, newId(random), operation);
 

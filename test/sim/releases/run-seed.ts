@@ -48,7 +48,9 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
   const run = new Run(world, { outages: OUTAGES, elections, engines: LOSE_ENGINE }, only);
   for (let round = 0; round < ROUNDS; round++)
     await run.playRound(round, seededRandom(`releases ${seed}/round ${round}`));
-  await world.deployWithoutFaults({ ...run.version, tag: run.version.tag + 1, defect: undefined });
+  // The outage needs a good former version. A bad one that was never judged would not recover from it.
+  for (const tag of [run.version.tag + 1, run.version.tag + 2])
+    await world.deployWithoutFaults({ ...run.version, tag, defect: undefined });
   await run.loseOutsideDatabase(seededRandom(`releases ${seed}/outside`));
   const { cluster, ended, violation } = world;
   return {
