@@ -2,7 +2,7 @@
  * `cluster remove`: drains, demotes and removes nodes, and uninstalls Skep from their hosts. The
  * context forgets the hosts last, so repeating an interrupted command continues it.
  */
-import { describeHostData, type HostData } from "../../shared/docker-api/host-data.js";
+import { describeLeftBehind } from "../../shared/docker-api/host-data.js";
 import type { DrainPlan } from "../../shared/docker-api/maintenance.js";
 import { type Context, requireWritableContexts, storeContext } from "../daemon/contexts.js";
 import { PartialFailureError } from "../errors.js";
@@ -155,12 +155,10 @@ async function volumeProblems(
   );
   const others = all.filter(({ Key = "", Role }) => Role !== "current" || !safe.includes(Key));
   const hostData = await unless("unknown-route", managers.request("GET /skep/v1/host-data"));
-  const leftBehind = (hostData ?? []).filter(({ NodeID }) => ids.includes(NodeID));
-  return [...reasons, ...volumeLosses(ids, others), ...leftBehind.map(describeLeftBehind)];
-}
-
-function describeLeftBehind(data: HostData): string {
-  return `${data.Slots.join(", ")} would lose the data in ${describeHostData(data)}; ${data.Remedy}\n--discard-volumes removes the host nevertheless`;
+  const leftBehind = (hostData ?? [])
+    .filter(({ NodeID }) => ids.includes(NodeID))
+    .map((data) => `${describeLeftBehind(data)}\n--discard-volumes removes the host nevertheless`);
+  return [...reasons, ...volumeLosses(ids, others), ...leftBehind];
 }
 
 function describe({ host, name, node }: NamedHost, rest: Rest): string {

@@ -25,6 +25,11 @@ export function describeHostData({ AnonymousVolumes, Directories }: HostData): s
   return `the anonymous volume at ${AnonymousVolumes.join(", ")}`;
 }
 
+/** Says why the host should not be removed, and what to do first. */
+export function describeLeftBehind(data: HostData): string {
+  return `${data.Slots.join(", ")} would lose the data in ${describeHostData(data)}; ${data.Remedy}`;
+}
+
 /** `POST /skep/v1/services/relocate` */
 export const RelocateRequest = struct({
   /** Names or ids. The name of a removed service is accepted while its directories are recorded. */

@@ -5,8 +5,10 @@ import { chooseAddress, parseAddress } from "../../../cli/daemon/endpoint.js";
 import { DaemonResponseError } from "../../../cli/errors.js";
 import { readOperation, resultOf } from "../../../cli/operations/follow-operation.js";
 import { updateNode } from "../../../cli/operations/update-node.js";
+import { unless } from "../../../cli/optional-answer.js";
 import { MINUTE_NS } from "../../../shared/core/time.js";
 import type { BackupStatus, BegunOperation } from "../../../shared/docker-api/backups.js";
+import { describeLeftBehind, type HostData } from "../../../shared/docker-api/host-data.js";
 import type { DrainPlan } from "../../../shared/docker-api/maintenance.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import { OPERATIONS_FORMAT } from "../../../shared/docker-api/operation.js";
@@ -108,6 +110,7 @@ export class Cluster {
     const services = await this.client.request("GET /services");
     const specs = services.map(({ Spec }) => Spec);
     const all = await this.volumes();
+    const hostData = await this.#hostData();
     const volumesOn = ({ id }: ClusterNode): ClusterVolume[] =>
       all.filter(({ NodeID }) => NodeID === id);
     // The volumes of a live node move if they can, which saves their group the time without a spare member.
@@ -130,7 +133,8 @@ export class Cluster {
           unconfirmed: UnconfirmedMembers.find(isSame)?.Reason,
         };
       });
-      return { ...node, volumes };
+      const data = hostData.find(({ NodeID }) => NodeID === node.id);
+      return { ...node, volumes, hostData: data && describeLeftBehind(data) };
     });
   }
 
@@ -146,6 +150,20 @@ export class Cluster {
 
   async volumes(): Promise<readonly ClusterVolume[]> {
     return await this.client.request("GET /skep/v1/volumes");
+  }
+
+  /** Lists the names of the hosts that have volumes, or directories with which services stay. */
+  async hostsWithData(): Promise<readonly string[]> {
+    const ids = new Set((await this.#hostData()).map(({ NodeID }) => NodeID));
+    const nodes = ids.size === 0 ? [] : await this.nodes();
+    return [
+      ...(await this.volumes()).map(({ Hostname }) => Hostname),
+      ...nodes.filter(({ id }) => ids.has(id)).map(({ hostname }) => hostname),
+    ];
+  }
+
+  async #hostData(): Promise<readonly HostData[]> {
+    return (await unless("unknown-route", this.client.request("GET /skep/v1/host-data"))) ?? [];
   }
 
   async carriesOutOperations(): Promise<boolean> {

@@ -19,7 +19,7 @@ export interface LeaderlessDutyOptions {
 export class LeaderlessDuty {
   readonly #options: LeaderlessDutyOptions;
   #timer = new TroubleTimer();
-  /** The hosts that had volumes when the API last answered. It answers nothing without a leader. */
+  /** The hosts that had volumes or directories when the API last answered. It answers nothing without a leader. */
   #hostsWithVolumes: readonly string[] = [];
 
   constructor(options: LeaderlessDutyOptions) {
@@ -29,8 +29,7 @@ export class LeaderlessDuty {
   /** Executes one round. Every manager does so, and their requests may repeat each other. */
   async attend(): Promise<void> {
     try {
-      const volumes = await this.#options.cluster.volumes();
-      this.#hostsWithVolumes = volumes.map(({ Hostname }) => Hostname);
+      this.#hostsWithVolumes = await this.#options.cluster.hostsWithData();
       this.#timer = new TroubleTimer();
     } catch (error) {
       // A daemon that is away cannot say whether there is a leader. Keeping an instance loses nothing.

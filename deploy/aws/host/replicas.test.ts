@@ -179,6 +179,41 @@ test("two replicas that leave together do not count for each other", async () =>
   expect(reasons.at(-1)).toContain("needs 2 ready replicas on other nodes, and has 1");
 });
 
+describe("an instance with a directory that a service stays with", () => {
+  beforeEach(async () => {
+    for (const host of ["manager1", "n2"]) await skep(`node update --availability pause ${host}`);
+    await skep(
+      "service create -d --no-resolve-image --name db --label skep.directories.stay=true --mount type=bind,source=/srv/db,target=/data db",
+    );
+    for (const host of ["manager1", "n2"]) await skep(`node update --availability active ${host}`);
+  });
+
+  test("keeps its task, and ends once the service is relocated", async () => {
+    expect(await terminate()).toBe("Terminating:Wait");
+    expect(await swarm.tasks("db")).toMatchObject([{ NodeID: swarm.nodeId("n1") }]);
+    await runAdvice(reasons.at(-1)!, "service relocate", (line) => swarm.skep(line), {
+      NODE: "n2",
+    });
+    await swarm.clock.advance(MINUTE_MS);
+    expect(await terminate()).toBe("ended");
+  });
+
+  test("is kept while its node is down", async () => {
+    await loseFirstHost();
+    expect(await terminate()).toBe("Terminating:Wait");
+  });
+
+  test("is kept without a leader", async () => {
+    const standIn = new LeaderlessDuty(options);
+    aws.groups.get("hosts")!.set("n1", "Terminating:Wait");
+    await standIn.attend();
+    const noLeader = new UnavailableError("no leader");
+    vi.spyOn(options.cluster.client, "request").mockRejectedValue(noLeader);
+    await standIn.attend();
+    expect(aws.hookCalls).toEqual(["n1 HEARTBEAT"]);
+  });
+});
+
 test("without a leader, a manager holds and then retains the instances that had volumes", async () => {
   await create("--constraint node.hostname==n1");
   const standIn = new LeaderlessDuty(options);

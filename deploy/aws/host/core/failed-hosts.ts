@@ -2,11 +2,11 @@
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { START_LIMIT_MINUTES } from "../../core/shared-settings.js";
 import {
+  hasDataToKeep,
   type Instance,
   lacksInstances,
   type Situation,
   troubledHosts,
-  volumesToKeep,
 } from "./situation.js";
 
 const LIMITS_MS = {
@@ -27,9 +27,7 @@ export function instanceToReplace(situation: Situation): Instance | undefined {
   return instances.find(({ group, id }) => {
     const trouble = troubled.get(id);
     if (trouble === undefined || (waitedMs.get(id) ?? 0) < LIMITS_MS[trouble]) return false;
-    const hasVolumes = nodes.some(
-      (node) => node.hostname === id && volumesToKeep(node, situation).length > 0,
-    );
-    return !lacksInstances(group, situation) && (group.retains || !hasVolumes);
+    const hasData = nodes.some((node) => node.hostname === id && hasDataToKeep(node, situation));
+    return !lacksInstances(group, situation) && (group.retains || !hasData);
   });
 }

@@ -11,6 +11,8 @@ import { type Handover, type HandoverStep, nextHandover } from "./handover.js";
 import {
   type ClusterNode,
   type Fleet,
+  hasDataToKeep,
+  hostDataToKeep,
   type Instance,
   leavingNodes,
   type Situation,
@@ -80,7 +82,7 @@ function isClusterEnding(situation: Situation): boolean {
   if (leavingNodes(situation).length < nodes.length) return false;
   return (
     instances.every(({ group }) => group.size === 0) ||
-    nodes.every((node) => volumesToKeep(node, situation).length === 0)
+    !nodes.some((node) => hasDataToKeep(node, situation))
   );
 }
 
@@ -89,6 +91,7 @@ function hookStep(instance: Instance, situation: Situation): Step | undefined {
   if (node === undefined) return { kind: "terminate", instance };
   const handover =
     waitForReplicas(node, situation) ??
+    waitForRelocation(node, situation) ??
     nextHandover(node, situation) ??
     waitForMinimums(node) ??
     waitForKeptCopies(node, situation);
@@ -118,6 +121,12 @@ function waitForReplicas(node: ClusterNode, situation: Situation): Handover | un
   };
 }
 
+/** Only a user can take a directory or an anonymous volume elsewhere. */
+function waitForRelocation(node: ClusterNode, situation: Situation): Handover | undefined {
+  const reason = hostDataToKeep(node, situation);
+  return reason === undefined ? undefined : { kind: "wait", reason };
+}
+
 function waitForMinimums({ drainWait }: ClusterNode): Handover | undefined {
   return drainWait === undefined ? undefined : { kind: "wait", reason: drainWait };
 }
@@ -135,6 +144,8 @@ function nextStep(node: ClusterNode, situation: Situation): Step | undefined {
   if (handover !== undefined) return handover.kind === "wait" ? undefined : handover;
   // A replica that still runs can fill the others.
   if (waitForReplicas(node, situation) !== undefined) return undefined;
+  // A drain would stop the services that stay with their data.
+  if (waitForRelocation(node, situation) !== undefined) return undefined;
   if (!isDown && !isDrained) return { kind: "drain", node };
   if (!isDown && tasks > 0) return undefined;
   switch (role) {

@@ -58,6 +58,8 @@ export interface ClusterNode {
   /** The name of the host that gets its labels and volumes. */
   readonly successor: string | undefined;
   readonly volumes: readonly NodeVolume[];
+  /** Describes a directory or an anonymous volume for which a service would wait, with the remedy. */
+  readonly hostData?: string | undefined;
   /** The number of tasks that are assigned to the node and have not ended. */
   readonly tasks: number;
 }
@@ -121,6 +123,15 @@ export function volumesToKeep(node: ClusterNode, fleet: Fleet): readonly NodeVol
   return node.volumes.filter(
     ({ isDisposable, unconfirmed }) => !isDisposable || unconfirmed !== undefined,
   );
+}
+
+/** Whether volumes, directories or anonymous volumes would be lost with the node's instance. */
+export function hasDataToKeep(node: ClusterNode, fleet: Fleet): boolean {
+  return volumesToKeep(node, fleet).length > 0 || hostDataToKeep(node, fleet) !== undefined;
+}
+
+export function hostDataToKeep(node: ClusterNode, fleet: Fleet): string | undefined {
+  return instanceOf(node, fleet) === undefined ? undefined : node.hostData;
 }
 
 /** The volumes among `volumesToKeep` that a successor can take. */
