@@ -4,6 +4,7 @@ import type { Mount } from "../../../shared/docker-api/mount.js";
 import type { AnonymousVolume } from "../../../shared/docker-api/node-spec.js";
 import {
   followUses,
+  runningTimeMs,
   surplusCopies,
   type VolumeUse,
   withContent,
@@ -73,6 +74,16 @@ test.each([
 ])("whether a volume is untouched if it %s", (_what, content, ranForMs, expected) => {
   const filled = withContent(volume("v"), { isEmpty: false, changedAtMs: 5 }, "never");
   expect(withContent(filled, content, ranForMs).Untouched).toBe(expected);
+});
+
+test.each([
+  ["has ended at once, as a short job does", [{ startedAtMs: 0 }], true],
+  ["has just started", [{ startedAtMs: 0 }, { startedAtMs: 0, isRunning: true }], undefined],
+  ["is about to start", [{ startedAtMs: 0 }, {}], undefined],
+])("whether an empty volume is untouched if its task %s", (_what, states, expected) => {
+  const uses = states.map((state) => use("task", 10, state));
+  const content = { isEmpty: true, changedAtMs: 5 };
+  expect(withContent(volume("v"), content, runningTimeMs(uses, 1_000)).Untouched).toBe(expected);
 });
 
 test("the files of a volume that was first seen in use count as written", () => {

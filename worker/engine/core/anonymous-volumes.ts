@@ -64,9 +64,19 @@ export interface VolumeContent {
 }
 
 /**
+ * How long the volume's container has had to write to it. One that has ended will write no more, however short its run was.
+ * @param uses of one volume
+ */
+export function runningTimeMs(uses: readonly VolumeUse[], wallMs: number): number {
+  if (uses.every((use) => !use.isRunning && use.startedAtMs !== undefined)) return Infinity;
+  const running = uses.find(({ isRunning }) => isRunning);
+  return wallMs - (running?.startedAtMs ?? wallMs);
+}
+
+/**
  * Notes whether a task has written to the volume. The files that the engine has copied from the image do not count.
  * @param content undefined if it cannot be read, or has too many files
- * @param ranForMs how long its container has been running, or 0; `never` if no container with it has started yet
+ * @param ranForMs the result of `runningTimeMs`, or `never` if no container with it has started yet
  */
 export function withContent(
   volume: AnonymousVolume,

@@ -25,6 +25,7 @@ import type { Logger } from "../../../shared/ports/logger.js";
 import {
   followUses,
   INHERITED_LABEL,
+  runningTimeMs,
   surplusCopies,
   type VolumeUse,
   withContent,
@@ -202,8 +203,7 @@ export class AnonymousVolumes {
       const content = found && (await readContent(found));
       const isNew = !before.some(({ Name }) => Name === volume.Name);
       const hasStarted = !isNew || uses.some(({ startedAtMs }) => startedAtMs !== undefined);
-      const running = uses.find(({ isRunning }) => isRunning);
-      const ranForMs = clock.wallMs() - (running?.startedAtMs ?? clock.wallMs());
+      const ranForMs = runningTimeMs(uses, clock.wallMs());
       result.push(withContent(volume, content, hasStarted ? ranForMs : "never"));
     }
     return result;
