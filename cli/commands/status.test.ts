@@ -101,7 +101,7 @@ describe("skep status", () => {
         {
           Name: "rows",
           HasPolicy: true,
-          Archive: { Spans: [{ From: minutesAgo(5) }] },
+          Archive: { Spans: [{ From: minutesAgo(5), Reached: minutesAgo(2) }] },
           RestoredCopy: { ServiceName: "db-restored" },
         },
         { Name: "former", HasPolicy: false, LastGoodAt: minutesAgo(9000) },
@@ -130,8 +130,8 @@ describe("skep status", () => {
       shop   3/5    9 (back to 7)  https://shop.test (+1)
 
       Backups: 4 scheduled. The least recent was taken 3 hours ago (shop_data). There
-               is none yet of shop_files. The archive of rows is up to date. A
-               restored copy is left in db-restored.
+               is none yet of shop_files. The archive of rows has all commits until 2
+               minutes ago. A restored copy is left in db-restored.
       Missing for production (\`skep docs production\`):
       - An outside monitor: run \`skep monitor set\`
       "

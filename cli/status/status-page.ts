@@ -136,7 +136,7 @@ function missingLines({ Missing }: KnownStatus, layout: Layout): string[] {
 }
 
 function describeBackups({ Volumes }: BackupSummary, { wallMs }: Layout): string {
-  const archived = Volumes.filter(({ Archive }) => isUpToDate(Archive));
+  const archived = Volumes.filter(({ Archive }) => workingSpan(Archive) !== undefined);
   const lacking = Volumes.filter(
     (volume) => volume.LastGoodAt === undefined && !archived.includes(volume),
   );
@@ -153,15 +153,27 @@ function describeBackups({ Volumes }: BackupSummary, { wallMs }: Layout): string
     );
   if (lacking.length > 0)
     sentences.push(`There is none yet of ${someOf(lacking.map(({ Name }) => Name))}.`);
-  if (archived.length > 0)
-    sentences.push(`The archive of ${someOf(archived.map(({ Name }) => Name))} is up to date.`);
+  if (archived.length > 0) sentences.push(describeArchives(archived, wallMs));
   if (copies.length > 0) sentences.push(`A restored copy is left in ${someOf(copies)}.`);
   return sentences.join(" ");
 }
 
-function isUpToDate(archive: ArchiveStatus | undefined): boolean {
-  if (archive === undefined || archive.Problem !== undefined) return false;
-  return archive.Spans.some(({ To }) => To === undefined);
+/** An archive may have begun to fail since its last report, so none is called up to date. */
+function describeArchives(volumes: BackupSummary["Volumes"], wallMs: number): string {
+  const subject = `The archive of ${someOf(volumes.map(({ Name }) => Name))}`;
+  const times = volumes.map(({ Archive }) => workingSpan(Archive)?.Reached);
+  const known = times.filter((time) => time !== undefined);
+  const [earliest] = known.toSorted((a, b) => Date.parse(a) - Date.parse(b));
+  if (earliest === undefined || known.length < times.length) return `${subject} is on.`;
+  return `${subject} has all commits until ${timeAgo(earliest, wallMs)}.`;
+}
+
+/** The span that got new commits at the time of the last report, unless that names a problem. */
+function workingSpan(
+  archive: ArchiveStatus | undefined,
+): ArchiveStatus["Spans"][number] | undefined {
+  if (archive === undefined || archive.Problem !== undefined) return undefined;
+  return archive.Spans.find(({ To }) => To === undefined);
 }
 
 /** @param worstFirst decides which items of a long list are shown */
