@@ -122,6 +122,13 @@ describeWithEngine("the recipe's archive", (socket) => {
       expect(output).toMatch(/^.*mismatch.*\nexit 1\n.*self-signed.*\nexit 1$/);
     });
 
+    test("names a refused certificate also if the user's variable bypasses the relay", () => {
+      const env = [...KEYS, "PGBACKREST_REPO1_STORAGE_VERIFY_TLS=y"];
+      const direct = settings("s3:storage.test/bucket/db", env);
+      const output = run(withS3("us-east-1"), ": > certificate", direct, TRY);
+      expect(output).toMatch(/^.*unable to verify certificate.*\nexit 1$/);
+    });
+
     test("repeats requests that are throttled", () => {
       const storage = withS3("us-east-1 throttles");
       expect(run(storage, BUCKET, WITH_DATABASE, KEEP, UNTIL_BACKED_UP, RESTORE_A_ROW)).toBe(

@@ -225,7 +225,9 @@ def read_stanza(found: dict[str, Any]) -> Stanza:
 
 def first_error(output: str) -> str:
     """Leaves out the retries, the hints, and the headers of a refused request."""
-    if "[CryptoError]" in output or "key/value found outside of section" in output:
+    # pgBackRest has one type of error for decryption and for the storage's certificate.
+    is_undecipherable = "[CryptoError]" in output and "certificate" not in output
+    if is_undecipherable or "key/value found outside of section" in output:
         return "the password does not open the archive"
     text = re.split(r"\n\s*(?:HINT|\*\*\*|\[\w+\] on )", output.strip())[0]
     text = " ".join(re.sub(r"^.*?ERROR: \[\d+\]: |^\[\w+\] ", "", text, flags=re.S).split())
