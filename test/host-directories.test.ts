@@ -100,6 +100,27 @@ describe("a task stays with its directory", () => {
     expect(hosts()).toEqual(["n1"]);
   });
 
+  test("through canaries and a start-first update", async () => {
+    const keys = `${DATA}, deploy: { update_config: { order: start-first, x-canary: 1 } }`;
+    const warnings = await deployOnN1(file({ web: keys }));
+    await deploy(file({ web: keys }, 2));
+    expect(hosts()).toEqual(["n1", "n1"]);
+    await run("service promote -d myshop_web");
+    expect(hosts()).toEqual(["n1"]);
+    expect(warnings).toContain("the old and the new task write to /srv/app at the same time");
+  });
+
+  test("against a start-first update that has no room there, which names the order", async () => {
+    const port = "ports: [{ target: 80, published: 80, mode: host }]";
+    const keys = (order: string): string =>
+      `${DATA}, ${port}, deploy: { update_config: { order: ${order} } }`;
+    await deployOnN1(file({ web: keys("start-first") }));
+    const { status, stderr } = await project.deploy(file({ web: keys("start-first") }, 2));
+    expect([status, stderr]).toEqual([1, expect.stringContaining("use the order stop-first")]);
+    await deploy(file({ web: keys("stop-first") }, 2), "");
+    expect(hosts()).toEqual(["n1"]);
+  });
+
   test("under another name, and after a release without the directory", async () => {
     await deployOnN1(file({ web: DATA }));
     await deploy(file({ web: "" }));
@@ -260,6 +281,16 @@ describe("tasks that share a directory run on one host", () => {
     await runAdvice(drained, "service relocate", skep, { NODE: free });
     expect(hosts()).toEqual([free, second]);
   });
+});
+
+test("the plan says that canaries of replicas that spread leave the directories behind", async () => {
+  const spread = `${DATA}, deploy: { placement: { max_replicas_per_node: 1 }, update_config: { x-canary: 1 } }`;
+  const warnings = await deploy(file({ web: spread }));
+  const before = hosts();
+  await deploy(file({ web: spread }, 2));
+  await run("service promote -d myshop_web");
+  expect(hosts()).not.toEqual(before);
+  expect(warnings).toContain("a canary starts on another host");
 });
 
 describe("a task is free", () => {

@@ -1,11 +1,13 @@
 /** Tells the user of a plan which host a service will wait for, and which tasks will not see the same files. */
 import { replicaCount } from "../../../../shared/model/autoscaling.js";
+import { canarySettings } from "../../../../shared/model/canary.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { DIRECTORIES } from "../../../../shared/model/settings/table/volumes.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { pathsOverlap } from "../../../../shared/model/volumes/host-directories.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { parseSlot } from "../model/mounts.js";
+import { describeTwoWriters, startsFirst } from "../model/start-first.js";
 import { DirectoryIndex, type SlotDirectory } from "./directory-index.js";
 import { DirectoryPlacement } from "./directory-place.js";
 import { isInUse } from "./host-ties.js";
@@ -48,7 +50,29 @@ export function directoryWarnings(before: StoreView, after: StoreView, service: 
     ...describeCompany(after, service, own, others),
     `If every host has the same files there, add \`x-directories: { shared: [${paths.join(", ")}] }\`.`,
   ];
-  return [sentences.join(" "), ...describeApart(after, service, own, others)];
+  return [
+    sentences.join(" "),
+    ...describeApart(after, service, own, others),
+    ...describeUpdates(after, service, paths).map((text) => `${name}: ${text}`),
+  ];
+}
+
+/** What the service's way of updating does to the directories that it writes to. */
+function describeUpdates(view: StoreView, service: Service, paths: readonly string[]): string[] {
+  const written = mountedDirectories(view, { service, slot: 1 }, service.revision)
+    .filter(({ isWritten, path }) => isWritten && paths.includes(path))
+    .map(({ path }) => path);
+  if (written.length === 0) return [];
+  const spreads = replicasSpread(view, service, service.revision);
+  const sentences: string[] = [];
+  // Replicas that share a directory write to it at the same time anyway.
+  if (startsFirst(service) && (spreads || replicaCount(service.frame) <= 1))
+    sentences.push(describeTwoWriters(listOf(written)));
+  if (spreads && canarySettings(service.frame).count > 0)
+    sentences.push(
+      `a canary starts on another host, without the files in ${listOf(written)}, and stays there when it is promoted. If the files matter, update without canaries.`,
+    );
+  return sentences;
 }
 
 function summary(view: StoreView, service: Service): string {
@@ -56,6 +80,8 @@ function summary(view: StoreView, service: Service): string {
     mountedDirectories(view, { service, slot: 1 }, service.revision),
     DIRECTORIES.read(service.frame.Labels),
     replicaCount(service.frame) > 1,
+    startsFirst(service),
+    canarySettings(service.frame).count > 0,
     replicasSpread(view, service, service.revision),
   ]);
 }

@@ -5,7 +5,7 @@ import { canarySettings } from "../../../../shared/model/canary.js";
 import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Node } from "../../../../shared/model/node.js";
-import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import {
@@ -18,6 +18,7 @@ import {
 import type { StoreView } from "../../../store/core/view.js";
 import { replicatedKey } from "../model/distributed.js";
 import { knowsItsSlot } from "../model/mounts.js";
+import { describeTwoWriters, startsFirst } from "../model/start-first.js";
 import { volumePlace } from "./volume-node.js";
 import { volumePeers } from "./volume-peers.js";
 
@@ -35,11 +36,7 @@ export function volumeWarnings(view: StoreView, id: ServiceId): string[] {
     return `${both} mount ${quoted(peer.volumes)}, but each host has its own: ${reason}.`;
   });
   const own = [
-    ...(written.length === 0
-      ? []
-      : [
-          `with the order start-first, the old and the new task write to ${quoted(written)} at the same time, which can corrupt a database. Use stop-first for updates and rollbacks, or mount it read-only.`,
-        ]),
+    ...(written.length === 0 ? [] : [describeTwoWriters(quoted(written))]),
     ...(apart.length === 0 ? replicaWarnings(view, service, template) : []),
     ...canaryWarnings(service, template),
   ];
@@ -71,11 +68,6 @@ function canaryWarnings({ frame }: Service, template: TaskSpec): string[] {
   return [
     `a promoted canary may start without the content of ${quoted(saved)}, which stays on its host. If the content matters, update without canaries.`,
   ];
-}
-
-function startsFirst({ frame }: Service): boolean {
-  const orders = [frame.UpdateConfig?.Order, frame.RollbackConfig?.Order];
-  return !isJob(frame) && orders.includes("start-first");
 }
 
 /** Undefined if their tasks run on one node. */

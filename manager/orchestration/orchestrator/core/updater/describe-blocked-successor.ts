@@ -46,7 +46,10 @@ export function describeBlockedSuccessor(
   const slot = slotKey(next);
   const isBound = next.nodeId !== undefined && typeof slot === "number";
   const tied = home && !isPaused(home) && describeTiedTask(view, next, lackOf(home));
-  if (typeof tied === "string") return `a new task cannot start, because its ${tied}`;
+  if (home !== undefined && typeof tied === "string")
+    return room.fitsInstead(succession)
+      ? `a new task needs its data on ${nodeHostname(home)}, which ${lackOf(home)}: use the order stop-first`
+      : `a new task cannot start, because its ${tied}`;
   const volumes = isBound ? volumesOfSlot(view, service, slot, next.revision) : [];
   const [volume] = volumes;
   if (home !== undefined && volume !== undefined) {
