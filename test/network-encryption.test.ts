@@ -169,6 +169,18 @@ describe("a deployment", () => {
   });
 });
 
+test.each([
+  ["by default", SHOP, ["ingress", "shop_default"]],
+  ["unless the file refuses", withOption("false"), []],
+])("`skep run` before the first deployment encrypts %s", async (_, compose, encrypted) => {
+  await giveAddress("n2", PUBLIC);
+  using folder = new ProjectFolder({ "compose.yaml": compose });
+  const options = { socketPath: swarm.api.socketPath, clock: swarm.clock, files: folder.files };
+  await runSkep(["run", "--detach", "-p", "shop", "-c", folder.composeFile, "web"], options);
+  expect(swarm.api.store.committed.networkByName("shop_default")).toBeDefined();
+  expect(encryptedNetworks()).toEqual(encrypted);
+});
+
 describe("a network that serves", () => {
   const SWITCH_ON = "network update --encrypted shop_default";
 

@@ -4,9 +4,11 @@ import type { FileStep } from "../../shared/docker-api/stack-plan.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { idsIn } from "../operations/resolve-references.js";
+import { switchEncryption } from "../operations/switch-encryption.js";
 import { planBuilds } from "../stack/builds/plan-builds.js";
 import { shipBuilds } from "../stack/builds/ship-builds.js";
 import { findNamed } from "../stack/deployed-services.js";
+import { encryptionOf } from "../stack/encryption.js";
 import { withGeneratedSecrets } from "../stack/generated-secrets.js";
 import { ImageResolver } from "../stack/image-resolver.js";
 import type { Project } from "../stack/project.js";
@@ -106,10 +108,16 @@ function objectsOf(stack: StackSpec, { configs, secrets, spec }: StackService): 
 
 async function provideObjects(context: CommandContext, stack: StackSpec): Promise<void> {
   const { client, stderr } = context;
-  const networks = await missingNetworks(client, stack.name, stack.networks);
+  const missing = await missingNetworks(client, stack.name, stack.networks);
+  // A later deployment keeps these networks as they are.
+  const { ingress, networks, warnings } = await encryptionOf(
+    client,
+    stack.networks.created,
+    missing,
+  );
   const plan = await client.request("POST /skep/v1/stacks/plan", {
     body: {
-      Networks: networks,
+      Networks: [...networks],
       Secrets: stack.secrets.map(withoutData),
       Configs: stack.configs.map(withoutData),
     },
@@ -121,6 +129,11 @@ async function provideObjects(context: CommandContext, stack: StackSpec): Promis
       stderr,
       `${Name} has changed, but the task gets the version that is deployed for ${Others.join(", ")}`,
     );
+  for (const warning of warnings) printLine(stderr, warning);
+  if (ingress !== undefined) {
+    printLine(context.stdout, `Encrypting network ${ingress}`);
+    await switchEncryption(context, ingress, "on");
+  }
   await createNetworks(context, networks);
   await deployFiles(context, stack, "secret", plan.Secrets.filter(isOwn));
   await deployFiles(context, stack, "config", plan.Configs.filter(isOwn));

@@ -8,7 +8,8 @@ import { moveLines } from "../../shared/plan-text/route-moves.js";
 import { changesInFull, changesInShort } from "../../shared/plan-text/service-changes.js";
 import type { CommandContext } from "../context.js";
 import { planPage } from "../output/plan-page.js";
-import { type EncryptionPlan, hasEncryption, planEncryption } from "./core/default-encryption.js";
+import { type EncryptionPlan, hasEncryption } from "./core/default-encryption.js";
+import { encryptionOf } from "./encryption.js";
 import { withGeneratedSecrets } from "./generated-secrets.js";
 import { interruptionLines, withModeChange } from "./interruptions.js";
 import { findOrphans, type Orphan } from "./orphans.js";
@@ -37,7 +38,12 @@ export async function planStack(
     withGeneratedSecrets(client, read.stack),
   ]);
   const written = await wantedRelease(context, { ...read, stack }, existing);
-  const encryption = await encryptionOf(context, read, written);
+  const { Networks: missing = [] } = written;
+  // `stack deploy` keeps Swarm's default.
+  const encryption: EncryptionPlan =
+    read.project.readAs === "compose"
+      ? await encryptionOf(client, stack.networks.created, missing)
+      : { networks: missing, warnings: [] };
   const wanted = { ...written, Networks: [...encryption.networks] };
   const plan = await client.request("POST /skep/v1/stacks/:id/deployments/plan", {
     id: stack.name,
@@ -58,25 +64,6 @@ export async function planStack(
     orphans: findOrphans(read, wanted, existing),
     encryptsIngress: encryption.ingress,
   };
-}
-
-async function encryptionOf(
-  { client }: CommandContext,
-  { project, stack }: ReadStack,
-  { Networks: missing = [] }: WantedRelease,
-): Promise<EncryptionPlan> {
-  const declared = stack.networks.created;
-  // `stack deploy` keeps Swarm's default.
-  if (project.readAs !== "compose" || (missing.length === 0 && !declared.some(hasEncryption)))
-    return { networks: missing, warnings: [] };
-  const [{ Swarm }, nodes, networks] = await Promise.all([
-    client.request("GET /info"),
-    client.request("GET /nodes"),
-    client.request("GET /networks"),
-  ]);
-  const existing = networks.filter(({ Scope }) => Scope === "swarm");
-  const clusterLabels = Swarm?.Cluster?.Spec.Labels;
-  return planEncryption({ declared, missing, existing, nodes, clusterLabels });
 }
 
 export function stackPlanPage(planned: PlannedDeployment, values: SecretValues): string {
