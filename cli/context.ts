@@ -58,6 +58,8 @@ export interface CommandContext {
   readonly ask: (question: string, echo: "shown" | "hidden") => Promise<string>;
   readonly input: InputStream;
   readonly env: Environment;
+  /** Looks up the home directory of the user's account. It throws if the system has no such account. */
+  readonly accountHome?: (() => string) | undefined;
   readonly clock: Clock;
   /** Connects at the first request. */
   readonly client: Client;

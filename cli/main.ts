@@ -4,6 +4,7 @@
  */
 import { once, setMaxListeners } from "node:events";
 import { readFileSync } from "node:fs";
+import { userInfo } from "node:os";
 import { addAbortSignal } from "node:stream";
 import { isatty } from "node:tty";
 
@@ -68,6 +69,7 @@ void runProgram(process.argv.slice(2), {
     },
   },
   env: process.env,
+  accountHome: () => userInfo().homedir,
   clock: systemClock,
   interrupted: interruption.signal,
   readFile,

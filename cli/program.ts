@@ -46,6 +46,7 @@ export interface ProgramContext {
   readonly ask: CommandContext["ask"];
   readonly input: CommandContext["input"];
   readonly env: Environment;
+  readonly accountHome?: CommandContext["accountHome"];
   readonly clock: Clock;
   readonly interrupted: AbortSignal;
   readonly readFile: CommandContext["readFile"];

@@ -10,7 +10,9 @@ import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
 
 let shop: ReleasedProject;
 let env: Record<string, string>;
+let accountHome: (() => string) | undefined;
 beforeEach(async () => {
+  accountHome = undefined;
   shop = await ReleasedProject.start();
   env = { HOME: join(shop.folder.path, "home") };
   for (const tag of [1, 2]) await shop.deployed(web(`web:${tag}`));
@@ -23,7 +25,14 @@ function skep(line: string, interrupted = new AbortController().signal): Promise
   const { api, clock } = shop.swarm;
   const { composeFile, files } = shop.folder;
   const words = line.split(" ").map((word) => (word === "FILE" ? composeFile : word));
-  return runSkep(words, { socketPath: api.socketPath, clock, files, env, interrupted });
+  return runSkep(words, {
+    socketPath: api.socketPath,
+    clock,
+    files,
+    env,
+    interrupted,
+    accountHome,
+  });
 }
 
 async function expectRefusal(image: string): Promise<string> {
@@ -102,6 +111,22 @@ test("a command that never ends, as after SIGKILL, counts from the first rollbac
     }),
     shop.deploy(web("web:3"), "", { env }),
   ]);
+});
+
+test("without HOME, the failure is stored in the home of the user's account", async () => {
+  const home = env["HOME"] ?? "";
+  [env, accountHome] = [{}, () => home];
+  await skep(`${UNREACHABLE} deploy -c FILE`);
+  await expectRefusal("web:2");
+});
+
+test("a user without a home is warned of the rollback", async () => {
+  env = {};
+  accountHome = () => {
+    throw new Error("no such account");
+  };
+  const { stderr } = await skep(`${UNREACHABLE} deploy -c FILE`);
+  expect(stderr).toMatch(/WARNING: a `skep rollback`.*set HOME or XDG_STATE_HOME/);
 });
 
 test("a failure that cannot be stored warns of the rollback", async () => {

@@ -7,6 +7,7 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { StoredRecord } from "../../shared/records/record.js";
 import { privateText } from "../records/private-text.js";
 import { type Outcome, outcomeOf } from "./core/delivery.js";
+import type { Receiver } from "./core/payload.js";
 
 /** This is shorter than a follower waits for the leader's result of a webhook's test. */
 const TIMEOUT_MS = 10 * SECOND_MS;
@@ -24,6 +25,11 @@ const IGNORED_CALLS = new Map<string, Outcome>([
   ["OK (not found)", { kind: "refused", message: "the monitor has no check with this URL" }],
   ["OK (rate limited)", { kind: "unavailable", message: "the monitor limits the rate of calls" }],
 ]);
+
+export function receiverOf(webhook: StoredRecord<"webhook">): Receiver {
+  const { facts, key } = webhook;
+  return { facts, key, hostname: new URL(privateText(webhook)).hostname };
+}
 
 /** Only the head of the response is read, which Node limits to 16 KiB. */
 export function post(

@@ -14,7 +14,7 @@ import type { StoreAccess } from "../store/store-access.js";
 import { gatherMs, isUrgent, RETRY, stateAfter, STORM_MS } from "./core/delivery.js";
 import { payload } from "./core/payload.js";
 import { type LoggedNotification, NOTIFICATIONS_MAX } from "./notification-log.js";
-import { post } from "./post.js";
+import { post, receiverOf } from "./post.js";
 
 export interface SenderOptions {
   readonly store: StoreAccess;
@@ -87,7 +87,7 @@ export class WebhookSender {
 
   async #deliver(batch: readonly LoggedNotification[], signal: AbortSignal): Promise<void> {
     const { clock, logger, random, store } = this.#options;
-    const body = payload(this.#webhook, store.committed.cluster()?.id ?? "", batch);
+    const body = payload(receiverOf(this.#webhook), store.committed.cluster()?.id ?? "", batch);
     const { id, sequence } = batch.at(-1) as LoggedNotification;
     let attempts = 0;
     let retryAfterMs = 0;

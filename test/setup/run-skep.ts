@@ -28,6 +28,7 @@ export interface SkepOptions {
   /** In place of `input` and the captured standard output. */
   readonly stdio?: Duplex;
   readonly interrupted?: AbortSignal;
+  readonly accountHome?: (() => string) | undefined;
 }
 
 const COLUMNS_WITHOUT_TERMINAL = 80;
@@ -73,6 +74,7 @@ export async function runSkep(args: readonly string[], options: SkepOptions): Pr
       onResize: () => () => undefined,
     },
     env: { SKEP_HOST: `unix://${options.socketPath}`, ...options.env },
+    accountHome: options.accountHome,
     clock: options.clock ?? systemClock,
     interrupted: options.interrupted ?? new AbortController().signal,
     readFile: (path) => {

@@ -11,7 +11,7 @@ import { readReplaceableJson, replaceFile } from "../../../shared/durable-file.j
 import { ROLLBACK_GUARD_MS } from "../../../shared/model/release.js";
 import { type CommandContext, printLine } from "../../context.js";
 
-type Machine = Pick<CommandContext, "clock" | "env" | "stderr">;
+type Machine = Pick<CommandContext, "accountHome" | "clock" | "env" | "stderr">;
 
 export interface AttemptFacts {
   /** The stacks that a following rollback may mean. If none is known, it may mean any. */
@@ -66,7 +66,7 @@ export class Attempt {
 
   async #store(): Promise<Error | undefined> {
     const folder = folderOf(this.#machine);
-    return folder === undefined ? undefined : await store(join(folder, this.#name), this.#facts);
+    return typeof folder === "string" ? await store(join(folder, this.#name), this.#facts) : folder;
   }
 
   /** Removes this attempt's file, and those that it replaces. An attempt that has ended meanwhile belongs to another pipeline. */
@@ -123,7 +123,7 @@ function store(path: string, facts: AttemptFacts): Promise<Error | undefined> {
 /** A folder or a file that cannot be read counts as absent, so that it never prevents a rollback. */
 async function readAttempts(machine: Machine): Promise<StoredAttempt[]> {
   const folder = folderOf(machine);
-  if (folder === undefined) return [];
+  if (typeof folder !== "string") return [];
   const attempts: StoredAttempt[] = [];
   for (const name of await readdir(folder).catch(() => [])) {
     if (!name.endsWith(".json")) continue;
@@ -134,7 +134,14 @@ async function readAttempts(machine: Machine): Promise<StoredAttempt[]> {
   return attempts;
 }
 
-function folderOf({ env: { HOME: home, XDG_STATE_HOME: state } }: Machine): string | undefined {
-  const folder = state || (home && join(home, ".local", "state"));
-  return folder ? join(folder, "skep", "deployments") : undefined;
+/** A job of systemd has no `HOME`. @returns undefined for a program that runs without an account, as in tests */
+function folderOf({ accountHome, env }: Machine): string | Error | undefined {
+  const { HOME: variable, XDG_STATE_HOME: state } = env;
+  if (state) return join(state, "skep", "deployments");
+  try {
+    const home = variable || accountHome?.();
+    return home === undefined ? undefined : join(home || "/", ".local/state/skep/deployments");
+  } catch {
+    return new Error("the user has no home directory: set HOME or XDG_STATE_HOME");
+  }
 }

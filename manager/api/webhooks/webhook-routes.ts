@@ -16,7 +16,7 @@ import {
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { notification } from "../../notifications/core/notification.js";
 import { payload } from "../../notifications/core/payload.js";
-import { post } from "../../notifications/post.js";
+import { post, receiverOf } from "../../notifications/post.js";
 import { listRecords } from "../../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../../records/write-records.js";
 import { checkReadableByManagers } from "../../store/core/manager-formats.js";
@@ -87,7 +87,7 @@ async function sendTest(request: RequestWithId, context: ApiContext): Promise<We
   const webhook = await beginTest(request, context, (view) => find(view, request));
   const content = { name: webhook.key, message: "This is a test from Skep", atMs: clock.wallMs() };
   const test = notification({ event: "test", ...content }, newId(random));
-  const body = payload(webhook, store.committed.cluster()?.id ?? "", [test]);
+  const body = payload(receiverOf(webhook), store.committed.cluster()?.id ?? "", [test]);
   const outcome = await post(webhook, body, clock);
   const result = resultOfTest(outcome, clock.wallMs());
   await writer.update((tx) => updateRecord(tx, webhook, { result }));

@@ -7,6 +7,7 @@ import { defaultType, payload } from "./payload.js";
 function bodyOf(type: WebhookType, ...messages: string[]): object {
   const webhook = {
     key: "ops",
+    hostname: "chat.test",
     facts: { ...storedType(type), events: [], cursor: { sequence: 0 } },
   };
   const common = { id: "1", event: "job.failed", name: "web", atMs: 0 } as const;
@@ -76,6 +77,15 @@ test("Teams gets an Adaptive Card, with text runs because these have no markup",
   });
 });
 
+test("a webhook of Teams with the type `json`, as release 0.5.0 stored it, gets the card too", () => {
+  const facts = { type: "json" as const, events: [], cursor: { sequence: 0 } };
+  const sent = { id: "1", event: "job.failed", name: "web", atMs: 0, message: "a" } as const;
+  expect(payload({ key: "ops", facts, hostname: "a.logic.azure.com" }, "c1", [sent])).toEqual({
+    ...bodyOf("json", "a"),
+    ...bodyOf("teams", "a"),
+  });
+});
+
 test.each(["*a*", "_a_", "a__b__c", "a:fire:b"])("nor is the name %s", (name) => {
   expect(bodyOf("chat", `Node ${name} is up`)).toEqual({ text: `[ops] \`Node ${name} is up\`` });
 });
@@ -95,6 +105,9 @@ test("a problem at the end of a storm is shown first, with its commands unchange
   const opened = { ...down, event: "problem.opened", message: "expires", problem } as const;
   const storm = Array.from({ length: 20 }, () => ({ ...down }));
   const facts = { type: "chat" as const, events: [], cursor: { sequence: 0 } };
-  const { text } = payload({ key: "ops", facts }, "", [...storm, opened]) as { text: string };
+  const { text } = payload({ key: "ops", facts, hostname: "chat.test" }, "", [
+    ...storm,
+    opened,
+  ]) as { text: string };
   expect(text.split("\n").slice(0, 2)).toEqual(["[ops] expires", `What to do: ${remedy}`]);
 });

@@ -21,14 +21,24 @@ const BROKEN_NAME = /(?<=\w)@\u200b(?!everyone|here|channel|all)|@\u200b(?=clust
 /** The hosts of Workflows, at present and until 2025, and of the connectors that preceded them. */
 const TEAMS_HOST = /\.(api\.powerplatform|logic\.azure|webhook\.office)\.com$/;
 
+export interface Receiver extends Pick<StoredRecord<"webhook">, "facts" | "key"> {
+  readonly hostname: string;
+}
+
 export function payload(
-  { facts, key: name }: Pick<StoredRecord<"webhook">, "facts" | "key">,
+  { facts, hostname, key: name }: Receiver,
   clusterId: string,
   notifications: readonly Notification[],
 ): object {
   switch (webhookType(facts)) {
     case "json":
-      return { cluster: clusterId, webhook: name, notifications: notifications.map(toJson) };
+      return {
+        cluster: clusterId,
+        webhook: name,
+        notifications: notifications.map(toJson),
+        // Release 0.5.0 gave this type to Teams, which accepts such a body and shows nothing.
+        ...(TEAMS_HOST.test(hostname) && teamsMessage(chatText(name, notifications))),
+      };
     case "chat": // Google Chat refuses fields that it does not know
       return { text: chatText(name, notifications) };
     case "discord":
