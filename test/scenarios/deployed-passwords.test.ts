@@ -108,6 +108,20 @@ test("the next deployment gives the password to the clients that a failed one ha
   expect((await site.project.deployed(compose())).stdout).toContain("nothing has changed");
 });
 
+test("an undo does not take the password from the clients of a database that stays", async () => {
+  await using site = await Site.start();
+  const withData = (db: string, more = ""): string =>
+    compose({ db })
+      .replace(/deploy: .*/, "deploy: { replicas: 1 }\n    volumes: [data:/data]")
+      .replace("services:\n", `volumes: { data: {} }\nservices:\n${more}`);
+  await site.project.deployed(withData("database:1"));
+  site.project.folder.write("password", "second");
+  const { stderr } = await site.project.deploy(withData("database:2", "  api: { image: crash }\n"));
+  expect(await site.settledPasswordsOf("myshop_db")).toEqual(["second"]);
+  expect(site.passwordsOf("myshop_web")).toEqual(["second"]);
+  expect(stderr).toContain("Nothing was undone, because");
+});
+
 test("a rollback returns the former password to the services outside the stack too", async () => {
   await using site = await Site.start();
   site.project.folder.write("password", "second");
@@ -119,4 +133,14 @@ test("a rollback returns the former password to the services outside the stack t
   expect(stderr).toContain("service reports is updated too");
   expect(await site.settledPasswordsOf("reports")).toEqual(["first"]);
   expect([...site.early]).toEqual([]);
+});
+
+test("an operator's rollback is refused at once if a client needs an administrator", async () => {
+  await using site = await Site.start();
+  site.project.folder.write("password", "second");
+  await site.project.deployed(compose());
+  await site.project.output("service update --mount-add type=bind,src=/srv,dst=/srv reports");
+  const plan = { path: "/skep/v1/stacks/myshop/rollback/plan", body: { To: 1 } };
+  const { text } = await site.project.swarm.api.callAs("operator", plan);
+  expect(text).toContain("needs the role admin");
 });

@@ -162,7 +162,7 @@ export class SimulatedHosts {
       if (task === undefined || isTerminal(task.status.state)) return;
       if (report.state === "ready") this.#createVolumes(tx, task);
       const status = { ...report, atMs: tx.atMs };
-      if (report.state === "running" && this.#specOf(task).Image === "database")
+      if (report.state === "running" && this.#specOf(task).Image?.split(":")[0] === "database")
         status.role = rankedRole(tx.view, task, { claim: task.slot === 1 ? "primary" : "standby" });
       tx.apply({ kind: "observe-task", taskId, status });
     });

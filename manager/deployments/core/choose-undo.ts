@@ -4,6 +4,7 @@ import type { Release } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { writtenSources } from "../../../shared/model/hand-overs.js";
+import { hasPrimaryCheck } from "../../../shared/model/primary.js";
 import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 import { isRouted } from "../../../shared/model/route.js";
 import { shortName } from "../../../shared/model/stack.js";
@@ -53,14 +54,21 @@ export function chooseUndo(failed: FailedRelease, input: UndoInput): UndoChoice 
   const upgraded: string[] = [];
   for (const name of servers) {
     const ready = readyTasks(input, name);
-    if (hasNewMemberSecrets(input, name, ready))
+    const service = input.view.serviceByName(name);
+    if (service !== undefined && hasMembers(service) && hasNewSecrets(input, name, ready))
       return endangered(
         `the members of ${shortName(stack, name)} have become ready with new secrets, and may no longer replicate with the former ones`,
       );
     const outdated = targetSpecs.filter((former) =>
       ready.some((task) => mayHaveUpgraded(name, task, former)),
     );
-    if (outdated.some(({ Name }) => Name === name)) upgraded.push(name);
+    const stays = outdated.some(({ Name }) => Name === name);
+    const isDatabase = ready.some(({ template }) => hasPrimaryCheck(template));
+    if (stays && isDatabase && hasNewSecrets(input, name, ready))
+      return endangered(
+        `${describeUpgrade(stack, name)}, and its clients could not log in with the former secrets`,
+      );
+    if (stays) upgraded.push(name);
     // The service was renamed, and would open the same data under its former name.
     else if (outdated.some(wasRemoved)) return endangered(describeUpgrade(stack, name));
   }
@@ -139,14 +147,12 @@ function mayHaveUpgraded(
   );
 }
 
-/** The members of a database log in to each other, so their new password is already in their data. */
-function hasNewMemberSecrets(
-  { target, targetSpecs, view }: UndoInput,
+/** A database that has become ready with a new password has it in its data. Members log in to each other with it. */
+function hasNewSecrets(
+  { target, targetSpecs }: UndoInput,
   name: string,
   ready: readonly ReadyTask[],
 ): boolean {
-  const service = view.serviceByName(name);
-  if (service === undefined || !hasMembers(service)) return false;
   const { Secrets: former = [] } =
     targetSpecs.find(({ Name }) => Name === name)?.TaskTemplate?.ContainerSpec ?? {};
   return ready.some(({ template }) => {

@@ -23,6 +23,7 @@ import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { passwordNames } from "../../../shared/model/primary.js";
 import { routeMoves } from "../../../shared/model/route-moves.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
+import { checkService } from "../../access/check-tasks.js";
 import { SECRET } from "../../lookup/core/file-kind.js";
 import { findService } from "../../lookup/core/find-object.js";
 import { hasCompleted, migrationsSince } from "../../releases/core/migrations.js";
@@ -106,6 +107,9 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
 
   const steps = stepsOf(rollback, attempt.services);
   const passwords = restoredPasswords(rollback, attempt);
+  // A refusal after the update of the database would leave all its clients with the wrong password.
+  for (const name of passwords.flatMap(({ Others }) => Others))
+    checkService(view, findService(view, name), input.client);
   return {
     Target: target,
     Files: attempt.changedFiles,

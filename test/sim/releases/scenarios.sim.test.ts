@@ -154,7 +154,7 @@ describe("a database outside the cluster fails during the watch", () => {
   });
 
   test("a bad release gets one more try, and is then undone for good", async () => {
-    world.clients.deploy({ ...SECOND_VERSION, defect: "web-breaks-a-page" });
+    world.clients.deploy({ ...SECOND_VERSION, migrationTag: 1, defect: "web-breaks-a-page" });
     await world.until(() => outcomes().length > 0);
     await loseOutsideDatabase(120_000);
     await world.until(() => outcomes()[2]?.startsWith("failed") === true);

@@ -49,6 +49,8 @@ export interface Version {
   readonly isWorkerGlobal: boolean;
   /** The migration has `restart: "no"`. */
   readonly migratesOnce?: boolean;
+  /** By default, the migration has `tag`. */
+  readonly migrationTag?: number;
   readonly defect?: Defect | undefined;
 }
 
@@ -156,7 +158,8 @@ export function wantedRelease(version: Version): WantedRelease {
 
 function specOf(version: Version, role: Role, container: ContainerSpec = {}): ServiceSpec {
   const image = version.defect?.startsWith(role) === true ? version.defect : role;
-  const tag = role === "db" ? version.databaseTag : version.tag;
+  const ownTag = role === "migrate" ? version.migrationTag : undefined;
+  const tag = role === "db" ? version.databaseTag : (ownTag ?? version.tag);
   return {
     Name: `${STACK}_${role}`,
     Labels: { ...LABELS, "skep.watch": "1m" },

@@ -13,19 +13,24 @@ import type { Ending } from "../../../operations/core/progress.js";
 import type { Step } from "../../../operations/core/step.js";
 import { errorPercentage, limitAfter } from "../../../orchestration/canaries/core/verdict.js";
 import { findRecord } from "../../../records/core/read-records.js";
-import { countsBetween } from "../../../routes/traffic/core/counted-periods.js";
+import { COUNTS_KEPT_MS, countsBetween } from "../../../routes/traffic/core/counted-periods.js";
 import { epochOf } from "../../../store/core/epoch.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { releaseRecords } from "../../core/read-releases.js";
+import { allVolumes } from "../../../volumes/core/lookup/read-volumes.js";
+import { tasksOfVolume } from "../../../volumes/core/lookup/volume-users.js";
+import { releaseRecords, releasesOf } from "../../core/read-releases.js";
 import { baselineOf } from "./baseline.js";
 import { OBSERVED_MS } from "./judge-services.js";
 import { isStackChanged, type WatchInput } from "./plan-watch.js";
 import { keepsFailing } from "./route-errors.js";
+import { relatedServices } from "./watched-services.js";
 
 /** After this time, users no longer expect that the stack changes by itself. */
 const RECOVERS_WITHIN_MS = HOUR_MS;
 /** A single period may have the errors of the requests that the undo has cut off. */
 const FAILING_PERIODS_MIN = 2;
+/** A period of 5 s that began this long before the end of a migration would still have its errors. */
+const OVERLAP_MS = 3 * SECOND_MS;
 
 export type RetryWrites =
   | { readonly write: "fails-too" }
@@ -55,8 +60,11 @@ export function planRetry(input: WatchInput, facts: RunningRetry): Step<RetryWri
 
   const sinceMs = Date.parse(operation.StartedAt);
   if (retry.failsToo !== true) {
-    if (retry.symptoms.every((symptom) => failsToo(input, newest.release, symptom)))
-      return { kind: "change", write: "fails-too" };
+    const undo = newest.release;
+    if (retry.symptoms.every((symptom) => failsToo(input, undo, symptom)))
+      return retry.symptoms.some((symptom) => mayComeFromMigration(input, undo, symptom))
+        ? stop("its migration may have broken the former version too")
+        : { kind: "change", write: "fails-too" };
     const hasSeenEnough = Math.min(atMs - sinceMs, leadsForMs) >= OBSERVED_MS;
     return hasSeenEnough
       ? stop("the former version does not fail in the same way", "succeeded")
@@ -64,6 +72,8 @@ export function planRetry(input: WatchInput, facts: RunningRetry): Step<RetryWri
   }
   if (atMs - sinceMs >= RECOVERS_WITHIN_MS)
     return stop("the former version has not recovered within an hour");
+  if (wasRestored(view, stack, Date.parse(newest.release.StartedAt)))
+    return stop("its data was restored, and the release may have damaged it");
   const hasRecovered =
     leadsForMs >= OBSERVED_MS && retry.symptoms.every((symptom) => isOver(input, stack, symptom));
   return hasRecovered ? { kind: "change", write: "retry" } : WAIT;
@@ -92,14 +102,64 @@ function limitOf(
   return Math.max(limitAfter(baselineOf(view, stack, address)), percentage / 2);
 }
 
-/** A route without requests has not shown that it works. */
+/** An undo leaves the migrations, so they explain a failure of both versions, unless either has worked after them. */
+function mayComeFromMigration(input: WatchInput, undo: Release, symptom: Symptom): boolean {
+  const { view } = input;
+  const { Migrations: migrations = [], Stack: stack } = undo;
+  if (migrations.length === 0) return false;
+  const untilMs = Date.parse(undo.StartedAt);
+  const failed = releasesOf(view, stack).find(({ Number }) => Number === undo.UndoOf);
+  const migratedAtMs = Math.max(
+    // The undo has removed a migration that the former version lacks, with its tasks.
+    ...migrations.map(
+      (name) =>
+        tasksOf(view, name).findLast(({ status }) => status.state === "complete")?.updatedAtMs ??
+        Date.parse(failed?.EndedAt ?? undo.StartedAt),
+    ),
+  );
+  if (symptom.kind === "errors") {
+    // Without the counts of that time, the one further try decides.
+    if (input.atMs - migratedAtMs > Math.min(input.leadsForMs, COUNTS_KEPT_MS)) return false;
+    const limit = limitAfter(baselineOf(view, stack, symptom.address));
+    return !countsBetween(input, symptom.address, migratedAtMs - OVERLAP_MS, untilMs).some(
+      (counts) => counts.requests > 0 && errorPercentage(counts) <= limit,
+    );
+  }
+  const service = view.serviceByName(symptom.service);
+  return !(service === undefined ? [] : view.tasksOfService(service.id)).some(
+    ({ ranAtMs = Infinity, updatedAtMs }) =>
+      Math.min(updatedAtMs, untilMs) - Math.max(ranAtMs, migratedAtMs) >= OBSERVED_MS,
+  );
+}
+
+/** Whether a user has given other data to a service that the stack may need. */
+function wasRestored(view: StoreView, stack: string, sinceMs: number): boolean {
+  const restored = allVolumes(view).filter(({ backups }) =>
+    backups.history.some(
+      ({ by, changedNothing, endedAtMs, operation }) =>
+        by === "user" &&
+        (operation === "restore" || operation === "revert") &&
+        changedNothing !== true &&
+        endedAtMs >= sinceMs,
+    ),
+  );
+  if (restored.length === 0) return false;
+  const related = new Set(relatedServices(view, stack).map(({ id }) => id));
+  return restored.some(
+    (volume) =>
+      (volume.policy !== undefined && related.has(volume.policy.serviceId)) ||
+      tasksOfVolume(view, volume).some(({ serviceId }) => related.has(serviceId)),
+  );
+}
+
+/** A route without requests, or a service without tasks, has not shown that it works. */
 function isOver(input: WatchInput, stack: string, symptom: Symptom): boolean {
   const { atMs, view } = input;
   const sinceMs = atMs - OBSERVED_MS;
-  if (symptom.kind === "crashes")
-    return tasksOf(view, symptom.service)
-      .filter(({ desired }) => shouldRun(desired))
-      .every((task) => isReady(task) && task.updatedAtMs <= sinceMs);
+  if (symptom.kind === "crashes") {
+    const tasks = tasksOf(view, symptom.service).filter(({ desired }) => shouldRun(desired));
+    return tasks.length > 0 && tasks.every((task) => isReady(task) && task.updatedAtMs <= sinceMs);
+  }
   const periods = countsBetween(input, symptom.address, sinceMs);
   const limit = limitOf(view, stack, symptom);
   return periods.length > 0 && periods.every((counts) => errorPercentage(counts) <= limit);
