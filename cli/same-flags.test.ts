@@ -27,7 +27,7 @@ const ABSENT: Readonly<Record<string, string>> = {
 const ADDED = [
   "add",
   "audit",
-  ...["archive", "cancel", "ls", "replace", "restore", "run", "setup", "verify"].map(
+  ...["archive", "cancel", "ls", "replace", "restore", "rotate-key", "run", "setup", "verify"].map(
     (verb) => `backup ${verb}`,
   ),
   "client-cert create",
@@ -88,6 +88,7 @@ const ADDED = [
   "service plan",
   "service explain",
   "task explain",
+  "volume assign",
   "volume backup",
   "volume cancel",
   "volume inspect",
@@ -121,6 +122,12 @@ const ADDED_FLAGS = [
   "swarm init --rebalance",
   "swarm init --rebalance-cool-down",
   "swarm init --rebalance-parallelism",
+  "swarm init --trusted-range",
+  "swarm init --untrusted-range",
+  "swarm update --trusted-range-add",
+  "swarm update --trusted-range-rm",
+  "swarm update --untrusted-range-add",
+  "swarm update --untrusted-range-rm",
   "swarm update --placement-strategy",
   "swarm update --rebalance",
   "swarm update --rebalance-cool-down",

@@ -17,6 +17,7 @@ async function plannedImage({ hasRegistry = false, isOfAdmin = true, running = "
   await using daemon = await FakeDaemon.start({
     "GET /info": () => ({ Swarm: { ControlAvailable: true } }),
     "GET /services": () => (running ? [{ ID: "s1", Spec }] : []),
+    "GET /nodes": () => [],
     "GET /networks": () => [],
     "GET /skep/v1/images": () => [
       { ID: PUSHED, Names: [COPY], AdminNames: isOfAdmin ? [COPY] : [] },
