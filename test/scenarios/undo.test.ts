@@ -147,7 +147,7 @@ describe("a site with a volume, whose only task stops first,", () => {
   }
 
   test.each([
-    ["it is the only service", file("answers-500"), 10, 20],
+    ["it may be upgrading its own data", file("answers-500"), 30, 40],
     ["it has a deadline", file("answers-500", "", "x-ready: { deadline: 40s }"), 40, 50],
     ["another service is starting", file("answers-500", slow()), 30, 40],
     [
