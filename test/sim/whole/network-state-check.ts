@@ -27,7 +27,7 @@ export class NetworkStateCheck implements Check {
   /** When the task last started or stopped serving. */
   readonly #changedMs = new Map<TaskId, number>();
   readonly #wasUnready = new Set<TaskId>();
-  /** The tasks on nodes with a network fault whose connections another task can take. */
+  /** The tasks whose successors serve, and those on nodes with a network fault whose connections another task can take. */
   #avoided: ReadonlySet<TaskId> = new Set();
   #nextMs = 0;
   /** A router is on the networks of routed services. Both sets include former ones. */
@@ -73,6 +73,9 @@ export class NetworkStateCheck implements Check {
     const avoided = new Set(
       affected.filter((task) => this.#hasSubstitute(task)).map(({ id }) => id),
     );
+    const serving = view.tasks().filter((task) => this.#serves(task) && !avoided.has(task.id));
+    for (const task of serving)
+      if (serving.some((other) => isSuccessor(other, task))) avoided.add(task.id);
     for (const id of [...avoided, ...this.#avoided])
       if (avoided.has(id) !== this.#avoided.has(id)) this.#changedMs.set(id, nowMs);
     this.#avoided = avoided;
@@ -178,6 +181,11 @@ export class NetworkStateCheck implements Check {
     const sinceMs = this.#changedMs.get(id);
     return sinceMs !== undefined && this.#context.nowMs - sinceMs > CONVERGED_WITHIN_MS;
   }
+}
+
+function isSuccessor(next: Task, task: Task): boolean {
+  const isSameSlot = next.slot === task.slot && (task.slot !== 0 || next.nodeId === task.nodeId);
+  return next.serviceId === task.serviceId && isSameSlot && next.revision > task.revision;
 }
 
 function isOn({ addresses = [] }: Task, { networkId }: OverlayNetwork): boolean {
