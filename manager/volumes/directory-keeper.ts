@@ -14,6 +14,7 @@ import {
 import type { StoreAccess, Transaction } from "../store/store-access.js";
 import { DirectoryIndex, progressOf } from "./core/directories/directory-index.js";
 import { planDirectories } from "./core/directories/plan-directories.js";
+import { epochOf } from "./core/directories/reported-directories.js";
 import type { VolumeKeeperOptions } from "./volume-keeper.js";
 import { putDirectories } from "./write-volumes.js";
 
@@ -43,7 +44,7 @@ export class DirectoryKeeper implements LeaderLoop {
   #isRelevant(event: StoreEvent): boolean {
     const view = this.#store.committed;
     const index = view.index(DirectoryIndex);
-    if (index.stored.size === 0 && !index.hasServices) return false;
+    if (index.stored.size === 0 && !index.hasServices && epochOf(view) === 0) return false;
     if (index.isAffectedBy(event)) return true;
     if (event.type === "node") return becameReadable(view, event.before, RECORDS_FORMAT);
     if (event.type !== "task") return event.type === "service";

@@ -2,6 +2,8 @@
  * This host as a worker: the engine that runs its tasks, its part of the cluster's networks, the
  * users' containers on them, and the agent.
  */
+import { join } from "node:path";
+
 import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import { onAbort } from "../../shared/async/signals.js";
 import { EngineClient } from "../../shared/engine/engine-client.js";
@@ -12,6 +14,7 @@ import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { Agent } from "../../worker/agent/agent.js";
 import type { AttachmentReconciler } from "../../worker/agent/attachment-reconciler.js";
+import { directoryFile } from "../../worker/agent/directory-file.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
 import type { ApiSocket } from "../../worker/api-socket/api-socket.js";
@@ -324,7 +327,7 @@ export class Worker {
   }
 
   #createAgent(options: WorkerOptions, { volumes }: HostEngine, holds: VolumeHolds): Agent {
-    const { address, clock, genericResources, hostname, identity } = options;
+    const { address, clock, dataDir, genericResources, hostname, identity } = options;
     const { logger, managers, onRole, onRoots, random, storage } = options;
     const router = this.#router;
     const { engine } = this.#guard;
@@ -346,6 +349,11 @@ export class Worker {
       protection: this.#protection,
       tls: () => identity.tls,
       ...(volumes && { volumes: () => volumes.reported }),
+      directories: directoryFile(
+        join(dataDir, "directories.json"),
+        identity.node.clusterId,
+        logger,
+      ),
       holds,
       managers,
       preferredManagers: options.preferredManagers,

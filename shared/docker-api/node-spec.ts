@@ -214,6 +214,27 @@ export const AnonymousVolume = reply(
 );
 export type AnonymousVolume = Static<typeof AnonymousVolume>;
 
+export const DirectoryUse = reply(
+  {
+    Slot: Text,
+    /** The path on the host. It may have placeholders. */
+    Path: Text,
+    /** When the leader created the last task that has started with it. The host's clock plays no part. */
+    UsedAt: Timestamp,
+    /** The cluster's epoch at that start. A restore of the state begins a new one. */
+    Epoch: Type.Integer(),
+  },
+  {
+    Written: Flag,
+    /** The service had the label `skep.directories.stay=true`. */
+    Stays: Flag,
+    /** The task was a one-off task of the service, and its host has assumed the first slot. */
+    OneOff: Flag,
+    OnNetwork: Flag,
+  },
+);
+export type DirectoryUse = Static<typeof DirectoryUse>;
+
 export const NodeDescription = struct({
   Hostname: Text,
   Platform,
@@ -244,6 +265,8 @@ export const NodeDescription = struct({
    * mount point. Absent if there are none.
    */
   NetworkMounts: TextMap,
+  /** Extension: the slots that have used directories of the host. Absent if there are none. */
+  DirectoryUses: Type.Array(DirectoryUse),
 });
 export type NodeDescription = Static<typeof NodeDescription>;
 export type ReportedVolumes = Required<Pick<NodeDescription, "Volumes">> &

@@ -153,6 +153,7 @@ const ADDED: Readonly<Record<string, string>> = {
   "NodeDescription.Volumes": "ours: where tasks find the content of their volumes",
   "NodeDescription.RestoredVolumes": "ours: which copy of a volume replaces the others",
   "NodeDescription.VolumeDetails": "ours: the id, labels and options of each volume",
+  "NodeDescription.DirectoryUses": "ours: the slots that have used directories of the host",
   "NodeDescription.NetworkMounts": "ours: the network file systems of the host",
   "NodeDescription.AnonymousVolumes": "ours: the anonymous volumes that outlast their tasks",
   "NodeDescription.Network": "ours: host routes and the address for overlay traffic",

@@ -22,5 +22,9 @@ export const DirectoriesFacts = Type.Object({
   directories: Type.Array(UsedDirectory),
   /** The node that a user has chosen for the slot, until a task has started there. */
   chosenNodeId: Type.Optional(Text),
+  /** The cluster's epoch at the user's last choice. A choice since the last restore of the state awaits no node. */
+  chosenInEpoch: Type.Optional(Type.Integer()),
+  /** The slot was on these hosts at that time, so a restored state ignores earlier uses on other hosts. */
+  asOfMs: Type.Optional(Type.Number()),
 });
 export type DirectoriesFacts = Static<typeof DirectoriesFacts>;

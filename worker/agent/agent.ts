@@ -10,6 +10,7 @@ import { setMaxListeners } from "node:events";
 
 import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import type {
+  DirectoryUse,
   DiskDescription,
   NodeDescription,
   PortsDescription,
@@ -34,7 +35,9 @@ import type { VolumeHolds } from "../volumes/volume-holds.js";
 import type { AgentStorage } from "./agent-storage.js";
 import { AssignmentHandler, type NetworkReconciler } from "./assignment-handler.js";
 import type { Assignment } from "./core/apply-assignments.js";
+import { usesOf, withUses } from "./core/directory-uses.js";
 import { overrideDescription } from "./core/override-description.js";
+import type { DirectoryStorage } from "./directory-file.js";
 import { EngineMonitor } from "./engine-monitor.js";
 import {
   ManagerSessions,
@@ -74,6 +77,8 @@ export interface AgentOptions extends ManagerSessionsOptions {
   readonly networks?: NetworkReconciler;
   /** The holds on the host's volumes, which end with `run`. Absent if the host has no volumes. */
   readonly holds?: VolumeHolds;
+  /** Absent if the host does not report the uses of its directories. */
+  readonly directories?: DirectoryStorage;
   /** Keeps the logs of ended tasks. If it is absent, logs are removed with their tasks. */
   readonly logs?: LogKeeper;
   /** Owned by this agent; no other process may use it. */
@@ -98,6 +103,7 @@ export class Agent {
   /** The engine's last description of the host. */
   #engineDescription: NodeDescription | undefined;
   #description: NodeDescription | undefined;
+  #directoryUses: readonly DirectoryUse[] = [];
   #monitor: EngineMonitor | undefined;
   #activity: "idle" | "running" | "leaving" = "idle";
 
@@ -173,19 +179,29 @@ export class Agent {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     assert(this.#activity === "idle", "the agent is already running or leaving");
     this.#activity = "running";
-    const { engine, clock, holds, logs, random, storage } = this.#options;
+    const { engine, clock, directories, holds, logs, random, storage } = this.#options;
     const reporter = new StatusReporter(() => {
       storage.saveStatuses(() => reporter.toStored());
       this.#sessions.sendStatuses(reporter);
     });
     const runners = new RunnerSet(
-      { engine, clock, random, holds, logs, host: () => this.#description, logger: this.#logger },
+      {
+        engine,
+        clock,
+        random,
+        holds,
+        logs,
+        host: () => this.#description,
+        beforeStart: (assignment, until) => this.#rememberDirectories(assignment, until),
+        logger: this.#logger,
+      },
       reporter,
     );
     const monitor = this.#monitorEngine(runners);
     this.#monitor = monitor;
     try {
       await this.#assignments.restore(reporter);
+      if (directories !== undefined) this.#directoryUses = await directories.load();
       for (const assignment of this.#assignments.assignments.tasks.values()) {
         const { task, template } = assignment;
         reporter.merge(task.id, task.status);
@@ -259,6 +275,18 @@ export class Agent {
     this.#sessions.sendRouterReport(report);
   }
 
+  /** @returns undefined if there is nothing to store */
+  #rememberDirectories(assignment: Assignment, signal: AbortSignal): Promise<void> | undefined {
+    const { directories } = this.#options;
+    if (directories === undefined) return undefined;
+    const { epoch } = this.#assignments.assignments.fence;
+    const uses = withUses(this.#directoryUses, usesOf(assignment, epoch, this.#description));
+    if (uses === this.#directoryUses) return undefined;
+    this.#directoryUses = uses;
+    this.hostChanged();
+    return directories.save(uses, signal);
+  }
+
   #monitorEngine(runners: RunnerSet): EngineMonitor {
     const { engine, clock, random } = this.#options;
     return new EngineMonitor({
@@ -290,6 +318,7 @@ export class Agent {
       rebootDueSince: this.#options.rebootDueSince?.(),
       ports: ports?.(),
       volumes: volumes?.(),
+      directoryUses: this.#directoryUses,
       tls: tls?.(),
     });
     if (canonicalText(description) === canonicalText(this.#description)) return;

@@ -20,7 +20,7 @@ import { type RunnerPorts, TaskRunner } from "./task-runner.js";
 
 export interface SharedRunnerPorts extends Pick<
   RunnerPorts,
-  "engine" | "clock" | "random" | "logger" | "logs"
+  "engine" | "clock" | "random" | "logger" | "logs" | "beforeStart"
 > {
   readonly holds?: VolumeHolds | undefined;
   /** Returns the host's description, which fills the placeholders in the names of volumes. */

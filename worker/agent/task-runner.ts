@@ -51,6 +51,8 @@ export interface RunnerPorts {
   readonly status: (taskId: TaskId) => TaskStatus;
   readonly report: (taskId: TaskId, status: TaskStatus) => void;
   readonly launches: (assignment: Assignment | undefined) => TaskStepInput["launches"];
+  /** Returns a promise if something must be stored before the task starts, and undefined once it is. */
+  readonly beforeStart?: (assignment: Assignment, signal: AbortSignal) => Promise<void> | undefined;
   /** A trigger found the runner idle: `run` must be called. */
   readonly onTriggered: (runner: TaskRunner) => void;
 }
@@ -243,9 +245,12 @@ export class TaskRunner {
       case "prepare":
         await this.#launch(() => this.#prepare(signal));
         return;
-      case "start":
-        await this.#launch(() => engine.start(this.taskId, signal));
+      case "start": {
+        const saved = this.#ports.beforeStart?.(this.#assignment as Assignment, signal);
+        // The task may be stopped meanwhile, so the next round decides again.
+        await (saved ?? this.#launch(() => engine.start(this.taskId, signal)));
         return;
+      }
       case "stop":
         this.#observed = await engine.stop(this.taskId, this.#stopOptions(), signal);
         // The event of this very end needs no second inspection.

@@ -27,7 +27,8 @@ export function serveHostData(app: FastifyInstance, context: ApiContext): void {
     return await writerFor(request, context).update(
       (tx) => {
         checkReadableByManagers(tx.view, RECORDS_FORMAT);
-        for (const [slot, facts] of planRelocation(tx.view, body)) putDirectories(tx, slot, facts);
+        for (const [slot, facts] of planRelocation(tx.view, body, tx.atMs))
+          putDirectories(tx, slot, facts);
         return { Warnings: relocationWarnings(tx.view, body) };
       },
       idempotent(request, "relocate-services", () => ({ Warnings: [] })),

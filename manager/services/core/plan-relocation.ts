@@ -19,6 +19,7 @@ import {
   tiesOfOwner,
 } from "../../volumes/core/directories/host-ties.js";
 import { replicasSpread } from "../../volumes/core/directories/mounted-directories.js";
+import { epochOf } from "../../volumes/core/directories/reported-directories.js";
 import { parseSlot } from "../../volumes/core/model/mounts.js";
 import { isAvailable } from "../../volumes/core/placement/slot-placement.js";
 import { tieOfSlot, volumePlace } from "../../volumes/core/placement/volume-node.js";
@@ -30,6 +31,7 @@ import { tieOfSlot, volumePlace } from "../../volumes/core/placement/volume-node
 export function planRelocation(
   view: StoreView,
   { From = "", Services = [], To = "" }: RelocateRequest,
+  atMs: number,
 ): Map<string, DirectoriesFacts> {
   if (Services.length === 0 || To === "")
     throw new InvalidArgumentError("a relocation needs Services and the node To");
@@ -53,8 +55,12 @@ export function planRelocation(
   }
   for (const name of names) checkReplicas(view, name, ties, target);
   const records = view.index(DirectoryIndex).records("prepared");
+  const time = { asOfMs: atMs, chosenInEpoch: epochOf(view) };
   return new Map(
-    ties.map(({ slot }) => [slot, relocated(records.get(slot), slot, ties, target)] as const),
+    ties.map(({ slot }) => [
+      slot,
+      { ...relocated(records.get(slot), slot, ties, target), ...time },
+    ]),
   );
 }
 

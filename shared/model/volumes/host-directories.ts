@@ -3,6 +3,7 @@ import type { Mount } from "../../docker-api/mount.js";
 import type { NodeDescription } from "../../docker-api/node-spec.js";
 import type { ServiceSpec } from "../../docker-api/service-spec.js";
 import type { TaskSpec } from "../../docker-api/task-spec.js";
+import type { Labels } from "../settings/setting.js";
 import { DIRECTORIES } from "../settings/table/volumes.js";
 import { isLocalVolume, isPerTask } from "./local-volumes.js";
 import { isSharedMount } from "./shared-volumes.js";
@@ -50,6 +51,19 @@ export function hostDirectories(template: TaskSpec = {}): readonly HostDirectory
   }
   directoriesOfTemplate.set(template, [...directories.values()]);
   return [...directories.values()];
+}
+
+/** Leaves out the directories that the service's labels declare to be the same everywhere. */
+export function unsharedDirectories(
+  template: TaskSpec | undefined,
+  labels: Labels | undefined,
+): readonly HostDirectory[] {
+  const directories = hostDirectories(template);
+  if (directories.length === 0) return [];
+  const { shared = [] } = DIRECTORIES.read(labels);
+  return directories.filter(
+    ({ path }) => !shared.some((outer) => containsPath(normalPath(outer), path)),
+  );
 }
 
 /** The path of the host that a mount depends on, if its content may differ between hosts. */

@@ -61,8 +61,9 @@ export class SimWorker {
   routes: RouteTable | undefined;
   router: Pick<Caddy, "busyAddresses"> | undefined;
   /** Called at each start of the process. */
-  volumeOptions: (process: ProcessClock) => Pick<AgentOptions, "holds" | "release" | "volumes"> =
-    () => ({});
+  volumeOptions: (
+    process: ProcessClock,
+  ) => Pick<AgentOptions, "directories" | "holds" | "release" | "volumes"> = () => ({});
   #hasJoined: boolean;
   #agent: Agent | undefined;
   #lives = 0;

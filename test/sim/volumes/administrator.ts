@@ -95,7 +95,7 @@ export class Administrator {
 
   async relocate(Services: string[], { worker }: VolumeHost, From = ""): Promise<void> {
     await this.#send(`service relocate --to ${worker.nodeId} ${Services.join(" ")}`, (tx) => {
-      const records = planRelocation(tx.view, { Services, From, To: worker.nodeId });
+      const records = planRelocation(tx.view, { Services, From, To: worker.nodeId }, tx.atMs);
       for (const [slot, facts] of records) putDirectories(tx, slot, facts);
     });
   }

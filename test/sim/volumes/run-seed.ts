@@ -36,8 +36,7 @@ const PAUSE_MS_MAX = 5_000;
 export async function runSeed(seed: number, { only, print }: RunOptions = {}): Promise<RunReport> {
   const random = seededRandom(`volumes ${seed}/plan`);
   const hasDirectories = seed >= FIRST_DIRECTORY_SEED && seed < FIRST_DRAIN_SEED;
-  // A restored state does not know of later relocations.
-  const hasDisasters = seed % 3 === 0 && !hasDirectories;
+  const hasDisasters = seed % 3 === 0;
   const isDistributed = seed >= FIRST_DISTRIBUTED_SEED && !hasMinimums(seed);
   const raft = hasDisasters ? undefined : consensusPlanOf(seed)?.settings;
   const world = new World({

@@ -1,7 +1,7 @@
 /** The volumes on the disk of a simulated worker, and the containers that write to them. */
 import type { EventEmitter } from "node:events";
 
-import type { ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
+import type { DirectoryUse, ReportedVolumes } from "../../../shared/docker-api/node-spec.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import { newId, type TaskId } from "../../../shared/model/ids.js";
 import {
@@ -38,6 +38,7 @@ export class VolumeHost {
   readonly #runs = new Map<TaskId, TaskRun>();
   readonly #containers = new Map<TaskId, Container>();
   readonly #started = new Set<TaskId>();
+  #directoryUses: readonly DirectoryUse[] = [];
 
   constructor(worker: SimWorker, context: HostContext) {
     const { engine, name } = worker;
@@ -48,6 +49,10 @@ export class VolumeHost {
     worker.volumeOptions = (clock) => {
       this.holds = new VolumeHolds({ clock });
       return {
+        directories: {
+          load: () => Promise.resolve(this.#directoryUses),
+          save: (uses) => Promise.resolve(void (this.#directoryUses = uses)),
+        },
         holds: this.holds,
         release: { StateFormat: STATE_FORMAT },
         volumes: () => this.#report(),
@@ -109,6 +114,7 @@ export class VolumeHost {
     const lost = this.copies;
     this.worker.leave();
     this.copies = [];
+    this.#directoryUses = [];
     this.#context.events.emit("diskLost", this.name, lost);
   }
 

@@ -129,8 +129,11 @@ export class World {
 
   /** The answer to a relocation can be lost, so its commit counts. */
   #directoriesStored(before: StoredRecord | undefined, after: StoredRecord<"directories">): void {
-    const { chosenNodeId } = after.facts;
-    if (before?.kind === "directories" && before.facts.chosenNodeId === chosenNodeId) return;
+    const { asOfMs, chosenInEpoch, chosenNodeId } = after.facts;
+    // After a restore of the state, the leader stores the relocations that the hosts report.
+    if (chosenInEpoch !== this.view.cluster()?.epoch) return;
+    const known = before?.kind === "directories" ? before.facts : undefined;
+    if (known?.chosenNodeId === chosenNodeId && known?.asOfMs === asOfMs) return;
     const host = this.hosts.find(({ worker }) => worker.nodeId === chosenNodeId);
     if (host !== undefined) this.events.emit("relocated", after.key, host.name);
   }

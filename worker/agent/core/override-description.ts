@@ -3,6 +3,7 @@
  * configuration.
  */
 import type {
+  DirectoryUse,
   DiskDescription,
   NodeDescription,
   PortsDescription,
@@ -24,6 +25,7 @@ export interface DescriptionOverrides {
   readonly rebootDueSince?: string | undefined;
   readonly ports?: PortsDescription | undefined;
   readonly volumes?: ReportedVolumes | undefined;
+  readonly directoryUses?: readonly DirectoryUse[];
   /** The description of this host's certificate. */
   readonly tls?: TLSInfo | undefined;
 }
@@ -31,6 +33,7 @@ export interface DescriptionOverrides {
 export function overrideDescription(
   described: NodeDescription,
   {
+    directoryUses = [],
     disk,
     hostname,
     generics = [],
@@ -49,6 +52,7 @@ export function overrideDescription(
     ...(rebootDueSince !== undefined && { RebootDueSince: rebootDueSince }),
     ...(ports !== undefined && { Ports: ports }),
     ...volumes,
+    ...(directoryUses.length > 0 && { DirectoryUses: [...directoryUses] }),
     ...(tls !== undefined && { TLSInfo: tls }),
   };
 }

@@ -195,8 +195,7 @@ export class ServiceContext {
     const mayBeMisplaced = hasVolumes || this.#isRelocated;
     if (eligibility === "eligible" && mayBeMisplaced && usesWrongCopy(this.view, task))
       return "leaving";
-    if (hasVolumes && startsTooEarly(this.view, task))
-      return eligibility === "lost" ? "lost" : "leaving";
+    if (startsTooEarly(this.view, task)) return eligibility === "lost" ? "lost" : "leaving";
     if (eligibility === "eligible" && waitsForNetwork(task, node) && this.#canStartElsewhere(task))
       return "leaving";
     if (eligibility === "leaving" && outlastsDrain(this.service.frame)) return "eligible";

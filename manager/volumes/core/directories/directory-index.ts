@@ -4,7 +4,7 @@
  */
 import { compareText } from "../../../../shared/core/compare-text.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
-import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { isUnreported, type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
 import type { Revision } from "../../../../shared/model/revision.js";
 import type { Service } from "../../../../shared/model/service.js";
@@ -22,17 +22,18 @@ import type { StoreEvent } from "../../../store/core/change.js";
 import type { StateIndex } from "../../../store/core/state-index.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { parseSlot, type VolumeUser } from "../model/mounts.js";
-import { mountedDirectories, slotOfDirectories } from "./mounted-directories.js";
+import {
+  mountedDirectories,
+  type SlotDirectory,
+  slotOfDirectories,
+} from "./mounted-directories.js";
+import { epochOf, withReports } from "./reported-directories.js";
 
 /** A path may contain the number of a release, and the record must not grow with each. */
 const PATHS_OF_SLOT_MAX = 100;
 
 /** The kinds of records that say where directories are, or whose they are. */
 const RELEVANT_RECORDS: readonly string[] = ["deployment", "directories", "one-off", "release"];
-
-export interface SlotDirectory extends UsedDirectory {
-  readonly slot: string;
-}
 
 /** `prepared`: the container exists, so the host has the directories, and may have started it without a report. */
 type Progress = "none" | "prepared" | "started";
@@ -68,6 +69,11 @@ export class DirectoryIndex implements StateIndex {
   isAffectedBy(event: StoreEvent): boolean {
     if (event.type === "record")
       return RELEVANT_RECORDS.includes((event.after ?? event.before)?.kind ?? "");
+    if (event.type === "node" && epochOf(this.#view) > 0)
+      return (
+        event.before?.description !== event.after?.description ||
+        isUnreported(event.before) !== isUnreported(event.after)
+      );
     if (this.#serviceIds.size === 0) return false;
     if (event.type === "node") return event.before?.description !== event.after?.description;
     if (event.type !== "task") return event.type === "service" || event.type === "revision";
@@ -124,7 +130,7 @@ export class DirectoryIndex implements StateIndex {
   }
 
   /**
-   * The records as the tasks correct them.
+   * The records as the tasks correct them, and after a restore of the state the hosts.
    * @param needed how far a task must have come to count
    */
   records(needed: "prepared" | "started"): ReadonlyMap<string, DirectoriesFacts> {
@@ -140,7 +146,8 @@ export class DirectoryIndex implements StateIndex {
         const node = task.nodeId && view.node(task.nodeId);
         const user = { service, slot: task.slot };
         const slot = slotOfDirectories(view, user);
-        const { chosenNodeId, directories: known = [] } = records.get(slot) ?? {};
+        const facts = records.get(slot);
+        const { asOfMs = 0, chosenNodeId, directories: known = [] } = facts ?? {};
         if (node === undefined || (chosenNodeId ?? node.id) !== node.id) continue;
         // A task that was stopped, or that only borrows the slot, never overrules what is known.
         const overrules = shouldRun(task.desired) && !isOneOff(service.frame) && !decided.has(slot);
@@ -150,10 +157,14 @@ export class DirectoryIndex implements StateIndex {
         );
         if (mounted.length === 0) continue;
         const directories = withDirectories(known, mounted, node);
-        records.set(slot, { directories, ...(chosenNodeId !== undefined && { chosenNodeId }) });
+        const arrives = mounted.some(({ path }) =>
+          known.every((used) => used.path !== path || used.nodeId !== node.id),
+        );
+        const time = arrives && { asOfMs: Math.max(asOfMs, task.createdAtMs) };
+        records.set(slot, { ...facts, directories, ...time });
       }
     }
-    return records;
+    return withReports(view, records);
   }
 
   #revisionChanged(before: Revision | undefined, after: Revision | undefined): void {

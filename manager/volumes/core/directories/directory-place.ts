@@ -13,8 +13,8 @@ import {
 } from "../../../../shared/model/volumes/host-directories.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { parseSlot, type VolumeUser } from "../model/mounts.js";
-import { DirectoryIndex, progressOf, type SlotDirectory } from "./directory-index.js";
-import { replicasSpread, slotOfDirectories } from "./mounted-directories.js";
+import { DirectoryIndex, progressOf } from "./directory-index.js";
+import { replicasSpread, type SlotDirectory, slotOfDirectories } from "./mounted-directories.js";
 
 /** The directories of the revision that are on a network file system. A host without it has other files there. */
 export function networkDirectories(

@@ -8,10 +8,14 @@ import { pathsOverlap } from "../../../../shared/model/volumes/host-directories.
 import type { StoreView } from "../../../store/core/view.js";
 import { parseSlot } from "../model/mounts.js";
 import { describeTwoWriters, startsFirst } from "../model/start-first.js";
-import { DirectoryIndex, type SlotDirectory } from "./directory-index.js";
+import { DirectoryIndex } from "./directory-index.js";
 import { DirectoryPlacement } from "./directory-place.js";
-import { isInUse } from "./host-ties.js";
-import { mountedDirectories, replicasSpread } from "./mounted-directories.js";
+import {
+  isInUse,
+  mountedDirectories,
+  replicasSpread,
+  type SlotDirectory,
+} from "./mounted-directories.js";
 
 /**
  * A change that leaves the directories as they are repeats none of this.

@@ -13,9 +13,9 @@ import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { awaitedCopies, waitsForAnonymousVolumes } from "../model/anonymous-volumes.js";
 import { parseSlot, slotName, type VolumeUser } from "../model/mounts.js";
-import { DirectoryIndex, type SlotDirectory } from "./directory-index.js";
+import { DirectoryIndex } from "./directory-index.js";
 import { DirectoryPlacement } from "./directory-place.js";
-import { mountedDirectories } from "./mounted-directories.js";
+import { isInUse, mountedDirectories, type SlotDirectory } from "./mounted-directories.js";
 
 export interface HostTie {
   /** The node may have been removed. */
@@ -90,7 +90,7 @@ export function adviseRelocation(view: StoreView, tie: HostTie, target = "NODE")
     : `to start on ${host} without that data, run ${command}`;
 }
 
-function relocateCommand(view: StoreView, tie: HostTie, target: string): string {
+export function relocateCommand(view: StoreView, tie: HostTie, target: string): string {
   const { owner } = parseSlot(tie.slot);
   const sharing = sharingOwners(view, [owner], tie.nodeId).filter(
     (name) => name === owner || view.serviceByName(name) !== undefined,
@@ -121,15 +121,6 @@ export function sharingOwners(
         group.add(parseSlot(other.slot).owner);
   }
   return [...group].sort();
-}
-
-/** A removed service may return with any of its directories. */
-export function isInUse(view: StoreView, used: SlotDirectory): boolean {
-  const { owner, slot } = parseSlot(used.slot);
-  const service = view.serviceByName(owner);
-  if (service === undefined) return true;
-  const mounted = mountedDirectories(view, { service, slot }, service.revision);
-  return mounted.some(({ path }) => pathsOverlap(path, used.path));
 }
 
 /** The data of all slots of the service with this name, also of those that are scaled away. */

@@ -6,16 +6,27 @@ import { isGlobal, type Service } from "../../../../shared/model/service.js";
 import { DIRECTORIES } from "../../../../shared/model/settings/table/volumes.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import {
-  containsPath,
   hostDirectories,
   type HostDirectory,
-  normalPath,
+  pathsOverlap,
+  unsharedDirectories,
 } from "../../../../shared/model/volumes/host-directories.js";
+import type { UsedDirectory } from "../../../../shared/records/directories.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { isComposeProject } from "../model/compose-projects.js";
 import { hasMembers } from "../model/distributed.js";
-import { knowsItsSlot, mountedName, slotName, type VolumeUser } from "../model/mounts.js";
+import {
+  knowsItsSlot,
+  mountedName,
+  parseSlot,
+  slotName,
+  type VolumeUser,
+} from "../model/mounts.js";
+
+export interface SlotDirectory extends UsedDirectory {
+  readonly slot: string;
+}
 
 /** The directories of the slot's revision, without those that the user has declared to be the same everywhere. */
 export function mountedDirectories(
@@ -23,18 +34,15 @@ export function mountedDirectories(
   user: VolumeUser,
   revision: number,
 ): readonly HostDirectory[] {
-  const directories = hostDirectories(view.revision(user.service.id, revision)?.template);
-  if (directories.length === 0) return [];
+  const template = view.revision(user.service.id, revision)?.template;
+  if (hostDirectories(template).length === 0) return [];
   const { frame } = user.service;
   const original = view.serviceByName(frame.Labels?.[ONE_OFF_LABEL] ?? "") ?? user.service;
   if (!directoriesStay(view, original)) return [];
-  const { shared = [] } = DIRECTORIES.read(original.frame.Labels);
-  return directories
-    .filter(({ path }) => !shared.some((outer) => containsPath(normalPath(outer), path)))
-    .map(({ isWritten, path }) => ({
-      path: mountedName(path, user, undefined) ?? path,
-      isWritten,
-    }));
+  return unsharedDirectories(template, original.frame.Labels).map(({ isWritten, path }) => ({
+    path: mountedName(path, user, undefined) ?? path,
+    isWritten,
+  }));
 }
 
 /**
@@ -63,4 +71,13 @@ export function replicasSpread(view: StoreView, service: Service, revision: numb
     (template.Placement?.MaxReplicas ?? 0) > 0 ||
     ports.some(({ PublishedPort = 0, PublishMode }) => PublishMode === "host" && PublishedPort > 0)
   );
+}
+
+/** A removed service may return with any of its directories. */
+export function isInUse(view: StoreView, used: SlotDirectory): boolean {
+  const { owner, slot } = parseSlot(used.slot);
+  const service = view.serviceByName(owner);
+  if (service === undefined) return true;
+  const mounted = mountedDirectories(view, { service, slot }, service.revision);
+  return mounted.some(({ path }) => pathsOverlap(path, used.path));
 }

@@ -12,10 +12,11 @@ export function planDirectories(view: StoreView): Map<string, DirectoriesFacts |
   const index = view.index(DirectoryIndex);
   const changes = new Map<string, DirectoriesFacts | undefined>();
   for (const [slot, facts] of index.records("started")) {
-    const { directories } = facts;
-    const isChoiceOpen = isOpen(view, slot);
-    const wanted = isChoiceOpen ? facts : { directories };
-    if (!isChoiceOpen && directories.length === 0) changes.set(slot, undefined);
+    const { chosenNodeId: chosen, ...settled } = facts;
+    // A relocation that the hosts have reported is stored first, like that of a user.
+    const isChoiceOpen = chosen !== index.stored.get(slot)?.chosenNodeId || isOpen(view, slot);
+    const wanted = isChoiceOpen ? facts : settled;
+    if (!isChoiceOpen && facts.directories.length === 0) changes.set(slot, undefined);
     else if (canonicalText(wanted) !== canonicalText(index.stored.get(slot)))
       changes.set(slot, wanted);
   }

@@ -33,7 +33,7 @@ import { ANYWHERE, SlotPlacement, type VolumePlace } from "./slot-placement.js";
 import { describeVolumes, type SlotVolumes } from "./slot-volumes.js";
 import { volumePeers } from "./volume-peers.js";
 import { stopReason } from "./volume-stops.js";
-import { withDirectories } from "./with-directories.js";
+import { waitForReports, withDirectories } from "./with-directories.js";
 
 export function volumePlace(
   view: StoreView,
@@ -44,6 +44,9 @@ export function volumePlace(
   const place = recordedPlace(view, service, slot, revision);
   if (typeof slot !== "number" || awaitedNodes(view).length === 0) return place;
   const user = { service, slot };
+  // What the state knows of directories may be outdated, and so may any advice that follows from it.
+  const wait = place.wait?.for === "backup" ? undefined : waitForReports(view, user, revision);
+  if (wait !== undefined) return { ...place, wait };
   const sources = isOneOff(service.frame)
     ? localVolumes(view.revision(service.id, revision)?.template ?? {})
     : sourcesOf(view, service, revision);
@@ -57,6 +60,7 @@ export function startsTooEarly(view: StoreView, task: Task): boolean {
   if (observedRank(task.status.state) >= observedRank("running")) return false;
   const user = userOfTask(view, task);
   if (user === undefined || isOneOff(user.service.frame)) return false;
+  if (waitForReports(view, user, task.revision) !== undefined) return true;
   const { nodeId, wait } = volumePlace(view, user.service, user.slot, task.revision);
   return nodeId !== undefined && wait !== undefined;
 }

@@ -67,19 +67,33 @@ function describeUnconfirmed(name: string, hostname: string): string {
  * @param volume undefined if the state knows no copy of that name
  */
 export function describeAwaited(view: StoreView, name: string, volume?: Volume): string {
+  const copy = volume && currentCopy(volume);
+  const home = volume && currentNode(view, volume);
+  const choice =
+    volume && copy && isConnected(home)
+      ? `go on with the copy on ${copy.hostname}: \`skep volume revert --copy ${shortCopyId({ CopyID: copy.id })} ${volume.key}\``
+      : undefined;
+  return describeAwaitedNode(view, `volume "${name}" may have a newer copy`, choice);
+}
+
+/** Whether the node is ready, and not only according to a restored state. */
+export function isConnected(node: Node | undefined): boolean {
+  return node?.status.state === "ready" && !isUnconfirmed(node);
+}
+
+/**
+ * @param doubt a clause that the awaited host completes
+ * @param choice how the user can go on without that host
+ */
+export function describeAwaitedNode(view: StoreView, doubt: string, choice?: string): string {
   const [node, ...others] = awaitedNodes(view);
   const hostname = node === undefined ? "a node" : nodeHostname(node);
   const more = others.length === 0 ? "" : " (nor have other nodes)";
-  const reason = `volume "${name}" may have a newer copy on ${hostname}, which has not connected since the cluster was restored${more}`;
+  const reason = `${doubt} on ${hostname}, which has not connected since the cluster was restored${more}`;
   if (node === undefined || !isDown(node)) return reason;
   // The id names the node alone, also if another host has taken its name.
   const choices = ["start that host", `give it up with \`skep node rm --force ${node.id}\``];
-  const copy = volume && currentCopy(volume);
-  const home = volume && currentNode(view, volume);
-  if (volume && copy && home?.status.state === "ready" && !isUnconfirmed(home))
-    choices.push(
-      `go on with the copy on ${copy.hostname}: \`skep volume revert --copy ${shortCopyId({ CopyID: copy.id })} ${volume.key}\``,
-    );
+  if (choice !== undefined) choices.push(choice);
   return `${reason}: ${choices.join(", or ")}`;
 }
 

@@ -3,6 +3,7 @@ import { replicaCount } from "../../../../shared/model/autoscaling.js";
 import { describeNodeState, isDown, nodeHostname } from "../../../../shared/model/node.js";
 import { hostDirectories } from "../../../../shared/model/volumes/host-directories.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { DirectoryIndex } from "../directories/directory-index.js";
 import { DirectoryPlacement } from "../directories/directory-place.js";
 import {
   adviseRelocation,
@@ -11,11 +12,15 @@ import {
   describeWait,
   directoryTies,
   type HostTie,
+  relocateCommand,
 } from "../directories/host-ties.js";
+import { epochOf } from "../directories/reported-directories.js";
 import { moveCommand } from "../lookup/advice.js";
+import { awaitedNodes } from "../lookup/awaited-nodes.js";
 import { volumesOfSlot } from "../lookup/volume-users.js";
 import { slotName, type VolumeUser } from "../model/mounts.js";
 import { ANYWHERE, type VolumePlace } from "./slot-placement.js";
+import { describeAwaitedNode, isConnected } from "./volume-waits.js";
 
 /** @param named the place of the slot's named volumes, which is the result if it has no directories */
 export function withDirectories(
@@ -52,6 +57,28 @@ export function withDirectories(
   return waitForUser(
     `${describePlace(tie)}, and volume "${volume.name}" is on ${host}: bring the volume along with ${move}, or, ${remedy}`,
   );
+}
+
+/** The wait for the nodes of a restored state, unless a user has chosen the host of the slot's directories since. */
+export function waitForReports(
+  view: StoreView,
+  user: VolumeUser,
+  revision: number,
+): VolumePlace["wait"] {
+  const [awaited] = awaitedNodes(view);
+  const template = view.revision(user.service.id, revision)?.template;
+  if (awaited === undefined || hostDirectories(template).length === 0) return undefined;
+  const [path] = new DirectoryPlacement(view, user, revision).paths;
+  if (path === undefined) return undefined;
+  const [tie] = directoryTies(view, user, revision);
+  const facts = tie && view.index(DirectoryIndex).stored.get(tie.slot);
+  if (facts?.chosenInEpoch === epochOf(view)) return undefined;
+  const choice =
+    tie && isConnected(view.node(tie.nodeId))
+      ? `go on with the files on ${tie.hostname}: ${relocateCommand(view, tie, tie.hostname)}`
+      : undefined;
+  const reason = describeAwaitedNode(view, `directory ${path} may have newer files`, choice);
+  return { for: isDown(awaited) ? "user" : "backup", reason };
 }
 
 function placeWithoutTie(view: StoreView, user: VolumeUser, revision: number): VolumePlace {
