@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { nodeHostname } from "../../../shared/model/node.js";
-import type { Task } from "../../../shared/model/task.js";
+import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { runAdvice } from "../../../test/setup/advice.js";
 import { ReleasedProject, web } from "../../../test/setup/released-project.js";
 
@@ -208,6 +208,46 @@ describe("a single task waits for the host of its volume", () => {
     await project.swarm.report(host, { AnonymousVolumes: untouched }, "down");
     await settle();
     expect(volumes()[0]!.host).not.toBe(host);
+  });
+});
+
+describe("a drain of a task whose volume was untouched", () => {
+  /** @returns the volume before the drain */
+  async function drain(untouchedAtTheEnd: boolean): Promise<{ name: string; host: string }> {
+    await deploy(file(1));
+    const [first] = volumes();
+    const { host } = first!;
+    const { AnonymousVolumes = [] } = project.state.node(project.swarm.nodeId(host))!.description!;
+    const report = (Untouched: boolean): Promise<void> =>
+      project.swarm.report(host, {
+        AnonymousVolumes: AnonymousVolumes.map((volume) => ({ ...volume, Untouched })),
+      });
+    await report(true);
+    const { id } = runningTasks()[0]!;
+    // The host looks at the volume before it reports the end of the task.
+    const watch = project.swarm.api.store.watch(() => {
+      if (!project.state.tasks().some((task) => task.id !== id && isPlaced(task))) return;
+      watch.close();
+      expect(project.state.task(id)!.status.state).toBe("running");
+      void report(untouchedAtTheEnd);
+    });
+    await run(`node update --availability drain ${host}`);
+    return first!;
+  }
+
+  test("moves it", async () => {
+    const { host } = await drain(true);
+    expect(volumes()[0]!.host).not.toBe(host);
+  });
+
+  test("leaves it waiting if its host finds a first write while it stops", async () => {
+    const first = await drain(false);
+    expect(runningTasks()).toEqual([]);
+    expect(await project.output("service ps --no-trunc myshop_web")).toContain(
+      `anonymous volume at /data is on node ${first.host}`,
+    );
+    await run(`node update --availability active ${first.host}`);
+    expect(volumes()).toEqual([first]);
   });
 });
 

@@ -1,5 +1,5 @@
 // How the agent hands anonymous volumes over and keeps them, against a real engine.
-import { readFile } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import Docker from "dockerode";
@@ -104,7 +104,12 @@ describeWithEngine("anonymous volumes", (socketPath) => {
     await engine.prepare(next, NEVER);
     expect(reported().map(({ Tasks }) => Tasks.includes(next.taskId))).toEqual([true, true]);
     await expect(engine.start(next.taskId, NEVER)).rejects.toThrow("another task still uses");
+    // The managers decide on a move when they learn of the task's end, so the report must be as new.
+    const late = join((await unused.inspect()).Mountpoint, "late");
+    await writeFile(late, "");
     await engine.stop(old.taskId, { graceMs: 0 }, NEVER);
+    expect(reported().map(({ Untouched }) => Untouched)).toEqual([false, false]);
+    await rm(late);
     await engine.start(next.taskId, NEVER);
     await eventuallyPasses(async () => expect(await readFile(rows, "utf8")).toBe("row\nrow\n"));
 

@@ -6,7 +6,14 @@ import type { TaskObservation } from "../core/observation.js";
 import { type ContainerInspect, hasChanged, observationOf } from "./container-state.js";
 import { descriptionOf } from "./engine-description.js";
 
-const STOPPED = { Running: false, Pid: 0, ExitCode: 0, Error: "", OOMKilled: false };
+const STOPPED = {
+  Running: false,
+  Pid: 0,
+  ExitCode: 0,
+  Error: "",
+  OOMKilled: false,
+  FinishedAt: "",
+};
 
 function inspect(
   State: Partial<ContainerInspect["State"]> & { Status: string },

@@ -20,6 +20,7 @@ export interface ContainerInspect {
     readonly ExitCode: number;
     readonly Error: string;
     readonly OOMKilled: boolean;
+    readonly FinishedAt: string;
     readonly Health?: ContainerHealth | null | undefined;
   };
   readonly NetworkSettings?: {

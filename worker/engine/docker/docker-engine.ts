@@ -373,7 +373,9 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
       this.#containers.observed(taskId, containerId, observation);
       this.#updateNamespace(taskId, observation);
       this.#confiner?.inspected(taskId, container);
-      if (observation.kind === "exited") await this.#files.empty(taskId, container);
+      if (observation.kind !== "exited") return observation;
+      await this.#files.empty(taskId, container);
+      await this.#volumes?.taskEnded(taskId, container.State.FinishedAt, signal);
       return observation;
     } catch (cause) {
       if (!isMissing(cause)) throw cause;
@@ -383,9 +385,7 @@ export class DockerEngine implements Engine, LogSource, UsageSource {
     }
   }
 
-  /**
-   * A container restarted outside the cluster has a new namespace, which must be programmed again.
-   */
+  /** A container restarted outside the cluster has a new namespace, which must be programmed again. */
   #updateNamespace(taskId: TaskId, observation: TaskObservation): void {
     const plane = this.#networks?.plane;
     if (plane === undefined) return;

@@ -9,8 +9,12 @@ import { compareText } from "../../../shared/core/compare-text.js";
 import type { ReportedVolumes, VolumeDetail } from "../../../shared/docker-api/node-spec.js";
 import { dockerodeOf } from "../../../shared/engine/dockerode-modem.js";
 import type { EngineClient } from "../../../shared/engine/engine-client.js";
+import type { TaskId } from "../../../shared/model/ids.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
-import { isGeneratedVolumeName } from "../../../shared/model/volumes/anonymous-volumes.js";
+import {
+  compareUse,
+  isGeneratedVolumeName,
+} from "../../../shared/model/volumes/anonymous-volumes.js";
 import {
   isLocalVolume,
   VOLUME_COPY_LABEL,
@@ -109,6 +113,26 @@ export class VolumeList {
   async include(names: readonly string[], signal: AbortSignal): Promise<void> {
     // A known name may be a new copy, if the volume was removed by hand.
     if (names.length > 0) await this.refresh(signal);
+  }
+
+  /**
+   * Call this before the end of a task is reported. The managers may then start its successor on another
+   * host, so they must not take a volume for untouched that the task has written to since the last look.
+   * @throws EngineUnavailableError
+   */
+  async taskEnded(taskId: TaskId, endedAt: string, signal: AbortSignal): Promise<void> {
+    const isOutdated = (): boolean =>
+      (this.#reported?.AnonymousVolumes ?? []).some(
+        (volume) =>
+          volume.Tasks.includes(taskId) &&
+          volume.Untouched !== false &&
+          compareUse(volume, { UsedAt: endedAt }) < 0,
+      );
+    if (!isOutdated()) return;
+    // Tasks that end together need only one look.
+    await this.#refreshes.run(async () => {
+      if (isOutdated()) await this.#refresh(signal);
+    }, signal);
   }
 }
 

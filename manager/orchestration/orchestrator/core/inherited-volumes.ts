@@ -16,9 +16,9 @@ import {
 } from "../../../volumes/core/model/anonymous-volumes.js";
 import { hasMembers } from "../../../volumes/core/model/distributed.js";
 import type { VolumePlace } from "../../../volumes/core/placement/slot-placement.js";
-import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
+import { tieOfSlot, volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { Destinations } from "./destinations.js";
-import type { SlotKey } from "./slot.js";
+import { type SlotKey, slotKey } from "./slot.js";
 
 interface UnplacedTask {
   readonly slot: SlotKey;
@@ -55,6 +55,17 @@ export function placeOfTask(view: StoreView, service: Service, task: UnplacedTas
   if (hasMembers(service)) return place;
   const nodeId = preferredNode(view, service, task);
   return nodeId === undefined ? place : { nodeId };
+}
+
+/**
+ * Whether the task was sent to another node while its slot's volumes seemed untouched, and they no longer are.
+ * It has not started, because it waits for its predecessor's end, and the host reports the volumes before that.
+ */
+export function leavesDataBehind(view: StoreView, service: Service, task: Task): boolean {
+  if (task.desired !== "ready" || task.inheritedVolumes === undefined || !isPlaced(task))
+    return false;
+  const tie = tieOfSlot(view, { service, slot: slotKey(task) }, task.revision);
+  return tie?.kind === "anonymous volume" && tie.nodeId !== task.nodeId;
 }
 
 /** The node with the inherited volumes, if it has room once the task's predecessors have stopped. */

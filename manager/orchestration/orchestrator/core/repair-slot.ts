@@ -14,7 +14,7 @@ import type { VolumePlace } from "../../../volumes/core/placement/slot-placement
 import { staysOnNode, usesWrongCopy } from "../../../volumes/core/placement/volume-node.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { admitStops } from "./admit-stops.js";
-import { passVolumesOn, placeOfTask } from "./inherited-volumes.js";
+import { leavesDataBehind, passVolumesOn, placeOfTask } from "./inherited-volumes.js";
 import { awaitsDependency } from "./job-dependencies.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { stopTimeoutMs } from "./orchestration-settings.js";
@@ -178,7 +178,11 @@ function repairTask(task: Task, slot: Slot, context: ServiceContext): Repair {
   if (context.isCompleted(task)) return NO_REPAIR;
   if (isTerminal(task.status.state)) return restartOrFinish(task, slot, context);
   const place = placeIfWaiting(task, context);
-  if (place !== undefined && isBoundWrongly(task, place)) {
+  const isMisplaced =
+    place === undefined
+      ? leavesDataBehind(context.view, context.service, task)
+      : isBoundWrongly(task, place);
+  if (isMisplaced) {
     const restarts: RestartHistory = { earlierMs: task.restartsAtMs ?? [], counts: "not" };
     const desired = task.desired === "ready" ? "ready" : context.goal;
     return replace(task, "stop-first", successor(task, desired, restarts, context));
