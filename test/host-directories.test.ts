@@ -339,6 +339,16 @@ describe("a task is free", () => {
   });
 });
 
+test("a task stays with a directory of a share that is a link to its host's own disk", async () => {
+  for (const host of ["n1", "n2"])
+    await project.swarm.report(host, { NetworkMounts: { "/srv": "nfs4" } });
+  await deployOnN1(file({ web: DATA }));
+  const use = { Slot: "myshop_web.1", Path: "/srv/app", UsedAt: "2026-01-01T00:00:00Z", Epoch: 0 };
+  await project.swarm.report("n1", { DirectoryUses: [{ ...use, LinkedToDisk: true }] });
+  expect(await run("node drain n1")).toContain("/srv/app");
+  expect(hosts()).toEqual([]);
+});
+
 test("the tasks of a stack of release 0.5.0 stay where they run", async () => {
   const compose = file({ web: `${DATA}, deploy: { replicas: 2 }` });
   await deploy(compose.replace(DATA, `${DATA}, x-directories: { stay: false }`));

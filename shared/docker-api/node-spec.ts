@@ -231,6 +231,8 @@ export const DirectoryUse = reply(
     /** The task was a one-off task of the service, and its host has assumed the first slot. */
     OneOff: Flag,
     OnNetwork: Flag,
+    /** The path lies within a network file system, but a symbolic link leads to a disk of the host. */
+    LinkedToDisk: Flag,
   },
 );
 export type DirectoryUse = Static<typeof DirectoryUse>;
@@ -265,7 +267,7 @@ export const NodeDescription = struct({
    * mount point. Absent if there are none.
    */
   NetworkMounts: TextMap,
-  /** Extension: the slots that have used directories of the host. Absent if there are none. */
+  /** Extension: the slots that have used directories of the host, the newest use first. Absent if there are none. */
   DirectoryUses: Type.Array(DirectoryUse),
 });
 export type NodeDescription = Static<typeof NodeDescription>;

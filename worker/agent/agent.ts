@@ -35,7 +35,7 @@ import type { VolumeHolds } from "../volumes/volume-holds.js";
 import type { AgentStorage } from "./agent-storage.js";
 import { AssignmentHandler, type NetworkReconciler } from "./assignment-handler.js";
 import type { Assignment } from "./core/apply-assignments.js";
-import { usesOf, withUses } from "./core/directory-uses.js";
+import { usesOf, withTarget, withUses } from "./core/directory-uses.js";
 import { overrideDescription } from "./core/override-description.js";
 import type { DirectoryStorage } from "./directory-file.js";
 import { EngineMonitor } from "./engine-monitor.js";
@@ -280,11 +280,27 @@ export class Agent {
     const { directories } = this.#options;
     if (directories === undefined) return undefined;
     const { epoch } = this.#assignments.assignments.fence;
-    const uses = withUses(this.#directoryUses, usesOf(assignment, epoch, this.#description));
-    if (uses === this.#directoryUses) return undefined;
-    this.#directoryUses = uses;
+    const uses = usesOf(assignment, epoch, this.#description);
+    const isKnown = withUses(this.#directoryUses, uses) === this.#directoryUses;
+    return isKnown ? undefined : this.#addUses(uses, directories, signal);
+  }
+
+  async #addUses(
+    uses: readonly DirectoryUse[],
+    directories: DirectoryStorage,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const checked = await Promise.all(
+      uses.map(async (use) =>
+        use.OnNetwork === true
+          ? withTarget(use, await directories.resolve(use.Path, signal), this.#description)
+          : use,
+      ),
+    );
+    signal.throwIfAborted();
+    this.#directoryUses = withUses(this.#directoryUses, checked);
     this.hostChanged();
-    return directories.save(uses, signal);
+    await directories.save(this.#directoryUses, signal);
   }
 
   #monitorEngine(runners: RunnerSet): EngineMonitor {

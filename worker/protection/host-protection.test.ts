@@ -16,7 +16,14 @@ import { HostProtection } from "./host-protection.js";
 import { KernelFiles } from "./kernel-files.js";
 
 const GROUP = "sys/fs/cgroup/skep";
-const RUNNING = { Status: "running", Running: true, ExitCode: 0, Error: "", OOMKilled: false };
+const RUNNING = {
+  Status: "running",
+  Running: true,
+  ExitCode: 0,
+  Error: "",
+  OOMKilled: false,
+  FinishedAt: "",
+};
 
 let root: string;
 let clock: ManualClock;

@@ -94,7 +94,7 @@ export function pathsOverlap(a: string, b: string): boolean {
   return containsPath(a, b) || containsPath(b, a);
 }
 
-export function normalPath(path: string): string {
+function normalPath(path: string): string {
   const names: string[] = [];
   for (const name of path.split("/")) {
     if (name === "..") names.pop();
@@ -117,7 +117,17 @@ export function canReachNetwork(description: NodeDescription | undefined, path: 
   return isOnNetwork(description, path) || typeAt(description, path) === AUTOMOUNT_TYPE;
 }
 
-function typeAt({ NetworkMounts = {} }: NodeDescription = {}, path: string): string {
+/** Whether the host has found that a symbolic link leads from a network file system at the path to its own disk. */
+export function isLinkedToDisk(description: NodeDescription | undefined, path: string): boolean {
+  const uses = description?.DirectoryUses ?? [];
+  return uses
+    .filter(({ LinkedToDisk, Path }) => LinkedToDisk === true && containsPath(Path, path))
+    .some((linked) => uses.find(({ Path }) => Path === linked.Path)?.LinkedToDisk === true);
+}
+
+function typeAt(description: NodeDescription | undefined, path: string): string {
+  const { NetworkMounts } = description ?? {};
+  if (NetworkMounts === undefined || isLinkedToDisk(description, path)) return "";
   const [innermost = ""] = Object.keys(NetworkMounts)
     .filter((mountPoint) => containsPath(mountPoint, path))
     .sort((a, b) => b.length - a.length);

@@ -52,6 +52,7 @@ export class VolumeHost {
         directories: {
           load: () => Promise.resolve(this.#directoryUses),
           save: (uses) => Promise.resolve(void (this.#directoryUses = uses)),
+          resolve: (path) => Promise.resolve(path),
         },
         holds: this.holds,
         release: { StateFormat: STATE_FORMAT },

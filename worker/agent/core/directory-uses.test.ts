@@ -3,8 +3,9 @@ import { expect, test } from "vitest";
 import type { DirectoryUse } from "../../../shared/docker-api/node-spec.js";
 import { ONE_OFF_LABEL } from "../../../shared/model/one-off.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
+import { isOnNetwork } from "../../../shared/model/volumes/host-directories.js";
 import type { Assignment } from "./apply-assignments.js";
-import { USES_BYTES_MAX, usesOf, withUses } from "./directory-uses.js";
+import { USES_BYTES_MAX, usesOf, withTarget, withUses } from "./directory-uses.js";
 
 function uses(serviceLabels: Record<string, string>, slot = 2, createdAtMs = 0): DirectoryUse[] {
   const template = { ContainerSpec: { Mounts: [{ Source: "/srv/app/", Target: "/data" }] } };
@@ -41,4 +42,18 @@ test("a full report forgets the oldest uses, and does not change for an even old
   expect(known.map((use) => JSON.stringify(use)).join("").length).toBeLessThan(USES_BYTES_MAX);
   expect(known[0]?.Slot).toBe("web.2000");
   expect(withUses(known, uses(STAYS, 1, 1))).toBe(known);
+});
+
+test("a link from a share to a disk counts as local, until a later start finds none", () => {
+  const NetworkMounts = { "/srv": "nfs4", "/mnt": "cifs" };
+  let DirectoryUses: DirectoryUse[] = [];
+  const results = ["/mnt/app", undefined, "/var/app", undefined, "/srv/app"].map(
+    (target, index) => {
+      const use = { ...uses(STAYS, index + 1, index)[0]!, OnNetwork: true };
+      const found = withTarget(use, target, { NetworkMounts, DirectoryUses });
+      DirectoryUses = [...withUses(DirectoryUses, [found])];
+      return isOnNetwork({ NetworkMounts, DirectoryUses }, "/srv/app");
+    },
+  );
+  expect(results).toEqual([true, true, false, false, true]);
 });

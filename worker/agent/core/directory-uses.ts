@@ -6,6 +6,8 @@ import { ONE_OFF_LABEL } from "../../../shared/model/one-off.js";
 import { DIRECTORIES } from "../../../shared/model/settings/table/volumes.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import {
+  canReachNetwork,
+  isLinkedToDisk,
   isOnNetwork,
   unsharedDirectories,
 } from "../../../shared/model/volumes/host-directories.js";
@@ -13,6 +15,10 @@ import type { Assignment } from "./apply-assignments.js";
 
 /** The node's description must fit into a command, and users choose the paths. */
 export const USES_BYTES_MAX = 128 * 1_024;
+/** An upper bound, so that whether a use fits does not depend on what `withTarget` finds. */
+const OTHER_FIELDS_BYTES = 144;
+/** For each unit of a string. */
+const UTF8_BYTES_MAX = 3;
 
 /** Only the managers know whether a stack's service without the label stays, so it is reported too. */
 export function usesOf(
@@ -35,8 +41,29 @@ export function usesOf(
     ...(isWritten && { Written: true }),
     ...(stay === true && { Stays: true }),
     ...(original !== undefined && { OneOff: true }),
-    ...(isOnNetwork(host, path) && { OnNetwork: true }),
+    ...(isOnNetwork(mountsOf(host), path) && { OnNetwork: true }),
   }));
+}
+
+/**
+ * Corrects a use that is on a network file system according to its path.
+ * @param target the path without symbolic links; if it is undefined, the last finding stands
+ */
+export function withTarget(
+  use: DirectoryUse,
+  target: string | undefined,
+  host: NodeDescription | undefined,
+): DirectoryUse {
+  const { OnNetwork: _onNetwork, ...local } = use;
+  const isLinked =
+    target === undefined
+      ? isLinkedToDisk(host, use.Path)
+      : target !== use.Path && !canReachNetwork(mountsOf(host), target);
+  return isLinked ? { ...local, LinkedToDisk: true } : use;
+}
+
+function mountsOf(host: NodeDescription | undefined): NodeDescription {
+  return { NetworkMounts: host?.NetworkMounts ?? {} };
 }
 
 /**
@@ -52,12 +79,12 @@ export function withUses(
   );
   if (added.length === 0) return known;
   const others = known.filter((other) => !added.some((use) => isSame(use, other)));
+  const sizeOf = ({ Path, Slot }: DirectoryUse): number =>
+    OTHER_FIELDS_BYTES + UTF8_BYTES_MAX * JSON.stringify([Path, Slot]).length;
   let bytes = 0;
   const kept = [...added, ...others]
     .sort((a, b) => compareText(b.UsedAt, a.UsedAt))
-    .filter(
-      (use) => (bytes += new TextEncoder().encode(JSON.stringify(use)).length) <= USES_BYTES_MAX,
-    );
+    .filter((use) => (bytes += sizeOf(use)) <= USES_BYTES_MAX);
   return added.some((use) => kept.includes(use)) ? kept : known;
 }
 

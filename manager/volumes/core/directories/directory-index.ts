@@ -13,6 +13,7 @@ import { shouldRun } from "../../../../shared/model/task-state.js";
 import {
   hostDirectories,
   type HostDirectory,
+  isLinkedToDisk,
   isOnNetwork,
   pathsOverlap,
 } from "../../../../shared/model/volumes/host-directories.js";
@@ -209,12 +210,13 @@ function withDirectories(
 ): UsedDirectory[] {
   const used = mounted.map(({ isWritten, path }): UsedDirectory => {
     const before = known.find((other) => other.path === path);
+    const wasOnNetwork = before?.isOnNetwork === true && !isLinkedToDisk(node.description, path);
     return {
       path,
       nodeId: node.id,
       hostname: nodeHostname(node),
       isWritten: isWritten || before?.isWritten === true,
-      isOnNetwork: isOnNetwork(node.description, path) || before?.isOnNetwork === true,
+      isOnNetwork: isOnNetwork(node.description, path) || wasOnNetwork,
     };
   });
   const isKnown = ({ path }: UsedDirectory): boolean => known.some((other) => other.path === path);
