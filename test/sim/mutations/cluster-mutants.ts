@@ -28,7 +28,7 @@ const BUGS: readonly Bug[] = [
   [
     "start-first, the old task is stopped before the new one runs",
     "manager/orchestration/orchestrator/core/repair-slot.ts",
-    "const isUp = (isReady(newest) && standbyMs === 0) || hasCompletedUnchecked(newest, context);",
+    "const isUp = (isReady(newest) && lingerMs === 0) || hasCompletedUnchecked(newest, context);",
     'const isUp = newest.status.state !== "new";',
   ],
   [

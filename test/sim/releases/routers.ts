@@ -6,7 +6,7 @@ import { Duplex } from "node:stream";
 
 import {
   isServing,
-  standbysAmong,
+  lingeringTasks,
 } from "../../../manager/networks/state/core/service-endpoints.js";
 import { NODE_ROUTE_PROBE_PATH, type RouteProbe } from "../../../shared/docker-api/routes.js";
 import { UnavailableError } from "../../../shared/errors/cluster-error.js";
@@ -86,8 +86,8 @@ function backendsOf(context: ReleaseContext, { name, routes }: SimWorker): Task[
   const serving = context.view
     .tasksOfService(route.serviceId)
     .filter((task) => isServing(task) && context.runs(task));
-  const standbys = standbysAmong(serving);
+  const lingering = lingeringTasks(serving);
   return serving
-    .filter((task) => !standbys.has(task))
+    .filter((task) => !lingering.has(task))
     .filter((task) => context.cluster.network.isOpen(name, task.nodeId ?? ""));
 }

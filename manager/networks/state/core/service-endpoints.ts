@@ -71,7 +71,7 @@ export function endpointsOfService(view: StoreView, serviceId: ServiceId): Servi
   const tasks = view.tasksOfService(serviceId).filter(hasActiveEndpoint);
   const serves = tasks.some(isServing) ? isServing : waitsForHold;
   const reachable = avoidNetworkFaults(view, serviceId, tasks.map(toPlacedTask(view, serves)));
-  const placed = silenceStandbys(reachable);
+  const placed = silenceLingeringTasks(reachable);
   const networkIds = new Set([
     ...placed.flatMap(({ task }) => (task.addresses ?? []).map(({ networkId }) => networkId)),
     ...specNetworks(view, serviceId),
@@ -217,17 +217,17 @@ function avoidNetworkFaults(
   });
 }
 
-function silenceStandbys(placed: readonly PlacedTask[]): readonly PlacedTask[] {
+function silenceLingeringTasks(placed: readonly PlacedTask[]): readonly PlacedTask[] {
   const serving = placed.filter(({ state }) => state === "serving").map(({ task }) => task);
-  const standbys = standbysAmong(serving);
-  if (standbys.size === 0) return placed;
+  const lingering = lingeringTasks(serving);
+  if (lingering.size === 0) return placed;
   return placed.map((endpoint) =>
-    standbys.has(endpoint.task) ? { ...endpoint, state: "silent" } : endpoint,
+    lingering.has(endpoint.task) ? { ...endpoint, state: "silent" } : endpoint,
   );
 }
 
 /** Finds the tasks whose successors serve. They get no connections, and only run in case the successors crash. */
-export function standbysAmong(serving: readonly Task[]): ReadonlySet<Task> {
+export function lingeringTasks(serving: readonly Task[]): ReadonlySet<Task> {
   // Most services have one revision, and some have 100,000 tasks.
   if (serving.every(({ revision }) => revision === serving[0]?.revision)) return new Set();
   const newest = new Map<SlotKey, number>();

@@ -16,13 +16,13 @@ import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } fr
 import { admitStops } from "./admit-stops.js";
 import { leavesDataBehind, passVolumesOn, placeOfTask } from "./inherited-volumes.js";
 import { awaitsDependency } from "./job-dependencies.js";
+import { remainingLingerMs } from "./linger.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { stopTimeoutMs } from "./orchestration-settings.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
 import type { ServiceContext } from "./service-context.js";
 import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";
 import type { SlotGroup } from "./slot-plan.js";
-import { remainingStandbyMs } from "./standby.js";
 import { planStop } from "./stop-slot.js";
 
 export interface Repair {
@@ -115,8 +115,8 @@ function finishReplacement(
   slot: Slot,
   context: ServiceContext,
 ): Repair {
-  const standbyMs = remainingStandbyMs(newest, older, context);
-  const isUp = (isReady(newest) && standbyMs === 0) || hasCompletedUnchecked(newest, context);
+  const lingerMs = remainingLingerMs(newest, older, context);
+  const isUp = (isReady(newest) && lingerMs === 0) || hasCompletedUnchecked(newest, context);
   const obsolete = older.filter(
     (old) =>
       isUp ||
@@ -131,7 +131,7 @@ function finishReplacement(
   if (!stillNeeded) return { actions: [stop(newest)] };
   if (older.some((old) => holdsUpDrain(old, newest, context))) return { actions: older.map(stop) };
   const deadlinesMs = older.map((old) => context.drainDeadlineInMs(old) ?? 0);
-  const waitsMs = [...deadlinesMs, standbyMs].filter((ms) => ms > 0);
+  const waitsMs = [...deadlinesMs, lingerMs].filter((ms) => ms > 0);
   return withWakeUp(waitsMs, repairTask(newest, slot, context));
 }
 
