@@ -31,7 +31,7 @@ import { withDependents } from "./watched-services.js";
 /** Errors count only at this age, because the leader learns later of the lost host that has caused them. */
 const ERRORS_COUNT_AFTER_MS = 10 * SECOND_MS;
 /** A service passes only after the leader has seen it undisturbed for as long as a verdict takes. */
-export const OBSERVED_MS = 45 * SECOND_MS;
+const OBSERVED_MS = 45 * SECOND_MS;
 
 export interface JudgingInput extends RouteInput {
   readonly release: Release;

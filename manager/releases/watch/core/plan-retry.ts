@@ -20,13 +20,17 @@ import { allVolumes } from "../../../volumes/core/lookup/read-volumes.js";
 import { tasksOfVolume } from "../../../volumes/core/lookup/volume-users.js";
 import { releaseRecords, releasesOf } from "../../core/read-releases.js";
 import { baselineOf } from "./baseline.js";
-import { OBSERVED_MS } from "./judge-services.js";
 import { isStackChanged, type WatchInput } from "./plan-watch.js";
 import { keepsFailing } from "./route-errors.js";
 import { relatedServices } from "./watched-services.js";
 
 /** After this time, users no longer expect that the stack changes by itself. */
 const RECOVERS_WITHIN_MS = HOUR_MS;
+/**
+ * A fault that persists shows within this time, as a crash or as errors. So a version that has run this long
+ * without the symptom counts as working: after the undo, after its recovery, and after a migration.
+ */
+const FAULT_SHOWS_WITHIN_MS = 45 * SECOND_MS;
 /** A single period may have the errors of the requests that the undo has cut off. */
 const FAILING_PERIODS_MIN = 2;
 /** A period of 5 s that began this long before the end of a migration would still have its errors. */
@@ -65,7 +69,7 @@ export function planRetry(input: WatchInput, facts: RunningRetry): Step<RetryWri
       return retry.symptoms.some((symptom) => mayComeFromMigration(input, undo, symptom))
         ? stop("its migration may have broken the former version too")
         : { kind: "change", write: "fails-too" };
-    const hasSeenEnough = Math.min(atMs - sinceMs, leadsForMs) >= OBSERVED_MS;
+    const hasSeenEnough = Math.min(atMs - sinceMs, leadsForMs) >= FAULT_SHOWS_WITHIN_MS;
     return hasSeenEnough
       ? stop("the former version does not fail in the same way", "succeeded")
       : WAIT;
@@ -75,7 +79,8 @@ export function planRetry(input: WatchInput, facts: RunningRetry): Step<RetryWri
   if (wasRestored(view, stack, Date.parse(newest.release.StartedAt)))
     return stop("its data was restored, and the release may have damaged it");
   const hasRecovered =
-    leadsForMs >= OBSERVED_MS && retry.symptoms.every((symptom) => isOver(input, stack, symptom));
+    leadsForMs >= FAULT_SHOWS_WITHIN_MS &&
+    retry.symptoms.every((symptom) => isOver(input, stack, symptom));
   return hasRecovered ? { kind: "change", write: "retry" } : WAIT;
 }
 
@@ -128,7 +133,7 @@ function mayComeFromMigration(input: WatchInput, undo: Release, symptom: Symptom
   const service = view.serviceByName(symptom.service);
   return !(service === undefined ? [] : view.tasksOfService(service.id)).some(
     ({ ranAtMs = Infinity, updatedAtMs }) =>
-      Math.min(updatedAtMs, untilMs) - Math.max(ranAtMs, migratedAtMs) >= OBSERVED_MS,
+      Math.min(updatedAtMs, untilMs) - Math.max(ranAtMs, migratedAtMs) >= FAULT_SHOWS_WITHIN_MS,
   );
 }
 
@@ -155,7 +160,7 @@ function wasRestored(view: StoreView, stack: string, sinceMs: number): boolean {
 /** A route without requests, or a service without tasks, has not shown that it works. */
 function isOver(input: WatchInput, stack: string, symptom: Symptom): boolean {
   const { atMs, view } = input;
-  const sinceMs = atMs - OBSERVED_MS;
+  const sinceMs = atMs - FAULT_SHOWS_WITHIN_MS;
   if (symptom.kind === "crashes") {
     const tasks = tasksOf(view, symptom.service).filter(({ desired }) => shouldRun(desired));
     return tasks.length > 0 && tasks.every((task) => isReady(task) && task.updatedAtMs <= sinceMs);
