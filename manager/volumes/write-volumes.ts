@@ -44,7 +44,8 @@ export function putDirectories(
   const before = findRecord(tx.view, "directories", slot);
   if (facts === undefined) removeRecord(tx, "directories", slot);
   else if (before === undefined) createRecord(tx, { kind: "directories", key: slot, facts });
-  else updateRecord(tx, before, { chosenNodeId: undefined, ...facts });
+  else
+    updateRecord(tx, before, { chosenNodeId: undefined, conflictingNodeId: undefined, ...facts });
 }
 
 function removeTakenOver(tx: Transaction, key: string): void {

@@ -26,5 +26,7 @@ export const DirectoriesFacts = Type.Object({
   chosenInEpoch: Type.Optional(Type.Integer()),
   /** The slot was on these hosts at that time, so a restored state ignores earlier uses on other hosts. */
   asOfMs: Type.Optional(Type.Number()),
+  /** This node has later files than those on which a restored state has started the slot. A user must choose. */
+  conflictingNodeId: Type.Optional(Text),
 });
 export type DirectoriesFacts = Static<typeof DirectoriesFacts>;

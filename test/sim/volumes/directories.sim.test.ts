@@ -99,6 +99,43 @@ describe("a state that is older than a relocation", () => {
     }));
 });
 
+describe("a host that joined after the backup, and has the newer files", () => {
+  /** The wiki starts on its former host, because nothing tells the restored state of the other. */
+  async function returnAfterStart(stage: Stage): Promise<string> {
+    const { home, other, user, world } = stage;
+    await user.joinAgain(other);
+    await world.advance(SETTLE_MS);
+    await relocate(stage, other);
+    await restore(stage);
+    await user.removeFormerNodes();
+    await world.advance(SETTLE_MS);
+    expect(hostsOfWiki(world)).toContain(home.name);
+    await user.joinAgain(other);
+    await world.advance(SETTLE_MS);
+    expect(hostsOfWiki(world)).toEqual([]);
+    return servicesThatWait(world)[0] ?? "";
+  }
+
+  test.each(["home", "other"] as const)("stops the service until the user chooses: %s", (choice) =>
+    play("after the deployment", async (stage) => {
+      const { name } = stage[choice];
+      const reason = await returnAfterStart(stage);
+      const advice = reason.split(", or ").find((part) => part.includes(`--to ${name} `));
+      await followAdvice(stage.world, stage.user, advice ?? "");
+      await stage.world.advance(SETTLE_MS);
+      expect(hostsOfWiki(stage.world)).toEqual([name]);
+    }),
+  );
+
+  test("lets the service go on once the user removes it", () =>
+    play("after the deployment", async (stage) => {
+      await returnAfterStart(stage);
+      await stage.user.removeNode(stage.other.worker.nodeId);
+      await stage.world.advance(SETTLE_MS);
+      expect(hostsOfWiki(stage.world)).toEqual([stage.home.name]);
+    }));
+});
+
 test("a state that is older than the first deployment finds the directory", () =>
   play("before the deployment", async (stage) => {
     await relocate(stage, stage.other);

@@ -71,7 +71,7 @@ export class ServiceContext {
   /** The difference of each revision from the current one. */
   readonly #differences = new Map<number, RevisionDifference>();
   readonly #isJob: boolean;
-  readonly #isRelocated: boolean;
+  readonly #mayLeaveDirectories: boolean;
   #availability: Availability | undefined;
   #primary: { readonly task: Task | undefined } | undefined;
   #preparesSuccessors: boolean | undefined;
@@ -90,7 +90,9 @@ export class ServiceContext {
     this.time = time;
     this.#readySince = readySince;
     this.#isJob = isJob(service.frame) || service.schedule !== undefined;
-    this.#isRelocated = view.index(DirectoryIndex).isRelocated(serviceName(service.frame));
+    const directories = view.index(DirectoryIndex);
+    const name = serviceName(service.frame);
+    this.#mayLeaveDirectories = directories.isRelocated(name) || directories.hasConflict(name);
   }
 
   /**
@@ -192,7 +194,7 @@ export class ServiceContext {
     const node = task.nodeId === undefined ? undefined : this.view.node(task.nodeId);
     const { constraints, hasVolumes } = this.#factsOf(task.revision);
     const eligibility = nodeEligibility(task, node, constraints);
-    const mayBeMisplaced = hasVolumes || this.#isRelocated;
+    const mayBeMisplaced = hasVolumes || this.#mayLeaveDirectories;
     if (eligibility === "eligible" && mayBeMisplaced && usesWrongCopy(this.view, task))
       return "leaving";
     if (startsTooEarly(this.view, task)) return eligibility === "lost" ? "lost" : "leaving";

@@ -28,7 +28,7 @@ import {
   type SlotDirectory,
   slotOfDirectories,
 } from "./mounted-directories.js";
-import { epochOf, withReports } from "./reported-directories.js";
+import { epochOf, withConflicts, withReports } from "./reported-directories.js";
 
 /** A path may contain the number of a release, and the record must not grow with each. */
 const PATHS_OF_SLOT_MAX = 100;
@@ -45,6 +45,7 @@ export class DirectoryIndex implements StateIndex {
   readonly #serviceIds = new Set<ServiceId>();
   #stored: ReadonlyMap<string, DirectoriesFacts> | undefined;
   #relocated: ReadonlySet<string> | undefined;
+  #conflicting: ReadonlySet<string> | undefined;
   #writtenPaths: readonly string[] | undefined;
   #used: readonly SlotDirectory[] | undefined;
 
@@ -60,6 +61,7 @@ export class DirectoryIndex implements StateIndex {
     if (event.type === "record" && (event.after ?? event.before)?.kind === "directories") {
       this.#stored = undefined;
       this.#relocated = undefined;
+      this.#conflicting = undefined;
     }
     if (!this.isAffectedBy(event)) return;
     this.#used = undefined;
@@ -106,12 +108,14 @@ export class DirectoryIndex implements StateIndex {
 
   /** Whether a slot of the service with this name has yet to start on the node that a user has chosen. */
   isRelocated(name: string): boolean {
-    this.#relocated ??= new Set(
-      [...this.stored]
-        .filter(([, { chosenNodeId }]) => chosenNodeId !== undefined)
-        .map(([slot]) => parseSlot(slot).owner),
-    );
+    this.#relocated ??= this.#ownersWith("chosenNodeId");
     return this.#relocated.has(name);
+  }
+
+  /** Whether a user must choose between the files of two hosts for a slot of the service with this name. */
+  hasConflict(name: string): boolean {
+    this.#conflicting ??= this.#ownersWith("conflictingNodeId");
+    return this.#conflicting.has(name);
   }
 
   /** The slot's directories that hold data: it writes to them, or reads what another service writes. */
@@ -165,7 +169,12 @@ export class DirectoryIndex implements StateIndex {
         records.set(slot, { ...facts, directories, ...time });
       }
     }
-    return withReports(view, records);
+    return withConflicts(view, withReports(view, records));
+  }
+
+  #ownersWith(fact: keyof DirectoriesFacts): ReadonlySet<string> {
+    const records = [...this.stored].filter(([, facts]) => facts[fact] !== undefined);
+    return new Set(records.map(([slot]) => parseSlot(slot).owner));
   }
 
   #revisionChanged(before: Revision | undefined, after: Revision | undefined): void {

@@ -1,7 +1,7 @@
 /** The data on a host that only a user can take elsewhere: directories, and anonymous volumes. */
 import type { HostData } from "../../../../shared/docker-api/host-data.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
-import { nodeHostname } from "../../../../shared/model/node.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { isOneOff } from "../../../../shared/model/one-off.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
@@ -66,6 +66,12 @@ export function chosenNodeId(view: StoreView, user: VolumeUser): NodeId | undefi
     mountedDirectories(view, user, service.revision).length > 0 ||
     waitsForAnonymousVolumes(view, service, service.revision);
   return id === undefined || !hasData ? undefined : view.node(id as NodeId)?.id;
+}
+
+/** The node with later files than those on which a restored state has started the tie's slot. */
+export function conflictingNode(view: StoreView, { slot }: HostTie): Node | undefined {
+  const id = view.index(DirectoryIndex).stored.get(slot)?.conflictingNodeId;
+  return id === undefined ? undefined : view.node(id as NodeId);
 }
 
 /** `directory /srv/app`, or `anonymous volume at /data`. */

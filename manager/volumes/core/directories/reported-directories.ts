@@ -1,6 +1,6 @@
 /**
  * A restored state does not know of later deployments and relocations. Once all of its nodes have reported, the
- * last use from before the restore says where a directory is.
+ * last use from before the restore says where a directory is. A host that reports later can only show a conflict.
  */
 import { compareText } from "../../../../shared/core/compare-text.js";
 import type { DirectoryUse } from "../../../../shared/docker-api/node-spec.js";
@@ -38,9 +38,7 @@ export function withReports(view: StoreView, known: Records): Records {
   if (earlier.length === 0) return known;
   const records = new Map(known);
   for (const group of sharingGroups(view, known)) {
-    const last = reports.find(({ Path, Slot }) =>
-      group.some(({ path, slot }) => slot === Slot && path === Path),
-    );
+    const last = reports.find((report) => isOfGroup(report, group));
     if (last === undefined || last.Epoch >= epoch) continue;
     for (const used of group) {
       const facts = records.get(used.slot);
@@ -61,15 +59,57 @@ export function withReports(view: StoreView, known: Records): Records {
   return records;
 }
 
-/** The last use of each path by each slot on any host. The newest comes first. */
-function lastReports(view: StoreView): Report[] {
-  const all = view
+/** The records with `conflictingNodeId` for the slots that have started on outdated files, and without it for all others. */
+export function withConflicts(view: StoreView, known: Records): Records {
+  if (epochOf(view) === 0 || awaitedNodes(view).length > 0) return known;
+  const reports = allReports(view);
+  const records = new Map<string, DirectoriesFacts>();
+  for (const [slot, { conflictingNodeId: _former, ...facts }] of known) records.set(slot, facts);
+  for (const group of sharingGroups(view, known)) {
+    const missed = missedUse(group, reports, known, epochOf(view));
+    if (missed === undefined) continue;
+    for (const { slot } of group) {
+      const facts = records.get(slot);
+      if (facts !== undefined) records.set(slot, { ...facts, conflictingNodeId: missed.node.id });
+    }
+  }
+  return records;
+}
+
+/** A use on another host of which the restored state did not know when it started the group's tasks. */
+function missedUse(
+  group: readonly SlotDirectory[],
+  reports: readonly Report[],
+  records: Records,
+  epoch: number,
+): Report | undefined {
+  if (group.some(({ isOnNetwork }) => isOnNetwork)) return undefined;
+  if (group.some(({ slot }) => records.get(slot)?.chosenInEpoch === epoch)) return undefined;
+  const uses = reports.filter((report) => isOfGroup(report, group));
+  if (uses.every(({ Epoch }) => Epoch < epoch)) return undefined;
+  return uses.find(({ atMs, Epoch, node, Slot }) => {
+    const isElsewhere = group.every(({ nodeId }) => nodeId !== node.id);
+    return isElsewhere && Epoch < epoch && atMs > (records.get(Slot)?.asOfMs ?? 0);
+  });
+}
+
+function isOfGroup({ Path, Slot }: Report, group: readonly SlotDirectory[]): boolean {
+  return group.some(({ path, slot }) => slot === Slot && path === Path);
+}
+
+/** The uses that the hosts report. The newest comes first. */
+function allReports(view: StoreView): Report[] {
+  return view
     .nodes()
     .flatMap((node) => (node.description?.DirectoryUses ?? []).map((use) => ({ ...use, node })))
     .flatMap((use) => resolved(view, { ...use, atMs: Date.parse(use.UsedAt) }) ?? [])
     .sort(newestFirst);
+}
+
+/** The last use of each path by each slot on any host. The newest comes first. */
+function lastReports(view: StoreView): Report[] {
   const last = new Map<string, Report>();
-  for (const report of all) {
+  for (const report of allReports(view)) {
     const key = `${report.Slot} ${report.Path}`;
     if (!last.has(key)) last.set(key, report);
   }

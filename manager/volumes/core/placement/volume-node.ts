@@ -15,9 +15,11 @@ import {
   volumesStay,
 } from "../../../../shared/model/volumes/local-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { DirectoryIndex } from "../directories/directory-index.js";
 import {
   anonymousTie,
   chosenNodeId,
+  conflictingNode,
   describeWait,
   directoryTies,
   type HostTie,
@@ -141,14 +143,15 @@ function placeOfNamedVolumes(
 }
 
 /**
- * Whether the task has mounted another copy than its slot's current one, or a user has relocated its slot.
- * An operation stops its tasks itself.
+ * Whether the task has mounted another copy than its slot's current one, or a user has relocated its slot, or must
+ * choose between its directories. An operation stops its tasks itself.
  */
 export function usesWrongCopy(view: StoreView, task: Task): boolean {
   if (!isPlaced(task) || isTerminal(task.status.state)) return false;
   const user = userOfTask(view, task);
   if (user === undefined) return false;
   if ((chosenNodeId(view, user) ?? task.nodeId) !== task.nodeId) return true;
+  if (hasConflictingDirectories(view, user, task.revision)) return true;
   return namesOfTask(view, task).some((name) => {
     const { byNode, bySlot } = sameNameVolumes(view, name);
     const present = task.nodeId && byNode.get(task.nodeId);
@@ -157,6 +160,12 @@ export function usesWrongCopy(view: StoreView, task: Task): boolean {
     const isWrong = present.copy.role === "kept" || key !== present.volume.key;
     return isWrong && blockingOperationOf(view, key) === undefined;
   });
+}
+
+function hasConflictingDirectories(view: StoreView, user: VolumeUser, revision: number): boolean {
+  if (!view.index(DirectoryIndex).hasConflict(serviceName(user.service.frame))) return false;
+  const [tie] = directoryTies(view, user, revision);
+  return tie !== undefined && conflictingNode(view, tie) !== undefined;
 }
 
 /** Whether the task must stay on its node, because the volumes of its slot are there. */

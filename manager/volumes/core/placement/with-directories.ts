@@ -8,6 +8,7 @@ import { DirectoryPlacement } from "../directories/directory-place.js";
 import {
   adviseRelocation,
   chosenNodeId,
+  conflictingNode,
   describeTie,
   describeWait,
   directoryTies,
@@ -34,6 +35,9 @@ export function withDirectories(
   if (tie === undefined) return named === ANYWHERE ? placeWithoutTie(view, user, revision) : named;
   const removed = [tie, second].find((one) => one && view.node(one.nodeId) === undefined);
   if (removed !== undefined) return waitForUser(describeWait(view, removed, "was removed"));
+  const conflicting = conflictingNode(view, tie);
+  if (conflicting !== undefined)
+    return waitForUser(describeConflict(view, tie, nodeHostname(conflicting)));
   if (named.wait?.for === "user") {
     // A volume can be restored only on the host of the directories, so the user must choose that first.
     const host = view.node(tie.nodeId);
@@ -90,6 +94,13 @@ function placeWithoutTie(view: StoreView, user: VolumeUser, revision: number): V
   if (path === undefined) return ANYWHERE;
   const reason = `waits for the node of another task, with which it shares ${path}`;
   return { wait: { for: "peer", reason } };
+}
+
+function describeConflict(view: StoreView, tie: HostTie, other: string): string {
+  const choices = [other, tie.hostname].map(
+    (host) => `with the files on ${host}: ${relocateCommand(view, tie, host)}`,
+  );
+  return `${describeTie(tie)} had newer files on ${other} when the restored cluster went on with those on ${tie.hostname}: merge them if you need both, and go on ${choices.join(", or ")}`;
 }
 
 function describePlace(tie: HostTie): string {

@@ -74,10 +74,11 @@ export class StopCheck {
       task === undefined || view.service(task.serviceId)?.revision !== task.revision;
     const isDown = run.stoppedMs === undefined && node?.status.state !== "ready";
     if (isUpdated || isDown || node?.spec.Availability !== "active") run.isDisturbed = true;
-    const { chosenNodeId } = findRecord(view, "directories", `${service}.${slot}`)?.facts ?? {};
+    const { chosenNodeId, conflictingNodeId } =
+      findRecord(view, "directories", `${service}.${slot}`)?.facts ?? {};
     const isRelocated = chosenNodeId !== undefined && chosenNodeId !== task?.nodeId;
     const isScaledAway = task?.desired === "remove" && workloadOf(service).hasDirectory === true;
-    if (isRelocated || isScaledAway) run.isDisturbed = true;
+    if (isRelocated || isScaledAway || conflictingNodeId !== undefined) run.isDisturbed = true;
     const isShared = workloadOf(service).owner === undefined && !isReader;
     for (const { copyIds, key, operation } of this.#operations.values()) {
       if (workloadNameOf(key) !== workloadNameOf(service)) continue;
