@@ -104,7 +104,7 @@ import type {
 } from "./service-spec.js";
 import type { StackPlan, StackPlanRequest } from "./stack-plan.js";
 import type { ClusterImage, ImageHosts } from "./stored-images.js";
-import type { RepositoryRestoreRequest, RestoredSwarm } from "./swarm-restore.js";
+import type { RepositoryRestoreRequest, RestoredSwarm, RestorePlan } from "./swarm-restore.js";
 import type {
   Swarm,
   SwarmInitRequest,
@@ -148,6 +148,11 @@ export interface ServedRoutes {
   "POST /skep/v1/swarm/restore/repository": {
     body: RepositoryRestoreRequest;
     response: RestoredSwarm;
+  };
+  "POST /skep/v1/swarm/restore/plan": { upload: true; response: RestorePlan };
+  "POST /skep/v1/swarm/restore/repository/plan": {
+    body: RepositoryRestoreRequest;
+    response: RestorePlan;
   };
   "POST /skep/v1/swarm/restore/list": {
     body: RepositoryRestoreRequest;

@@ -16,6 +16,16 @@ export const RepositoryRestoreRequest = Type.Object({
 });
 export type RepositoryRestoreRequest = Static<typeof RepositoryRestoreRequest>;
 
+/** What a restore would know. The host stays as it is. */
+export interface RestorePlan {
+  /** The time of the backup. A file has none, so the time of its last change is given. */
+  readonly Time: string;
+  /** The names of the hosts that the restored cluster would wait for. */
+  readonly Hosts: readonly string[];
+  /** Present only for a repository. */
+  readonly Backup?: ShownSnapshot;
+}
+
 export interface RestoredSwarm {
   readonly NodeID: string;
   /** The images that the state lists, and whose content this manager lacks. Earlier releases leave it out. */

@@ -6,11 +6,13 @@ import { buffer } from "node:stream/consumers";
 
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 
+import { DAY_MS } from "../../../shared/core/time.js";
 import { runSkep, type SkepOptions, type SkepRun } from "../../../test/setup/run-skep.js";
 
 /** Stands for a backup; the commands do not read it. */
 const STATE = Buffer.from("skep-snp, services, and a hidden secret; ".repeat(100));
 
+const QUESTION = "Restore this backup? [y/N] (shown)";
 const LATER = "2999-01-01T00:00:00Z";
 const CLIENTS = [
   { ID: "a".repeat(64), Name: "deploy", Role: "operator", ExpiresAt: LATER },
@@ -43,6 +45,12 @@ beforeAll(async () => {
     }
     buffer(request).then(
       (body) => {
+        if (request.url?.endsWith("/plan") === true) {
+          const Backup = request.url.includes("repository") ? { ID: "0123456789" } : undefined;
+          const Time = new Date(Date.now() - 3 * DAY_MS).toISOString();
+          response.end(JSON.stringify({ Time, Hosts: ["host1", "host2"], Backup }));
+          return;
+        }
         restored.push(body);
         response.end(JSON.stringify({ NodeID: "n1" }));
       },
@@ -175,7 +183,7 @@ test("a passphrase takes the place of a key file", async () => {
   expect(restored).toEqual([]);
   const restoring = await skep("restore", "--passphrase-file", "/pass", file);
   expect(restoring.stdout).toContain("\n    SWMKEY-1-x\n");
-  const answers = { [`Passphrase of ${file} (hidden)`]: "correct horse" };
+  const answers = { [`Passphrase of ${file} (hidden)`]: "correct horse", [QUESTION]: "y" };
   await runWith({ answers }, ["restore", file]);
   expect(restored).toEqual([STATE, STATE]);
 });
@@ -211,6 +219,24 @@ test("- is the standard stream, for the backup and for its key", async () => {
   const input = await readFile(second);
   await runWith({ input }, ["restore", "--key-file", `${first}.key`, "-"]);
   expect(restored).toEqual([STATE, STATE, STATE]);
+});
+
+test("a restore says what it cannot know before it acts, and asks in a terminal", async () => {
+  const file = join(folder, "asked");
+  await writeFile(file, STATE);
+  for (const source of [[file], ["s3:host/bucket", "--password-file=/pass"]]) {
+    const declined = await runWith({ answers: { [QUESTION]: "n" } }, ["restore", ...source]);
+    expect(declined).toMatchObject({ status: 1, stderr: "Nothing was changed.\n" });
+    expect(declined.stdout).toContain("(3 days ago). It knows these hosts: host1, host2.");
+    expect(declined.stdout).toContain("cannot wait for a host that joined after the backup");
+  }
+  expect(restored).toEqual([]);
+
+  const { stdout } = await runWith({ answers: {} }, ["restore", "--yes", file]);
+  expect(stdout).toMatch(/joined after the backup.*Swarm restored/s);
+  const answers = { [QUESTION]: "y" };
+  await runWith({ answers }, ["restore", "s3:host/bucket", "--password-file=/pass"]);
+  expect(JSON.parse(String(restored[1]))).toMatchObject({ Snapshot: "0123456789" });
 });
 
 test("a restore lists the clients that have access", async () => {

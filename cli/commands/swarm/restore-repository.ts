@@ -7,6 +7,7 @@ import type {
   RepositoryRestoreRequest,
   RestoredSwarm,
 } from "../../../shared/docker-api/swarm-restore.js";
+import { shouldConfirm, type YES_FLAG } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
@@ -16,6 +17,7 @@ import { unless } from "../../optional-answer.js";
 import { humanSize } from "../../output/human.js";
 import { printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
+import { confirmRestore, warnOfLaterHosts } from "./confirm-restore.js";
 import { readPassword, readRepositoryFlags, REPOSITORY_FLAGS } from "./repository-flags.js";
 import { timeOfAtFlag } from "./restore-time.js";
 
@@ -27,7 +29,7 @@ export const FROM_REPOSITORY_FLAGS = {
   "skip-images": toggle("Do not restore the cluster's images from the repository"),
 } satisfies FlagSet;
 
-type Flags = FlagValues<typeof FROM_REPOSITORY_FLAGS> & {
+type Flags = FlagValues<typeof FROM_REPOSITORY_FLAGS & typeof YES_FLAG> & {
   readonly "key-file"?: string;
   readonly "passphrase-file"?: string;
 };
@@ -69,8 +71,10 @@ export async function restoreRepository(
   query: Query,
 ): Promise<RestoredSwarm> {
   const { client, interrupted, stderr, stdout } = context;
-  const body = await requestOf(context, repository, flags);
+  let body = await requestOf(context, repository, flags);
   printLine(stdout, "Reading the repository.");
+  if (shouldConfirm(context, flags)) body = await confirmBackup(context, body);
+  else warnOfLaterHosts(context);
   const restoring = client.request("POST /skep/v1/swarm/restore/repository", { body, query });
   const restored = await supported(restoring).catch((error: unknown) => {
     if (interrupted.aborted)
@@ -81,6 +85,17 @@ export async function restoreRepository(
   if (backup !== undefined)
     printLine(stdout, `Restored the backup ${backup.ID.slice(0, 8)} of ${timeOf(backup)}.`);
   return restored;
+}
+
+/** @returns a request for the backup to which the user has agreed, even if a newer one is stored meanwhile */
+async function confirmBackup(
+  context: CommandContext,
+  body: RepositoryRestoreRequest,
+): Promise<RepositoryRestoreRequest> {
+  const planning = context.client.request("POST /skep/v1/swarm/restore/repository/plan", { body });
+  const plan = await unless("unknown-route", planning);
+  await confirmRestore(context, plan);
+  return plan?.Backup === undefined ? body : { ...body, Snapshot: plan.Backup.ID };
 }
 
 async function requestOf(

@@ -1,5 +1,6 @@
 /** `skep swarm restore`: restores a swarm from a repository or a file, with this host as its only manager. */
 import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 
 import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
 import type { Query } from "../../../shared/docker-api/route-request.js";
@@ -12,6 +13,7 @@ import {
 import { keyOfPassphrase } from "../../../shared/encryption/passphrase-key.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
+import { shouldConfirm, YES_FLAG } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { inputFile, STANDARD_STREAM } from "../../file-streams.js";
@@ -21,6 +23,7 @@ import { missingImagesAdvice } from "../../images/missing-images.js";
 import { unless } from "../../optional-answer.js";
 import { ID_WIDTH } from "../client-cert/ls.js";
 import { defaultKeyFile, keyOfBackup, readPassphrase } from "./backup-key.js";
+import { confirmRestore, warnOfLaterHosts } from "./confirm-restore.js";
 import {
   FROM_REPOSITORY_FLAGS,
   isRepository,
@@ -32,6 +35,7 @@ import { printUnlockKey, unlockInstructions } from "./unlock-instructions.js";
 
 const FLAGS = {
   ...FROM_REPOSITORY_FLAGS,
+  ...YES_FLAG,
   "advertise-addr": text('Advertised address (format: "<ip|interface>[:port]")'),
   "key-file": text("Key of an encrypted backup (default FILE.key)"),
   "passphrase-file": text(
@@ -64,7 +68,7 @@ export const restoreCommand = defineCommand({
     );
     printLine(
       stdout,
-      "New tasks with volumes wait until every node of the backup has connected or is removed. Let hosts that joined after the backup join again first, because they may have newer copies.",
+      "New tasks with volumes wait until every node of the backup has connected or is removed. Let hosts that joined after the backup join again before you remove a node.",
     );
     await printUnlockKey(context, (key) => `\n${unlockInstructions(key)}`);
     await printClients(context);
@@ -83,9 +87,20 @@ async function restoreFile(
   if (file === STANDARD_STREAM && [flags["key-file"], flags["passphrase-file"]].includes(file))
     throw new UsageError("the backup and its key cannot both come from the standard input");
   using input = await inputFile(context, file);
-  const content = await openBackup(input.content, file, flags, context);
+  let content = await openBackup(input.content, file, flags, context);
+  if (shouldConfirm(context, flags)) content = await confirmFile(context, content);
+  else warnOfLaterHosts(context);
   const upload = { type: BACKUP_TYPE, content };
   return await context.client.request("POST /skep/v1/swarm/restore", { upload, query });
+}
+
+/** @returns the same content, which is kept in memory because a pipe can be read only once */
+async function confirmFile(context: CommandContext, content: Readable): Promise<Readable> {
+  const bytes = await buffer(content);
+  const upload = { type: BACKUP_TYPE, content: Readable.from([bytes]) };
+  const planning = context.client.request("POST /skep/v1/swarm/restore/plan", { upload });
+  await confirmRestore(context, await unless("unknown-route", planning));
+  return Readable.from([bytes]);
 }
 
 /** The backup does not know which certificates were revoked after it was taken. */

@@ -7,12 +7,14 @@ import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
 import {
   RepositoryRestoreRequest,
   type RestoredSwarm,
+  type RestorePlan,
 } from "../../../shared/docker-api/swarm-restore.js";
 import {
   FailedPreconditionError,
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
+import { nodeHostname } from "../../../shared/model/node.js";
 import { STORE_HOST } from "../../../shared/model/stored-image.js";
 import type { RepositoryRestore } from "../../backups/repository-restore.js";
 import type { ApiContext } from "../api-context.js";
@@ -25,14 +27,17 @@ export function serveRestore(app: FastifyInstance, context: ApiContext): void {
   app.addContentTypeParser(BACKUP_TYPE, (_request, payload, done) => {
     done(null, payload);
   });
-  serve(app, "POST /skep/v1/swarm/restore", async (request) => {
-    if (request.headers["content-type"] !== BACKUP_TYPE) {
-      throw new MalformedRequestError(
-        `invalid Content-Type: a backup must be sent as ${BACKUP_TYPE}`,
-      );
-    }
-    return await restore(request, context, request.body as Readable);
-  });
+  serve(
+    app,
+    "POST /skep/v1/swarm/restore",
+    async (request) => await restore(request, context, uploadedBackup(request)),
+  );
+
+  serve(
+    app,
+    "POST /skep/v1/swarm/restore/plan",
+    async (request) => await planRestore(context, uploadedBackup(request)),
+  );
 
   // The restore goes on if the client disconnects, because images can take longer than a connection lasts.
   serve(app, "POST /skep/v1/swarm/restore/repository", async (request) => {
@@ -41,10 +46,36 @@ export function serveRestore(app: FastifyInstance, context: ApiContext): void {
     return { ...restored, Backup: showSnapshot(source.snapshot) };
   });
 
+  serve(app, "POST /skep/v1/swarm/restore/repository/plan", async (request) => {
+    await using source = await openSource(context, readJson(request, RepositoryRestoreRequest));
+    const { Hosts } = await planRestore(context, source.state());
+    const Backup = showSnapshot(source.snapshot);
+    return { Time: Backup.Time, Hosts, Backup };
+  });
+
   serve(app, "POST /skep/v1/swarm/restore/list", async (request) => {
     await using source = await openSource(context, readJson(request, RepositoryRestoreRequest));
     return (await source.list()).map(showSnapshot);
   });
+}
+
+function uploadedBackup({ body, headers }: FastifyRequest): Readable {
+  if (headers["content-type"] === BACKUP_TYPE) return body as Readable;
+  throw new MalformedRequestError(`invalid Content-Type: a backup must be sent as ${BACKUP_TYPE}`);
+}
+
+async function planRestore(
+  context: ApiContext,
+  state: AsyncIterable<Uint8Array>,
+): Promise<RestorePlan> {
+  const { readBackup } = await import("../../consensus/force-new-cluster.js");
+  const view = (await readBackup(state, context)).committed;
+  const lastChangeMs = [...view.nodes(), ...view.services(), ...view.tasks()].reduce(
+    (latestMs, { updatedAtMs }) => Math.max(latestMs, updatedAtMs),
+    0,
+  );
+  const Hosts = [...new Set(view.nodes().map(nodeHostname))].sort();
+  return { Time: new Date(lastChangeMs).toISOString(), Hosts };
 }
 
 async function restore(
