@@ -283,6 +283,21 @@ describe("tasks that share a directory run on one host", () => {
   });
 });
 
+test("the removal of a node names the directories of slots that no longer run", async () => {
+  await deploy(
+    file({
+      web: `${DATA}, deploy: { replicas: 2, placement: { max_replicas_per_node: 1, constraints: [node.role==worker] } }`,
+    }),
+  );
+  const [first = "", second = ""] = hosts();
+  await run("service scale -d myshop_web=1");
+  const [unused] = [first, second].filter((host) => !hosts().includes(host));
+  expect(await run(`node drain ${unused}`)).not.toContain("/srv/app");
+  expect(await run(`node rm --force ${unused}`)).toMatch(
+    /loses the files of myshop_web\.\d in \/srv\/app/,
+  );
+});
+
 test("the plan says that canaries of replicas that spread leave the directories behind", async () => {
   const spread = `${DATA}, deploy: { placement: { max_replicas_per_node: 1 }, update_config: { x-canary: 1 } }`;
   const warnings = await deploy(file({ web: spread }));

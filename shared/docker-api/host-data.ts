@@ -1,9 +1,9 @@
 /** The directories and anonymous volumes that tie tasks to hosts. Extensions to Docker's API. */
 import type { Static } from "@sinclair/typebox";
 
-import { reply, struct, Text, TextList } from "./schema.js";
+import { Flag, reply, struct, Text, TextList } from "./schema.js";
 
-/** An item of `GET /skep/v1/host-data`: a service that starts only on this node. */
+/** An item of `GET /skep/v1/host-data`: a service that starts only on this node, or has left files there. */
 export const HostData = reply(
   {
     NodeID: Text,
@@ -12,7 +12,9 @@ export const HostData = reply(
     Directories: TextList,
     /** The paths of the anonymous volumes in the container. */
     AnonymousVolumes: TextList,
-    /** How to start on another host, as a clause that begins with "to". */
+    /** The service is removed, or these slots are scaled away. They would return to the directories. */
+    Unused: Flag,
+    /** How to start on another host, or to keep unused data, as a clause that begins with "to". */
     Remedy: Text,
   },
   {},
@@ -27,7 +29,10 @@ export function describeHostData({ AnonymousVolumes, Directories }: HostData): s
 
 /** Says why the host should not be removed, and what to do first. */
 export function describeLeftBehind(data: HostData): string {
-  return `${data.Slots.join(", ")} would lose the data in ${describeHostData(data)}; ${data.Remedy}`;
+  const slots = data.Slots.join(", ");
+  return data.Unused
+    ? `no task uses the files of ${slots} in ${describeHostData(data)} now, but they would be lost; ${data.Remedy}`
+    : `${slots} would lose the data in ${describeHostData(data)}; ${data.Remedy}`;
 }
 
 /** `POST /skep/v1/services/relocate` */

@@ -6,9 +6,10 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { readContexts, storeContext, useContext } from "../../cli/daemon/contexts.js";
+import { putDirectories } from "../../manager/volumes/write-volumes.js";
 import { sampleProblem } from "../samples/problems.js";
 import { adviceIn, checkedCommands, runAdvice } from "../setup/advice.js";
-import { ApiFixture } from "../setup/api-fixture.js";
+import { ApiFixture, TASK_TEMPLATE } from "../setup/api-fixture.js";
 import { closedAddress } from "../setup/closed-address.js";
 import { runSkep } from "../setup/run-skep.js";
 import { FakeHosts } from "./fake-hosts.js";
@@ -130,6 +131,25 @@ describe("with a real API", () => {
     await runAdvice(await refusal("cluster add b"), "cluster remove", skep);
     expect(api.store.committed.nodes()).toHaveLength(1);
   });
+
+  test.each(["exists", "is removed"])(
+    "a host with the directory of a service that %s is removed only by choice",
+    async (state) => {
+      const nodeId = await api.addNode("b");
+      const Mounts = [{ Type: "bind", Source: "/srv/db", Target: "/data" }];
+      const TaskTemplate = { ContainerSpec: { ...TASK_TEMPLATE.ContainerSpec, Mounts } };
+      if (state === "exists")
+        await api.create("db", { Labels: { "skep.directories.stay": "true" }, TaskTemplate });
+      const used = { path: "/srv/db", nodeId, hostname: "b", isWritten: true, isOnNetwork: false };
+      await api.store.update((tx) => putDirectories(tx, "db.1", { directories: [used] }));
+
+      const problems = await refusal("cluster remove --force --yes b");
+      expect(problems).toMatch(/db\.1 .*\/srv\/db.*\n--discard-volumes removes the host/);
+      expect(api.store.committed.node(nodeId)).toBeDefined();
+      await succeed("cluster remove --force --yes --discard-volumes b");
+      expect(api.store.committed.node(nodeId)).toBeUndefined();
+    },
+  );
 
   test("a locked manager is unlocked", async () => {
     api.lockedWith = UNLOCK_KEY;

@@ -52,6 +52,10 @@ export async function volumeEffects(
 
 /** The removal of a node gives its anonymous volumes up, so only directories still hold a task afterwards. */
 function waitEffects(data: HostData, host: string, change: "drain" | "remove"): string[] {
+  if (data.Unused) {
+    const files = `the files of ${data.Slots.join(", ")} in ${describeHostData(data)} on ${host}`;
+    return change === "drain" ? [] : [`The cluster loses ${files}; ${data.Remedy}.`];
+  }
   if (change === "remove" && data.Directories.length === 0) return [];
   const fate = change === "drain" ? `will stop until ${host} is active again` : "will wait";
   return [

@@ -198,6 +198,15 @@ describe("an instance with a directory that a service stays with", () => {
     expect(await terminate()).toBe("ended");
   });
 
+  test("is kept after the service is removed, until the user has taken the data along", async () => {
+    await skep("service rm db");
+    expect(await terminate()).toBe("Terminating:Wait");
+    await runAdvice(reasons.at(-1)!, "service relocate", (line) => swarm.skep(line), {
+      NODE: "n2",
+    });
+    expect(await terminate()).toBe("ended");
+  });
+
   test("is kept while its node is down", async () => {
     await loseFirstHost();
     expect(await terminate()).toBe("Terminating:Wait");

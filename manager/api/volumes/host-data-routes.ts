@@ -4,8 +4,7 @@ import type { FastifyInstance } from "fastify";
 import { RelocateRequest } from "../../../shared/docker-api/host-data.js";
 import { planRelocation, relocationWarnings } from "../../services/core/plan-relocation.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
-import { listHostData } from "../../volumes/core/directories/host-ties.js";
-import { tieOfSlot } from "../../volumes/core/placement/volume-node.js";
+import { listHostData } from "../../volumes/core/placement/host-data.js";
 import { putDirectories } from "../../volumes/write-volumes.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
@@ -13,14 +12,7 @@ import { idempotent, readJson } from "../request-input.js";
 import { serve } from "../route-handler.js";
 
 export function serveHostData(app: FastifyInstance, context: ApiContext): void {
-  serve(
-    app,
-    "GET /skep/v1/host-data",
-    async () =>
-      await readCommitted(context, (view) =>
-        listHostData(view, (user) => tieOfSlot(view, user, user.service.revision)),
-      ),
-  );
+  serve(app, "GET /skep/v1/host-data", async () => await readCommitted(context, listHostData));
 
   serve(app, "POST /skep/v1/services/relocate", async (request) => {
     const body = readJson(request, RelocateRequest);

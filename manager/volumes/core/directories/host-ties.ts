@@ -1,8 +1,6 @@
 /** The data on a host that only a user can take elsewhere: directories, and anonymous volumes. */
-import type { HostData } from "../../../../shared/docker-api/host-data.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../../../shared/model/node.js";
-import { isOneOff } from "../../../../shared/model/one-off.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import {
@@ -39,7 +37,7 @@ export function directoryTies(view: StoreView, user: VolumeUser, revision: numbe
   return [...ties.values()];
 }
 
-function tieOf({ hostname, nodeId, path, slot }: SlotDirectory): HostTie {
+export function tieOf({ hostname, nodeId, path, slot }: SlotDirectory): HostTie {
   return { nodeId: nodeId as NodeId, hostname, slot, kind: "directory", paths: [path] };
 }
 
@@ -155,28 +153,4 @@ export function slotsOfService(view: StoreView, service: Service): VolumeUser[] 
   return (slots.size === 0 ? [1] : [...slots])
     .sort((a, b) => a - b)
     .map((slot) => ({ service, slot }));
-}
-
-/** Lists, for each service and host, the slots that are tied to it. */
-export function listHostData(
-  view: StoreView,
-  tieOfSlot: (user: VolumeUser) => HostTie | undefined,
-): HostData[] {
-  const items = new Map<string, HostData>();
-  for (const service of view.services().filter(({ frame }) => !isOneOff(frame))) {
-    for (const user of slotsOfService(view, service)) {
-      const tie = tieOfSlot(user);
-      if (tie === undefined) continue;
-      const key = `${service.id} ${tie.nodeId}`;
-      const item = items.get(key) ?? {
-        NodeID: tie.nodeId,
-        Slots: [],
-        Directories: tie.kind === "directory" ? [...tie.paths] : [],
-        AnonymousVolumes: tie.kind === "directory" ? [] : [...tie.paths],
-        Remedy: adviseRelocation(view, tie),
-      };
-      items.set(key, { ...item, Slots: [...item.Slots, slotName(user)] });
-    }
-  }
-  return [...items.values()];
 }
