@@ -207,6 +207,32 @@ describe("an instance with a directory that a service stays with", () => {
     expect(await terminate()).toBe("ended");
   });
 
+  describe("that is on a network file system, which its release does not report", () => {
+    const MOUNTED = { NetworkMounts: { "/srv": "nfs4" } };
+
+    test.each(["runs", "is removed"])(
+      "ends once it is upgraded, if the service %s",
+      async (state) => {
+        if (state === "is removed") await skep("service rm db");
+        for (const host of ["n1", "n2"]) await swarm.report(host, MOUNTED);
+        expect(await terminate()).toBe("ended");
+      },
+    );
+
+    test("is kept until the user confirms that its successor has the same files", async () => {
+      for (const host of ["manager1", "n2"]) await swarm.report(host, MOUNTED);
+      expect(await terminate()).toBe("Terminating:Wait");
+      expect(reasons.at(-1)).toContain("unless n1 has the same network file system there as");
+      await runAdvice(reasons.at(-1)!, "service relocate", (line) => swarm.skep(line), {
+        NODE: "n2",
+      });
+      await swarm.clock.advance(MINUTE_MS);
+      expect(await terminate()).toBe("ended");
+      await skep("node drain n2");
+      expect(await swarm.tasks("db")).toMatchObject([{ NodeID: swarm.nodeId("manager1") }]);
+    });
+  });
+
   test("is kept while its node is down", async () => {
     await loseFirstHost();
     expect(await terminate()).toBe("Terminating:Wait");

@@ -5,6 +5,7 @@ import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import {
   hostDirectories,
+  isOnNetwork,
   pathsOverlap,
 } from "../../../../shared/model/volumes/host-directories.js";
 import { findRecord } from "../../../records/core/read-records.js";
@@ -89,9 +90,18 @@ export function describeWait(view: StoreView, tie: HostTie, state: string): stri
 export function adviseRelocation(view: StoreView, tie: HostTie, target = "NODE"): string {
   const command = relocateCommand(view, tie, target);
   const host = target === "NODE" ? "another host" : target;
-  return tie.kind === "directory"
-    ? `to start on ${host}, copy the data there and run ${command}`
-    : `to start on ${host} without that data, run ${command}`;
+  if (tie.kind !== "directory") return `to start on ${host} without that data, run ${command}`;
+  const mounting = nodeWithShare(view, tie);
+  if (mounting === undefined) return `to start on ${host}, copy the data there and run ${command}`;
+  return `to start on ${host}, run ${command}, but copy the data first unless ${tie.hostname} has the same network file system there as ${nodeHostname(mounting)} (release 0.5.0 does not report it)`;
+}
+
+/** A node with a network file system at all paths of the tie, if the tie's own node reports none anywhere. */
+function nodeWithShare(view: StoreView, { nodeId, paths }: HostTie): Node | undefined {
+  if (view.node(nodeId)?.description?.NetworkMounts !== undefined) return undefined;
+  return view
+    .nodes()
+    .find(({ description }) => paths.every((path) => isOnNetwork(description, path)));
 }
 
 export function relocateCommand(view: StoreView, tie: HostTie, target: string): string {
