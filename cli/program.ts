@@ -11,10 +11,15 @@ import { API_VERSION, Client } from "./daemon/client.js";
 import { chooseEndpoint, type DaemonChoice } from "./daemon/contexts.js";
 import { chooseAddress, type Endpoint, type Environment } from "./daemon/endpoint.js";
 import { waitForSocket } from "./daemon/wait-for-socket.js";
-import { exitStatusOf, FlagError, UsageError } from "./errors.js";
+import { exitStatusOf, UsageError } from "./errors.js";
 import { type FlagSet, text } from "./flags/flag.js";
 import { toggle } from "./flags/numbers.js";
-import { type ParsedLine, parseLine } from "./flags/parse-line.js";
+import {
+  type LineGrammar,
+  type ParsedLine,
+  parseLeniently,
+  parseLine,
+} from "./flags/parse-line.js";
 import { withNextStep } from "./help/next-steps.js";
 import { commandHelp, nounHelp, programHelp } from "./help/pages.js";
 import { unknownCommand } from "./help/suggestions.js";
@@ -38,6 +43,14 @@ const GLOBAL_FLAGS = {
   ),
   version: toggle("Print version information and quit", { short: "v" }),
 } satisfies FlagSet;
+
+const GLOBAL_GRAMMAR: LineGrammar<typeof GLOBAL_FLAGS> = {
+  flags: GLOBAL_FLAGS,
+  flagPosition: "before-arguments",
+  commandPath: PROGRAM,
+};
+
+const DEPLOY_COMMANDS = [["deploy"], ["stack", "deploy"], ["stack", "up"]];
 
 /** Dependencies of the program, provided by the process or by a test. */
 export interface ProgramContext {
@@ -66,7 +79,7 @@ export async function runProgram(
   };
   let choice: DaemonChoice = {};
   try {
-    const line = parseGlobalFlags(words);
+    const line = parseLine(words, GLOBAL_GRAMMAR);
     choice = line.flags;
     await dispatch(line, program);
     // A command that stops waiting has not seen its change succeed.
@@ -77,7 +90,7 @@ export async function runProgram(
     }
     // Any other error is a bug: let it surface with its stack trace.
     if (!(error instanceof ClusterError)) throw error;
-    if (isMistypedDeployment(words, error)) await storeFailedAttempt(program);
+    await guardIfDeployment(words, error, program);
     if (error.message !== "") program.stderr.write(`${withNextStep(error.message)}\n`);
     return exitStatusOf(error);
   } finally {
@@ -87,28 +100,24 @@ export async function runProgram(
   }
 }
 
-/** A line that cannot be parsed has no command, so its words must do. */
-function isMistypedDeployment(words: readonly string[], error: ClusterError): boolean {
-  const isMistyped = error instanceof FlagError || error instanceof UsageError;
-  return isMistyped && words.includes("deploy") && !words.includes("--plan");
-}
-
-/** Keeps the second half of `skep deploy || skep rollback` from taking back a release. */
-async function storeFailedAttempt(program: ProgramContext): Promise<void> {
-  const { Attempt } = await import("./stack/releases/attempts.js");
-  await new Attempt(program).fail();
+/** Keeps the second half of `skep deploy || skep rollback` from taking back a release, also after a mistyped line. */
+async function guardIfDeployment(
+  words: readonly string[],
+  error: ClusterError,
+  program: ProgramContext,
+): Promise<void> {
+  const { args } = parseLeniently(words, GLOBAL_GRAMMAR);
+  // The value of a mistyped flag may precede the command.
+  const at = args.findIndex((word) => COMMAND_TREE.some(({ name }) => name === word));
+  const command = DEPLOY_COMMANDS.find((names) => names.every((name, i) => args[at + i] === name));
+  if (command === undefined) return;
+  const { guardAfterMistypedLine } = await import("./stack/releases/rollback-guard.js");
+  const machine = { ...program, readText: textReader(program) };
+  await guardAfterMistypedLine(machine, args.slice(at + command.length), error);
 }
 
 /** 128 + SIGINT, as a shell reports a program that Ctrl-C ended. */
 const EXIT_INTERRUPTED = 130;
-
-function parseGlobalFlags(words: readonly string[]): ParsedLine<typeof GLOBAL_FLAGS> {
-  return parseLine(words, {
-    flags: GLOBAL_FLAGS,
-    flagPosition: "before-arguments",
-    commandPath: PROGRAM,
-  });
-}
 
 async function dispatch(
   line: ParsedLine<typeof GLOBAL_FLAGS>,
@@ -194,8 +203,11 @@ async function runCommand(
 }
 
 function contextOf(program: ProgramContext, client: Client, choice: DaemonChoice): CommandContext {
-  const readText = (path: string): string => decodeText(program.readFile(path), path);
-  return { ...program, client, choice, readText };
+  return { ...program, client, choice, readText: textReader(program) };
+}
+
+function textReader(program: ProgramContext): CommandContext["readText"] {
+  return (path) => decodeText(program.readFile(path), path);
 }
 
 async function printCompletion(

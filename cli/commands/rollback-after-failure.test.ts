@@ -1,12 +1,13 @@
 // `skep deploy || skep rollback` takes back only a release that this deployment has left in failure.
 import { join } from "node:path";
 
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { runAdvice } from "../../test/setup/advice.js";
 import { ReleasedProject, web } from "../../test/setup/released-project.js";
 import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
+import { storeContext } from "../daemon/contexts.js";
 
 let shop: ReleasedProject;
 let env: Record<string, string>;
@@ -42,6 +43,11 @@ async function expectRefusal(image: string): Promise<string> {
   return stderr;
 }
 
+async function expectRollback(): Promise<void> {
+  expect(await skep("rollback -p myshop")).toMatchObject({ status: 0 });
+  expect(await shop.image()).toBe("web:1");
+}
+
 test.each([
   `${UNREACHABLE} deploy -c FILE`,
   `${UNREACHABLE} stack deploy -c FILE myshop`,
@@ -49,6 +55,11 @@ test.each([
   "--context mistyped deploy -c FILE",
   "--mistyped deploy -c FILE",
   "deploy --mistyped -c FILE",
+  "deploy -f FILE",
+  "deploy --project myshop",
+  "stack up --mistyped myshop",
+  "--contxt production deploy -c FILE",
+  "-H mistyped://host deploy -c FILE",
   "deploy -c FILE one two",
   "deploy -c FILE -p one two",
   "deploy -c /missing.yaml",
@@ -57,6 +68,45 @@ test.each([
   expect((await skep(line)).status).not.toBe(0);
   await runAdvice(await expectRefusal("web:2"), "rollback -p myshop 1", skep);
   expect(await shop.image()).toBe("web:1");
+});
+
+test.each([
+  "service logs --mistyped deploy",
+  "deploy --mistyped -p blog",
+  "stack deploy --mistyped blog",
+  "deploy --watch --detach -c - -p blog",
+  "deploy --plan --mistyped -c FILE",
+])("after `skep %s`, a rollback of myshop needs no number", async (line) => {
+  expect((await skep(line)).status).not.toBe(0);
+  await expectRollback();
+});
+
+describe("with the same stack in another cluster,", () => {
+  let staging: ReleasedProject;
+  beforeEach(async () => {
+    staging = await ReleasedProject.start();
+  });
+  afterEach(() => staging[Symbol.asyncDispose]());
+
+  test.each([
+    ["a failed release", web("crash")],
+    ["a wrong file", "services: ["],
+  ])("%s there does not hold up a rollback here", async (_, compose) => {
+    expect((await staging.deploy(compose, "-p myshop", { env })).status).toBe(1);
+    await expectRollback();
+  });
+
+  test("an unreachable context of that cluster does not hold up a rollback here", async () => {
+    await storeContext(env, "staging", { name: "staging", clusterId: "other", hosts: [] });
+    expect((await skep("--context staging deploy -c FILE")).status).toBe(1);
+    await expectRollback();
+  });
+
+  test("a success there does not make up for a failure here", async () => {
+    await skep(`${UNREACHABLE} deploy -c FILE`);
+    expect(await staging.deploy(web("web:3"), "", { env })).toMatchObject({ status: 0 });
+    await expectRefusal("web:2");
+  });
 });
 
 test("an interrupted command has changed nothing", async () => {
@@ -95,8 +145,7 @@ test.each<[string, string, () => Promise<unknown>]>([
 ])("a rollback %s needs no number", async (_, flags, meanwhile) => {
   await skep(`${UNREACHABLE} deploy ${flags}`);
   await meanwhile();
-  expect(await skep("rollback -p myshop")).toMatchObject({ status: 0 });
-  expect(await shop.image()).toBe("web:1");
+  await expectRollback();
 });
 
 test("a command that never ends, as after SIGKILL, counts from the first rollback on", async () => {

@@ -20,10 +20,8 @@ export const rollbackCommand = defineCommand({
     const { currentStack } = await import("../stack/current-stack.js");
     const { checkAfterAttempts, planRollback, rollBack } =
       await import("../stack/releases/roll-back.js");
-    const { failedAttempts } = await import("../stack/releases/attempts.js");
     const stack = currentStack(context, flags);
-    // They are read first, because they could expire while the command waits for a manager.
-    const attempts = to === undefined ? await failedAttempts(context, stack) : [];
+    const startedAtMs = context.clock.wallMs();
     const releases = await findReleases(context.client, stack);
     // The manager would report a missing release only after the wait for another deployment.
     if (to !== undefined && !releases.some((release) => release.Number === to))
@@ -32,7 +30,7 @@ export const rollbackCommand = defineCommand({
       );
     const allowsOutdatedVolumes = flags["allow-outdated-volumes"] === true;
     const rollback = { stack, to, flags, allowsOutdatedVolumes };
-    await checkAfterAttempts(context, rollback, attempts, releases);
+    if (to === undefined) await checkAfterAttempts(context, rollback, startedAtMs, releases);
     if (flags.plan === true) {
       await planRollback(context, rollback);
       return;

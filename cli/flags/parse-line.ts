@@ -36,6 +36,23 @@ export function parseLine<F extends FlagSet>(
   return { flags: reader.values as FlagValues<F>, args: reader.args, help: reader.help };
 }
 
+/** Reads what it can of a line that has errors. The value of an unknown flag counts as an argument. */
+export function parseLeniently<F extends FlagSet>(
+  words: readonly string[],
+  grammar: LineGrammar<F>,
+): ParsedLine<F> {
+  const reader = new LineReader(words, grammar);
+  for (;;) {
+    try {
+      reader.readAll();
+      return { flags: reader.values as FlagValues<F>, args: reader.args, help: reader.help };
+    } catch (error) {
+      // The reader has consumed the wrong word, and goes on after it.
+      if (!(error instanceof FlagError)) throw error;
+    }
+  }
+}
+
 class LineReader {
   readonly values: Record<string, unknown> = {};
   readonly args: string[] = [];

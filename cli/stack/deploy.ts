@@ -27,6 +27,7 @@ type BuildFlags = DeployFlags & {
 
 export interface BuiltStack extends ReadStack {
   readonly commit: string | undefined;
+  readonly clusterId: string | undefined;
 }
 
 /** Checks the project, and builds and pushes its images. The deployed stack stays as it is. */
@@ -47,12 +48,12 @@ export async function buildStack(
     variables: project.variables,
     readFile: (path) => context.readFile(path),
   });
-  await checkManager(context);
+  const clusterId = await checkManager(context);
   const [images, commit] = await Promise.all([
     provideImages(context, builds, flags),
     commitOf(context, project.workTree),
   ]);
-  return { stack, project, flags, images, commit };
+  return { stack, project, flags, images, commit, clusterId };
 }
 
 export async function deploy(
@@ -61,7 +62,7 @@ export async function deploy(
   report: DeployReport,
   attempt: Attempt | undefined,
 ): Promise<void> {
-  const { commit, flags, project, stack } = built;
+  const { clusterId, commit, flags, project, stack } = built;
   const plan = async (): Promise<PlannedDeployment> => {
     const planned = await planStack(context, built);
     const warnings = [
@@ -80,7 +81,7 @@ export async function deploy(
   }
   const lease = new Lease(context, stack.name, timeoutMsOf(flags));
   await lease.start({ Source: releaseSource(built, commit) }, async (release) => {
-    await attempt?.update({ release: release.Number });
+    await attempt?.update({ release: release.Number, clusterId });
     const planned = await plan();
     report.planned(planned);
     // Every host is on the ingress network, so its switch also shows that encryption works.
@@ -123,10 +124,11 @@ async function provideImages(
 
 /**
  * Fails early on a host that is not a manager, where new networks would exist only on that host.
+ * @returns the id of the cluster
  */
-async function checkManager({ client }: CommandContext): Promise<void> {
+async function checkManager({ client }: CommandContext): Promise<string | undefined> {
   const info = await client.request("GET /info");
-  if (info.Swarm?.ControlAvailable === true) return;
+  if (info.Swarm?.ControlAvailable === true) return info.Swarm.Cluster?.ID;
   throw new UsageError(
     'this node is not a swarm manager. Use "skep swarm init" or "skep swarm join" to connect this node to swarm and try again',
   );

@@ -11,16 +11,26 @@ import { readReplaceableJson, replaceFile } from "../../../shared/durable-file.j
 import { ROLLBACK_GUARD_MS } from "../../../shared/model/release.js";
 import { type CommandContext, printLine } from "../../context.js";
 
-type Machine = Pick<CommandContext, "accountHome" | "clock" | "env" | "stderr">;
+export type Machine = Pick<CommandContext, "accountHome" | "clock" | "env" | "stderr">;
 
 export interface AttemptFacts {
   /** The stacks that a following rollback may mean. If none is known, it may mean any. */
   readonly stacks: readonly string[];
+  /** It is absent if the command has not learned it. Any address may lead to any cluster, so a rollback may then mean any. */
+  readonly clusterId?: string | undefined;
+  /** The stacks that a later command has deployed. This attempt no longer counts for them. */
+  readonly replacedFor?: readonly Target[];
   /** The number that the deployment's release has or would have had. It is absent without a lease. */
   readonly release?: number;
   readonly pid: number;
   readonly startedAtMs: number;
   readonly endedAtMs?: number;
+}
+
+/** A stack in a cluster. */
+interface Target {
+  readonly stack: string;
+  readonly clusterId: string | undefined;
 }
 
 interface StoredAttempt {
@@ -43,14 +53,16 @@ export class Attempt {
   }
 
   /** A deployment does not depend on the file, so only `fail` reports that it cannot be written. */
-  async update(facts: Partial<Pick<AttemptFacts, "release" | "stacks">>): Promise<void> {
+  async update(
+    facts: Partial<Pick<AttemptFacts, "clusterId" | "release" | "stacks">>,
+  ): Promise<void> {
     this.#facts = { ...this.#facts, ...facts };
     await this.#store();
   }
 
   async fail(): Promise<void> {
     const { clock, stderr } = this.#machine;
-    await this.#removeEarlier();
+    await this.#replaceEarlier();
     this.#facts = { ...this.#facts, endedAtMs: clock.wallMs() };
     const error = await this.#store();
     if (error !== undefined && !this.hasLease)
@@ -61,7 +73,7 @@ export class Attempt {
   }
 
   async succeed(): Promise<void> {
-    await this.#removeEarlier();
+    await this.#replaceEarlier();
   }
 
   async #store(): Promise<Error | undefined> {
@@ -69,34 +81,48 @@ export class Attempt {
     return typeof folder === "string" ? await store(join(folder, this.#name), this.#facts) : folder;
   }
 
-  /** Removes this attempt's file, and those that it replaces. An attempt that has ended meanwhile belongs to another pipeline. */
-  async #removeEarlier(): Promise<void> {
-    const { stacks, startedAtMs } = this.#facts;
+  /** Removes this attempt's file and the expired ones. An attempt that has ended meanwhile belongs to another pipeline. */
+  async #replaceEarlier(): Promise<void> {
+    const { clusterId, stacks, startedAtMs } = this.#facts;
+    const targets = this.hasLease ? stacks.map((stack) => ({ stack, clusterId })) : [];
     for (const { facts, path } of await readAttempts(this.#machine)) {
-      const isReplaced =
-        stacks.some((stack) => concerns(facts, stack)) &&
-        !isRunning(facts) &&
-        (facts.endedAtMs ?? facts.startedAtMs) <= startedAtMs;
-      if (path.endsWith(this.#name) || isReplaced || hasExpired(facts, startedAtMs))
+      if (path.endsWith(this.#name) || hasExpired(facts, startedAtMs)) {
         await rm(path, { force: true }).catch(() => undefined);
+        continue;
+      }
+      const isEarlier = !isRunning(facts) && (facts.endedAtMs ?? facts.startedAtMs) <= startedAtMs;
+      if (!isEarlier || !targets.some((target) => concerns(facts, target))) continue;
+      // The earlier attempt may have meant another stack or cluster, so it stays until it expires.
+      const { endedAtMs = startedAtMs, replacedFor = [] } = facts;
+      await store(path, { ...facts, endedAtMs, replacedFor: [...replacedFor, ...targets] });
     }
   }
 }
 
-/** Lists the attempts that have just failed. The end of a killed command is unknown, so it counts from now on. */
-export async function failedAttempts(machine: Machine, stack: string): Promise<AttemptFacts[]> {
-  const nowMs = machine.clock.wallMs();
+/**
+ * Lists the attempts that have just failed. The end of a killed command is unknown, so it counts from now on.
+ * @param nowMs the start of the rollback. An attempt must not expire while that command waits for a manager.
+ */
+export async function failedAttempts(
+  machine: Machine,
+  target: Target,
+  nowMs: number,
+): Promise<AttemptFacts[]> {
   const failed: AttemptFacts[] = [];
   for (const { facts, path } of await readAttempts(machine)) {
-    if (!concerns(facts, stack) || isRunning(facts) || hasExpired(facts, nowMs)) continue;
+    if (!concerns(facts, target) || isRunning(facts) || hasExpired(facts, nowMs)) continue;
     if (facts.endedAtMs === undefined) await store(path, { ...facts, endedAtMs: nowMs });
     failed.push(facts);
   }
   return failed;
 }
 
-function concerns({ stacks }: AttemptFacts, stack: string): boolean {
-  return stacks.length === 0 || stacks.includes(stack);
+function concerns(facts: AttemptFacts, { clusterId, stack }: Target): boolean {
+  const { replacedFor = [], stacks } = facts;
+  if (stacks.length > 0 && !stacks.includes(stack)) return false;
+  const areBothKnown = facts.clusterId !== undefined && clusterId !== undefined;
+  if (areBothKnown && facts.clusterId !== clusterId) return false;
+  return !replacedFor.some((other) => other.stack === stack && other.clusterId === clusterId);
 }
 
 function hasExpired({ endedAtMs }: AttemptFacts, nowMs: number): boolean {

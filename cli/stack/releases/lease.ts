@@ -6,13 +6,13 @@ import { authorOf } from "../../../shared/describe-release.js";
 import type { DeploymentStart, FileUpload } from "../../../shared/docker-api/deployment.js";
 import type {
   DeploymentBegin,
-  DeploymentEnd,
   DeploymentResult,
   Release,
 } from "../../../shared/docker-api/release.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { DEPLOYMENT_LEASE } from "../../../shared/model/lease.js";
 import { type CommandContext, printLine } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
 import { explainMissingRoute } from "../../earlier-releases/missing-routes.js";
 import { keepRenewing } from "../../keep-renewing.js";
 import { unless } from "../../optional-answer.js";
@@ -77,7 +77,7 @@ export class Lease {
     const call = { ...this.#path, body: { Outcome: "refused" } } as const;
     // The lease also ends by itself.
     return await (interrupted.aborted
-      ? endBriefly(this.#context, call)
+      ? briefly(this.#context, (brief) => brief.request(END, call))
       : client.request(END, call));
   }
 
@@ -105,22 +105,36 @@ export class Lease {
   }
 }
 
-/** Tells the cluster of a failure before the lease, so that `skep deploy || skep rollback` takes nothing back. */
-export async function reportEarlyFailure(context: CommandContext, stack: string): Promise<void> {
+/**
+ * Tells the cluster of a failure before the lease, so that `skep deploy || skep rollback` takes nothing back.
+ * @returns the id of that cluster
+ */
+export function reportEarlyFailure(
+  context: CommandContext,
+  stack: string | undefined,
+): Promise<string | undefined> {
   const body = { Outcome: "refused", NeverBegan: true } as const;
-  await endBriefly(context, { id: stack, deployment: randomUUID(), body });
+  return briefly(context, async (client) => {
+    if (stack !== undefined)
+      await unless("refused", client.request(END, { id: stack, deployment: randomUUID(), body }));
+    return await clusterIdOf(client);
+  });
 }
 
-async function endBriefly(
+export async function clusterIdOf(client: Client): Promise<string | undefined> {
+  return (await client.request("GET /info")).Swarm?.Cluster?.ID;
+}
+
+async function briefly<T>(
   { client, clock }: CommandContext,
-  call: { readonly id: string; readonly deployment: string; readonly body: DeploymentEnd },
-): Promise<DeploymentResult> {
+  ask: (client: Client) => Promise<T>,
+): Promise<T> {
   const limit = new AbortController();
   const timer = clock.after(BRIEF_END_MS, () =>
     limit.abort(new UnavailableError("the manager does not answer")),
   );
   try {
-    return await client.with({ signal: limit.signal }).request(END, call);
+    return await ask(client.with({ signal: limit.signal }));
   } finally {
     timer.cancel();
   }

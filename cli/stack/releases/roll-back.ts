@@ -17,9 +17,9 @@ import { followOperation, resultOf } from "../../operations/follow-operation.js"
 import { unless } from "../../optional-answer.js";
 import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
 import { ofStack } from "../stack-objects.js";
-import type { AttemptFacts } from "./attempts.js";
+import { failedAttempts } from "./attempts.js";
 import { summaryOf } from "./history-view.js";
-import { Lease } from "./lease.js";
+import { clusterIdOf, Lease } from "./lease.js";
 import { fullReport } from "./reports.js";
 import { hasLeftFailure } from "./rollback-guard.js";
 
@@ -59,16 +59,15 @@ function requestPlan({ client }: CommandContext, rollback: Rollback): Promise<Ro
   });
 }
 
-/**
- * @param attempts the deployments of this machine that have just failed
- * @throws FailedPreconditionError if the rollback would take back a release that is not their failure
- */
+/** @throws FailedPreconditionError if a deployment of this machine has just failed, and the rollback would take back another release */
 export async function checkAfterAttempts(
   context: CommandContext,
   rollback: Rollback,
-  attempts: readonly AttemptFacts[],
+  startedAtMs: number,
   releases: readonly Release[],
 ): Promise<void> {
+  const target = { stack: rollback.stack, clusterId: await clusterIdOf(context.client) };
+  const attempts = await failedAttempts(context, target, startedAtMs);
   const newest = releases.at(-1);
   if (newest === undefined || attempts.every((attempt) => hasLeftFailure(attempt, newest))) return;
   const plan = await requestPlan(context, rollback);
