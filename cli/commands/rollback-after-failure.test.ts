@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { MINUTE_MS } from "../../shared/core/time.js";
+import { HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
 import { runAdvice } from "../../test/setup/advice.js";
 import { ReleasedProject, web } from "../../test/setup/released-project.js";
 import { runSkep, type SkepRun } from "../../test/setup/run-skep.js";
@@ -146,6 +146,23 @@ test.each<[string, string, () => Promise<unknown>]>([
   await skep(`${UNREACHABLE} deploy ${flags}`);
   await meanwhile();
   await expectRollback();
+});
+
+test("a rollback on another machine says which release it takes back, and how old that is", async () => {
+  await shop.swarm.clock.advance(3 * HOUR_MS);
+  await skep(`${UNREACHABLE} deploy -c FILE`);
+  expect(await shop.output("rollback -p myshop")).toContain(
+    "This takes back release 2 (succeeded), which began 3 hours ago.\n",
+  );
+});
+
+test("a rollback to the number that a pipeline has noted before is safe on any machine", async () => {
+  const [noted] = (await shop.output("history -p myshop --format {{.Number}}")).split("\n");
+  await skep(`${UNREACHABLE} deploy -c FILE`);
+  expect(await shop.output(`rollback -p myshop ${noted}`)).toContain(
+    "myshop is still at release 2",
+  );
+  expect(await shop.image()).toBe("web:2");
 });
 
 test("a command that never ends, as after SIGKILL, counts from the first rollback on", async () => {

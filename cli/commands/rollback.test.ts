@@ -65,6 +65,7 @@ secrets: { key: { content: second } }`;
         ~ image: crash:latest → api:1
       remove service myshop_cache
       leave job myshop_migrate as it is
+    This takes back release 2 (failed), which began 10 seconds ago.
     myshop_db will be interrupted: its only task stops before the new one starts; update_config.order: start-first avoids that
     The migration is not undone: what migrate has changed in the data stays.
     "

@@ -81,6 +81,12 @@ export function summaryOf(release: Release): string {
   );
 }
 
+/** The age shows a user whose `skep deploy` never reached the cluster that the release is an earlier one. */
+export function takenBackLine(release: ShownRelease, wallMs: number): string {
+  const age = humanDuration(wallMs - Date.parse(release.StartedAt)).toLowerCase();
+  return `This takes back release ${release.Number} (${outcomeOf(release)}), which began ${age} ago.`;
+}
+
 export function resultLine({ IsStored, Release: release }: DeploymentResult): string {
   const { Number: number = 0, RollbackOf, Stack = "" } = release ?? {};
   if (!IsStored) return `${Stack} is still at release ${number}`;

@@ -18,7 +18,8 @@ import { unless } from "../../optional-answer.js";
 import { type DeployFlags, timeoutMsOf } from "../deploy-flags.js";
 import { ofStack } from "../stack-objects.js";
 import { failedAttempts } from "./attempts.js";
-import { summaryOf } from "./history-view.js";
+import { findReleases } from "./find-releases.js";
+import { summaryOf, takenBackLine } from "./history-view.js";
 import { clusterIdOf, Lease } from "./lease.js";
 import { fullReport } from "./reports.js";
 import { hasLeftFailure } from "./rollback-guard.js";
@@ -101,6 +102,10 @@ export async function planRollback(
     ...rollbackLines(plan, secretValuesOf(flags)),
   ];
   printLine(stdout, lines.join("\n  "));
+  const releases = await findReleases(context.client, stack);
+  const present = releases.findLast(({ Outcome }) => Outcome !== "running");
+  if (present !== undefined && present.Number !== plan.Target.Number && !changesNothing(plan))
+    printLine(stdout, takenBackLine(present, context.clock.wallMs()));
   for (const line of rollbackInterruptions(plan)) printLine(stdout, line);
   printLine(stdout, rollbackDataNote(plan));
   for (const warning of rollbackWarnings(plan)) printLine(stderr, `WARNING: ${warning}`);

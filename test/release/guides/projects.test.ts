@@ -72,6 +72,7 @@ describeIf("the guides about deployments", obstacle, () => {
       const pipeline = `export HOME=/run/runner DOMAIN=shop.test\n${page.next()}`;
       reader.write("Dockerfile", serving("second"));
       await run(pipeline);
+      expect(await run(page.next())).toContain("shop is still at release 2");
       expect(await pageAt("shop.test")).toBe("second");
       expect(await run(page.next())).toMatch(/ ci .*succeeded[^]* ci .* service +shop_web/);
       page.expectFinished();
