@@ -28,3 +28,19 @@ export function describeCrashes(
   }
   return undefined;
 }
+
+/**
+ * Finds since when the slots that have crashed by the given time work again.
+ * @param tasks belong to one service
+ * @returns a time on the wall clock: Infinity while a restart is not ready, and -Infinity if no slot has crashed
+ */
+export function recoveryTimeMs(tasks: readonly Task[], crashedByMs: number): number {
+  const restarts = groupBySlot(tasks)
+    .filter(({ past }) => past.at(-1)?.status.state === "failed")
+    .flatMap(({ active }) => active)
+    .filter(({ restartsAtMs = [] }) => restartsAtMs.some((atMs) => atMs <= crashedByMs));
+  return restarts.reduce(
+    (latestMs, task) => Math.max(latestMs, isReady(task) ? task.updatedAtMs : Infinity),
+    -Infinity,
+  );
+}

@@ -7,7 +7,10 @@ import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { WATCH } from "../../../../shared/model/settings/table/watch.js";
 import type { Symptom, WatchedService, WatchState } from "../../../../shared/records/watch.js";
 import { errorPercentage } from "../../../orchestration/canaries/core/verdict.js";
-import { describeCrashes } from "../../../orchestration/orchestrator/core/crashes.js";
+import {
+  describeCrashes,
+  recoveryTimeMs,
+} from "../../../orchestration/orchestrator/core/crashes.js";
 import {
   activeTasks,
   dependencyDisturbance,
@@ -98,9 +101,13 @@ function judgeService(
   surroundings: Surroundings,
 ): Judgement {
   const { latest: disturbance } = surroundings;
-  const { atMs, leadsForMs, watch } = input;
+  const { atMs, leadsForMs, view, watch } = input;
   const fromMs = Math.max(watch.sinceMs, (disturbance?.endedAtMs ?? -Infinity) + RECOVERY_MS);
-  const observedAtMs = Math.max(fromMs, atMs - leadsForMs) + OBSERVED_MS;
+  // The back-off of a crash loop can be so long that a short watch sees too few crashes for a verdict.
+  const own = view.serviceByName(service.name);
+  const tasks = own === undefined ? [] : view.tasksOfService(own.id);
+  const recoveredAtMs = recoveryTimeMs(tasks, watch.sinceMs + service.durationMs);
+  const observedAtMs = Math.max(fromMs, atMs - leadsForMs, recoveredAtMs) + OBSERVED_MS;
   const passesAtMs = Math.max(watch.sinceMs + service.durationMs, observedAtMs);
   const endsAtMs = Math.min(
     passesAtMs,
@@ -117,8 +124,13 @@ function judgeService(
   if (failure !== undefined) return { service, kind: "failed", ...failure };
   const reason = fromMs > watch.sinceMs ? disturbance?.reason : undefined;
   if (atMs >= endsAtMs && endsAtMs === passesAtMs) return { service, kind: "passed" };
-  if (atMs >= endsAtMs)
-    return { service, kind: "disturbed", reason: reason ?? "the cluster's leader changed" };
+  if (atMs >= endsAtMs) {
+    const otherReason =
+      recoveredAtMs + OBSERVED_MS > endsAtMs
+        ? `${service.name} has crashed, and has not run for long since`
+        : "the cluster's leader changed";
+    return { service, kind: "disturbed", reason: reason ?? otherReason };
+  }
   return { service, kind: "watching", reason: fromMs > atMs ? reason : undefined };
 }
 
