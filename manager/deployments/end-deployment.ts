@@ -1,18 +1,23 @@
 /** Ends the operation of a deployment, stores its release, and begins what follows: an undo or a watch. */
 import type { Operation } from "../../shared/docker-api/operation.js";
 import { newId } from "../../shared/model/ids.js";
+import { nodeHostname } from "../../shared/model/node.js";
 import { goesBack } from "../../shared/model/release.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
 import { endOperation } from "../operations/operation-records.js";
 import { findRecord, listRecords } from "../records/core/read-records.js";
+import { updateRecord } from "../records/write-records.js";
 import { releaseRecords } from "../releases/core/read-releases.js";
+import { servicesOf } from "../releases/core/stack-content.js";
 import { endLease, historyOf } from "../releases/deployments.js";
+import { servicesToWatch } from "../releases/watch/core/watched-services.js";
 import { beginRetryWatch } from "../releases/watch/retry.js";
 import { beginWatch } from "../releases/watch/watch.js";
 import type { StoreView } from "../store/core/view.js";
 import type { Transaction } from "../store/store-access.js";
 import type { DeploymentEnding } from "./core/deployment-step.js";
+import { awaitedHost } from "./core/lost-hosts.js";
 import { undoRelease } from "./undo-release.js";
 
 export function endDeploymentOperation(
@@ -69,12 +74,29 @@ export function endDeploymentOperation(
       message: [message, ...lastLines, ...notes].join("\n"),
       nextId: undoId,
     });
+    if (undoId === undefined) noteAwaitedHost(tx, operation);
   } else {
+    noteAwaitedHost(tx, operation);
     endOperation(tx, id, {
       state: operation.IsCancelled === true ? "cancelled" : "failed",
       message,
     });
   }
+}
+
+/** New versions start when their host returns, and no deployment judges them then. So a problem names them. */
+function noteAwaitedHost(tx: Transaction, { ID: id, Subject: stack }: Operation): void {
+  const { atMs, view } = tx;
+  const record = releaseRecords(view, stack).find(({ facts }) => facts.id === id);
+  if (record === undefined || goesBack(record.facts.release)) return;
+  const host = servicesOf(view, stack)
+    .map((service) => awaitedHost(view, service))
+    .find((node) => node !== undefined);
+  const services = servicesToWatch(view, record.facts.release, undefined, atMs).map(
+    ({ name }) => name,
+  );
+  if (host !== undefined && services.length > 0)
+    updateRecord<"release">(tx, record, { unfinished: { host: nodeHostname(host), services } });
 }
 
 /** Finds the watch of the stack's newest release. A deployment that has changed nothing reports the verdict of that watch. */

@@ -2,7 +2,7 @@
 import { Type } from "@sinclair/typebox";
 
 import { Release } from "../docker-api/release.js";
-import { Flag, Text, Uint64 } from "../docker-api/schema.js";
+import { Flag, Text, TextList, Uint64 } from "../docker-api/schema.js";
 import { BaselineFacts } from "./watch.js";
 
 export const RELEASE_KINDS = {
@@ -32,6 +32,8 @@ export const RELEASE_KINDS = {
     isAccepted: Type.Optional(Flag),
     /** The release is an undo, and a user has chosen a version since. */
     isAcknowledged: Type.Optional(Flag),
+    /** The deployment ended while a service waited for this host. The changed services run, or will, without a watch. */
+    unfinished: Type.Optional(Type.Object({ host: Text, services: TextList })),
     /** Why a rollback from this release needs a number, and until when. */
     guard: Type.Optional(Type.Object({ reason: Text, untilMs: Type.Optional(Type.Number()) })),
   }),

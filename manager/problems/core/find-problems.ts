@@ -19,6 +19,7 @@ import { findFailingCertificates } from "./rules/route-certificates.js";
 import { findScalingLimits } from "./rules/scaling-limits.js";
 import { findFailingServices } from "./rules/services.js";
 import { findUndoneReleases } from "./rules/undone-releases.js";
+import { findUnfinishedReleases } from "./rules/unfinished-releases.js";
 import { findUndecidedCopies } from "./rules/volume-copies.js";
 
 const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding[])[] = [
@@ -35,6 +36,7 @@ const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding
   findFailingRoutes,
   findScalingLimits,
   findUndoneReleases,
+  findUnfinishedReleases,
   findUndecidedCopies,
   findBackupProblems,
   findArchiveProblems,

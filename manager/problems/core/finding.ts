@@ -24,6 +24,7 @@ export type ProblemKind =
   | "route.failing"
   | "job.failing"
   | "release.undone"
+  | "release.unfinished"
   | "volume.copies"
   | "backup.repository"
   | "backup.failing"
