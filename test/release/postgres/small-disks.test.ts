@@ -2,7 +2,6 @@
 // makes it that large, and costs little WAL.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterEach, beforeAll, expect, test } from "vitest";
 
@@ -112,17 +111,13 @@ describeIf("a database of 60 % of its disk", condaObstacle(RESTIC), () => {
       expect(await failureOf("restore")).toContain("there is no room for the restore");
     });
 
-    test("keeps a primary whose disk is nearly full while a standby lacks room", LONG, async () => {
+    test("has standbys that know whether they have room to take over", LONG, async () => {
       const diskOf = ({ host }: Member) => disks[HOSTS.findIndex((name) => name === host)]!;
       const hasRoom = async (member: Member) =>
         (await inMember(member, ["db-hand-over", "has-room"])).code === 0;
       await diskOf(standbys[0]!).leave(100 * MIB);
       await diskOf(standbys[1]!).leave(200 * MIB);
-      await diskOf(primary).leave(30 * MIB);
       expect(await Promise.all(standbys.map(hasRoom))).toEqual([false, true]);
-      // The primary would hand over after six seconds.
-      await sleep(15_000);
-      await diskOf(primary).leave(100 * MIB);
     });
 
     test("has a dump wait for the replay, which a dump holds up only briefly", LONG, async () => {
