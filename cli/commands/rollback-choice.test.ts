@@ -39,7 +39,7 @@ test("a change by hand does not turn a failed release into one that has worked",
   await shop.deploy(`${web("web", "secrets: [key]")}secrets: { key: { external: true } }`);
   const { stderr } = await shop.deploy(web("missing"), "--rollback");
   expect(await plan()).toContain("to release 1 ");
-  expect(stderr).toMatch(/again, run: .* 3\n.*succeeded, run: skep rollback -p myshop 1\n$/);
+  expect(stderr).toMatch(/again, run: .* 3\n.*succeeded, run: skep rollback -p myshop 1\n/);
   await runAdvice(stderr, "rollback -p myshop 1", (line) => shop.swarm.skep(line));
   expect(await shop.image()).toBe("web:1");
 });

@@ -98,7 +98,7 @@ describe("`deploy --rollback`", () => {
     await shop.output("service update --force myshop_web");
     const tasks = await shop.taskIds("web");
     const { status, stderr } = await shop.deploy(file("missing"), "--rollback");
-    expect(stderr).toMatch(/web: service update paused.*was rolled back to release 1.\n$/s);
+    expect(stderr).toMatch(/web: service update paused.*was rolled back to release 1.\n/s);
     expect([status, await shop.taskIds("web")]).toEqual([1, tasks]);
     expect((await shop.deployed(file("web"))).stdout).toContain("Plan: nothing has changed");
   });

@@ -42,6 +42,10 @@ export function hasEndedLongAgo({ EndedAt, StartedAt }: Release, atMs: number): 
   return atMs - Date.parse(EndedAt ?? StartedAt) >= ACCEPTED_AFTER_MS;
 }
 
+/** It follows an undo. The cluster cannot see a cause outside itself, so it must not take a failed release for a bad one. */
+export const OUTSIDE_CAUSE_ADVICE =
+  "If the cause was outside the release, such as a database that was down, deploy the same files again.";
+
 /** Says what a rollback leaves in the data. @returns undefined if no migration was deployed after its target */
 export function migrationNote({
   Migrations: migrations = [],

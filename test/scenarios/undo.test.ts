@@ -21,7 +21,7 @@ const imagesOf = (...names: string[]) =>
 test("a failed release is undone, its cause is kept, and `|| skep rollback` goes no further", async () => {
   for (const tag of [1, 2]) await shop.deployed(web(`web:${tag}`));
   const { status, stderr } = await shop.deploy(web("crash"));
-  expect([status, stderr]).toEqual([1, expect.stringMatching(/was rolled back to release 2.\n$/)]);
+  expect([status, stderr]).toEqual([1, expect.stringMatching(/was rolled back to release 2.\n/)]);
   expect(await shop.output("rollback -p myshop")).toContain("Release 3 has already been undone");
   expect(await shop.image()).toBe("web:2");
   expect((await shop.history()).slice(2)).toEqual([
@@ -68,6 +68,21 @@ test("the notification of an undo names the service whose update has failed", as
       message: expect.stringContaining("returns to release 1"),
     },
   ]);
+});
+
+test("a good release that fails in an outage of its database is not blamed, and can be deployed again", async () => {
+  const { hosts } = shop.swarm;
+  const file = (tag: number): string =>
+    web(`answers-200:${tag}`, "x-route: 'shop.test:80,tls=off'");
+  shop.swarm.keepRouters();
+  await shop.deployed(file(1));
+  hosts.probes.statusOf = () => 500;
+  const { status, stderr } = await shop.deploy(file(2));
+  expect([status, stderr]).toEqual([1, expect.stringContaining("answers 500")]);
+  expect(stderr).toMatch(/If the cause was outside the release.* deploy the same files again/);
+  hosts.probes.statusOf = () => undefined;
+  await shop.deployed(file(2));
+  expect(await shop.image()).toBe("answers-200:2");
 });
 
 test("`stack deploy` undoes nothing", async () => {
@@ -174,7 +189,7 @@ describe("a service with a volume", () => {
     const { stderr } = await shop.deploy(file("db:2", "crash"));
     expect(stderr).toContain("db stays as it is, because its new image has become ready");
     expect(stderr).toMatch(
-      /was rolled back to release 1, except for db\.\n.*rollback -p myshop 1\n$/,
+      /was rolled back to release 1, except for db\.\n.*\n.*rollback -p myshop 1\n$/,
     );
     expect(await shop.output("history -p myshop")).toContain("rollback to 1, except for db");
     await shop.output("rollback -p myshop");

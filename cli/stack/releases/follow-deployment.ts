@@ -2,7 +2,7 @@
 import type { Operation } from "../../../shared/docker-api/operation.js";
 import type { DeploymentResult } from "../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { migrationNote } from "../../../shared/model/release.js";
+import { migrationNote, OUTSIDE_CAUSE_ADVICE } from "../../../shared/model/release.js";
 import { shortName } from "../../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
@@ -118,7 +118,9 @@ async function followFailure(
   const releases = await unless("failed", findReleases(context.client, stack));
   const undoing = releases?.findLast(({ UndoOf }) => UndoOf !== undefined && UndoOf === number);
   const { Keeps: kept = [], RollbackOf: target } = undoing ?? {};
-  const notes = [undoing && migrationNote(undoing)].filter((note) => note !== undefined);
+  const notes = [undoing && migrationNote(undoing), OUTSIDE_CAUSE_ADVICE].filter(
+    (note) => note !== undefined,
+  );
   if (undo.State !== "succeeded") {
     if (target !== undefined)
       return new PartialFailureError([
@@ -130,7 +132,8 @@ async function followFailure(
       `${summary}, and so has its undo: ${history}.`,
     ]);
   }
-  if (target === undefined) return new PartialFailureError([`${summary}, and was rolled back.`]);
+  if (target === undefined)
+    return new PartialFailureError([`${summary}, and was rolled back.`, ...notes]);
   const outcome = `${summary}, and was rolled back to release ${target}`;
   if (kept.length === 0) return new PartialFailureError([`${outcome}.`, ...notes]);
   return new PartialFailureError([

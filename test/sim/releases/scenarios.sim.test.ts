@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { isServing as isServingTask } from "../../../manager/networks/state/core/service-endpoints.js";
 import { requestCancellation } from "../../../manager/operations/operation-records.js";
+import { findUndoneReleases } from "../../../manager/problems/core/rules/undone-releases.js";
 import { releasesOf } from "../../../manager/releases/core/read-releases.js";
 import { routeOwners } from "../../../manager/routes/core/claimed-routes.js";
 import { DEPLOYMENT_LEASE } from "../../../shared/model/lease.js";
@@ -171,6 +172,27 @@ describe("a database outside the cluster fails during the watch", () => {
     expect(outcomes()).toEqual(["failed", "succeeded to 1"]);
   });
 });
+
+test.each<[string, () => Promise<unknown>]>([
+  ["fails during the deployment", () => Promise.resolve(world.clients.deploy(SECOND_VERSION))],
+  ["recovers during the undo", () => world.deployWithoutFaults(SECOND_VERSION)],
+])(
+  "if a database outside the cluster %s, a problem says how to get the good release back",
+  async (_, deploy) => {
+    const { cluster, context } = world;
+    await deploy();
+    context.isOutsideDatabaseUp = false;
+    await world.until(() => outcomes()[0] === "failed");
+    context.isOutsideDatabaseUp = true;
+    await world.awaitOperations();
+    expect(outcomes()).toEqual(["failed", "succeeded to 1"]);
+    const problems = () =>
+      findUndoneReleases({ view: cluster.view, nowMs: cluster.nowMs, absentManagers: new Map() });
+    expect(problems()[0]?.remedy).toMatch(/cause was outside.* deploy the same files again/);
+    await world.deployWithoutFaults(SECOND_VERSION);
+    expect(problems()).toEqual([]);
+  },
+);
 
 test("a release that fails by itself is not tried again", async () => {
   world.clients.deploy({ ...SECOND_VERSION, defect: "web-breaks-a-page" });

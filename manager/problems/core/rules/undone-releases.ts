@@ -1,6 +1,10 @@
 /** Finds the stacks that do not run what was last deployed, because Skep has undone it. */
 import type { Release } from "../../../../shared/docker-api/release.js";
-import { hasFailed, migrationNote } from "../../../../shared/model/release.js";
+import {
+  hasFailed,
+  migrationNote,
+  OUTSIDE_CAUSE_ADVICE,
+} from "../../../../shared/model/release.js";
 import { findRecord, listRecords } from "../../../records/core/read-records.js";
 import { allReleases, releaseKey } from "../../../releases/core/read-releases.js";
 import { runningRetry } from "../../../releases/watch/core/watched-services.js";
@@ -36,7 +40,7 @@ function describeUndo(view: StoreView, undo: Release): Finding {
   const remedy =
     runningRetry(view, stack)?.failsToo === true
       ? `Check what the stack needs outside the cluster. If the former version recovers within an hour, Skep deploys release ${failedNumber} again. To prevent that, deploy another version, or ${stay}.`
-      : `Deploy a corrected version, or ${stay}.`;
+      : `${OUTSIDE_CAUSE_ADVICE} Otherwise deploy a corrected version, or ${stay}.`;
   const note = migrationNote(undo);
   return {
     kind: "release.undone",
