@@ -16,7 +16,7 @@ export type Machine = Pick<CommandContext, "accountHome" | "clock" | "env" | "st
 export interface AttemptFacts {
   /** The stacks that a following rollback may mean. If none is known, it may mean any. */
   readonly stacks: readonly string[];
-  /** It is absent if the command has not learned it. Any address may lead to any cluster, so a rollback may then mean any. */
+  /** The cluster that the command has meant. If it is unknown, the attempt counts for every cluster. */
   readonly clusterId?: string | undefined;
   /** The stacks that a later command has deployed. This attempt no longer counts for them. */
   readonly replacedFor?: readonly Target[];
