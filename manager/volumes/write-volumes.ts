@@ -35,15 +35,9 @@ export function putRepository(tx: Transaction, facts: RepositoryFacts): void {
   removeTakenOver(tx, CLUSTER_BACKUP);
 }
 
-/** @param facts undefined removes the record */
-export function putDirectories(
-  tx: Transaction,
-  slot: string,
-  facts: DirectoriesFacts | undefined,
-): void {
+export function putDirectories(tx: Transaction, slot: string, facts: DirectoriesFacts): void {
   const before = findRecord(tx.view, "directories", slot);
-  if (facts === undefined) removeRecord(tx, "directories", slot);
-  else if (before === undefined) createRecord(tx, { kind: "directories", key: slot, facts });
+  if (before === undefined) createRecord(tx, { kind: "directories", key: slot, facts });
   else
     updateRecord(tx, before, { chosenNodeId: undefined, conflictingNodeId: undefined, ...facts });
 }

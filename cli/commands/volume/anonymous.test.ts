@@ -253,14 +253,20 @@ describe("a drain of a task whose volume was untouched", () => {
 
 describe("the volume holds no interchangeable replica", () => {
   const REPLICAS = "deploy: { replicas: 2 }";
+  const WARNING = "starts with an empty anonymous volume at /data when its host is lost";
 
   test("which a deployment says until a label decides", async () => {
-    await deploy(file(1, REPLICAS));
-    expect(await deploy(file(2, REPLICAS))).toContain(
-      "starts with an empty anonymous volume at /data when its host is lost",
-    );
+    expect(await deploy(file(1, REPLICAS))).toContain(WARNING);
+    expect(await deploy(file(2, REPLICAS))).toContain(WARNING);
     const labelled = file(3, `${REPLICAS}, labels: [skep.anonymous-volumes=keep]`);
     expect(await deploy(labelled)).not.toContain("anonymous volume");
+  });
+
+  test("which the change says that adds a second replica", async () => {
+    expect(await deploy(file(1))).not.toContain("anonymous volume");
+    expect(await deploy(file(1, REPLICAS))).toContain(WARNING);
+    await run("service scale -d myshop_web=1");
+    expect((await project.swarm.skep("service scale -d myshop_web=2")).stderr).toContain(WARNING);
   });
 
   test("so the drill says that a lost host takes its content along", async () => {

@@ -1,6 +1,7 @@
 /** Runs all rules. Nothing else decides what counts as a problem of the cluster. */
 import type { CertificateInput } from "./certificate-input.js";
 import type { Finding, RuleInput } from "./finding.js";
+import { findMissedAnonymousVolumes } from "./rules/anonymous-volumes.js";
 import { findArchiveProblems } from "./rules/archives.js";
 import { findBackupProblems } from "./rules/backups.js";
 import { findExpiringClients, findExpiringRoot } from "./rules/cluster-certificates.js";
@@ -38,6 +39,7 @@ const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding
   findUndoneReleases,
   findUnfinishedReleases,
   findUndecidedCopies,
+  findMissedAnonymousVolumes,
   findBackupProblems,
   findArchiveProblems,
   findFailingCertificates,

@@ -1,5 +1,6 @@
 /** Warns of data in anonymous volumes that a change would leave behind, as its dry run shows. */
 import type { ContainerSpec } from "../../../../shared/docker-api/container-spec.js";
+import type { Mount } from "../../../../shared/docker-api/mount.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
@@ -13,6 +14,7 @@ import {
   INHERITED_VOLUMES_FORMAT,
   isAnonymousMount,
   mountAt,
+  tracksAnonymousVolumes,
 } from "../../../../shared/model/volumes/anonymous-volumes.js";
 import {
   volumesAreReplicated,
@@ -24,11 +26,15 @@ import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import {
   type AnonymousCopy,
+  hasInterchangeableReplicas,
   keepsAnonymousVolumes,
   mountedCopies,
   waitsForAnonymousVolumes,
 } from "../../../volumes/core/model/anonymous-volumes.js";
 import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
+
+/** A volume of a host, or a mount of a service. */
+type Mounted = Pick<Mount, "Target">;
 
 /** Why a volume does not reach the new task. */
 type Loss =
@@ -65,7 +71,8 @@ export function anonymousVolumeWarnings(
   const former = before.serviceByName(serviceName(service.frame));
   const container = containerOf(after, service);
   const policy = anonymousVolumePolicy(container.Labels);
-  if (former === undefined || isJob(former.frame)) return [];
+  if (former === undefined) return declaredVolumeWarnings(after, service);
+  if (isJob(former.frame)) return [];
   if (former.id === service.id && former.revision === service.revision) return [];
   const lost = new Map<Loss, AnonymousCopy[]>();
   const kept: AnonymousCopy[] = [];
@@ -80,10 +87,54 @@ export function anonymousVolumeWarnings(
   const hasNewImage = containerOf(before, former).Image !== container.Image;
   if (kept.length > 0 && hasNewImage && policy === undefined)
     warnings.push(describeHiddenFiles(service, kept));
-  const written = kept.filter(({ Untouched }) => Untouched !== true);
-  if (written.length > 0 && policy === undefined && leavesVolumesBehind(after, service))
-    warnings.push(describeFailover(service, written));
+  // If the service has waited until now, `endedWaitWarnings` says this.
+  if (!waitsForAnonymousVolumes(before, former, former.revision))
+    warnings.push(...failoverWarnings(after, service, kept.filter(isWritten)));
   return warnings;
+}
+
+/** Warns if a service no longer waits for the host of its anonymous volumes, as when it gets a second replica. */
+export function endedWaitWarnings(view: StoreView, service: Service, before?: Service): string[] {
+  if (before === undefined || !waitsForAnonymousVolumes(view, before, before.revision)) return [];
+  if (!keepsAnonymousVolumes(view, service)) return [];
+  const { Mounts = [] } = containerOf(view, service);
+  const copies = runningCopies(view, service).filter((copy) => {
+    const mount = mountAt(Mounts, copy.Target);
+    return isWritten(copy) && (mount === undefined || isAnonymousMount(mount));
+  });
+  return failoverWarnings(view, service, copies);
+}
+
+/** Before a task has run, only the file's own volumes are known, and not those of the image. */
+function declaredVolumeWarnings(view: StoreView, service: Service): string[] {
+  const template = view.revision(service.id, service.revision)?.template ?? {};
+  const { Labels, Mounts = [] } = containerOf(view, service);
+  if (isJob(service.frame) || !tracksAnonymousVolumes(Labels)) return [];
+  if (!hasInterchangeableReplicas(service, template)) return [];
+  const declared = Mounts.filter((mount) => isAnonymousMount(mount) && mount.ReadOnly !== true);
+  return failoverWarnings(view, service, declared);
+}
+
+function failoverWarnings(
+  view: StoreView,
+  service: Service,
+  volumes: readonly Mounted[],
+): string[] {
+  const policy = anonymousVolumePolicy(containerOf(view, service).Labels);
+  if (volumes.length === 0 || policy !== undefined || !leavesVolumesBehind(view, service))
+    return [];
+  return [describeFailover(service, volumes)];
+}
+
+function isWritten({ Untouched }: AnonymousCopy): boolean {
+  return Untouched !== true;
+}
+
+function runningCopies(view: StoreView, service: Service): AnonymousCopy[] {
+  return view
+    .tasksOfService(service.id)
+    .filter(({ desired }) => shouldRun(desired))
+    .flatMap((task) => mountedCopies(view, task));
 }
 
 /** The user has not said anything about the data, and the service does not wait for it. */
@@ -94,7 +145,7 @@ function leavesVolumesBehind(view: StoreView, service: Service): boolean {
   return volumePlace(view, service, 1, service.revision).nodeId === undefined;
 }
 
-function describeFailover({ frame }: Service, copies: readonly AnonymousCopy[]): string {
+function describeFailover({ frame }: Service, copies: readonly Mounted[]): string {
   return (
     `A replica of ${serviceName(frame)} starts with an empty ${describeVolumes(copies)} when its host is lost or drained.` +
     ` If it must wait for that host instead, add \`labels: [${ANONYMOUS_VOLUMES_LABEL}=keep]\`. The value renew ends this warning.`
@@ -105,10 +156,7 @@ function describeFailover({ frame }: Service, copies: readonly AnonymousCopy[]):
 export function prunedVolumeWarnings(view: StoreView, name: string): string[] {
   const service = view.serviceByName(name);
   if (service === undefined || !keepsAnonymousVolumes(view, service)) return [];
-  const copies = view
-    .tasksOfService(service.id)
-    .filter(({ desired }) => shouldRun(desired))
-    .flatMap((task) => mountedCopies(view, task));
+  const copies = runningCopies(view, service);
   if (copies.length === 0) return [];
   return [
     `${name} is removed, and no other service gets the data in its ${describeVolumes(copies)}. The last copy stays: see ${docsCommand("anonymous-volumes get-the-data-back")}.`,
@@ -175,13 +223,13 @@ function describeHiddenFiles({ frame }: Service, copies: readonly AnonymousCopy[
   );
 }
 
-function describeVolumes(copies: readonly AnonymousCopy[]): string {
+function describeVolumes(copies: readonly Mounted[]): string {
   const paths = pathsOf(copies);
   return `anonymous ${paths.length === 1 ? "volume" : "volumes"} at ${paths.join(", ")}`;
 }
 
-function pathsOf(copies: readonly AnonymousCopy[]): string[] {
-  return distinct(copies.map(({ Target }) => Target));
+function pathsOf(copies: readonly Mounted[]): string[] {
+  return distinct(copies.map(({ Target = "" }) => Target));
 }
 
 function distinct(texts: readonly string[]): string[] {

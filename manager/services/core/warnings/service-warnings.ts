@@ -20,6 +20,7 @@ import { primaryWarnings } from "../checks/check-primary.js";
 import { readinessWarnings } from "../checks/check-readiness.js";
 import { scheduleWarnings } from "../checks/check-schedule.js";
 import { minimumWarnings } from "../min-available.js";
+import { endedWaitWarnings } from "./anonymous-volume-warnings.js";
 import { policyWarnings } from "./policy-warnings.js";
 import { volumeOptionWarnings } from "./volume-option-warnings.js";
 
@@ -46,6 +47,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
   ];
   return [
     ...volumeWarnings(view, id),
+    ...endedWaitWarnings(view, service, before),
     ...policyWarnings(view, before ? [before] : []),
     ...own.map((text) => `${serviceName(service.frame)}: ${text}`),
   ];

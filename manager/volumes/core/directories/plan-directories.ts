@@ -1,4 +1,4 @@
-/** Which records of directories the leader stores, and which it removes. */
+/** Which records of directories the leader stores. One without directories remembers that a user has left anonymous volumes behind. */
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { DirectoriesFacts } from "../../../../shared/records/directories.js";
@@ -7,18 +7,16 @@ import { userOfSlot } from "../model/mounts.js";
 import { DirectoryIndex, progressOf } from "./directory-index.js";
 import { chosenNodeId } from "./host-ties.js";
 
-/** @returns the facts of the slots whose records change; undefined for a record that has nothing left to say */
-export function planDirectories(view: StoreView): Map<string, DirectoriesFacts | undefined> {
+/** @returns the facts of the slots whose records change */
+export function planDirectories(view: StoreView): Map<string, DirectoriesFacts> {
   const index = view.index(DirectoryIndex);
-  const changes = new Map<string, DirectoriesFacts | undefined>();
+  const changes = new Map<string, DirectoriesFacts>();
   for (const [slot, facts] of index.records("started")) {
     const { chosenNodeId: chosen, ...settled } = facts;
     // A relocation that the hosts have reported is stored first, like that of a user.
     const isChoiceOpen = chosen !== index.stored.get(slot)?.chosenNodeId || isOpen(view, slot);
     const wanted = isChoiceOpen ? facts : settled;
-    if (!isChoiceOpen && facts.directories.length === 0) changes.set(slot, undefined);
-    else if (canonicalText(wanted) !== canonicalText(index.stored.get(slot)))
-      changes.set(slot, wanted);
+    if (canonicalText(wanted) !== canonicalText(index.stored.get(slot))) changes.set(slot, wanted);
   }
   return changes;
 }

@@ -1,5 +1,6 @@
 /** The anonymous volumes that nodes report, which of them a slot's next task takes over, and for which it waits. */
 import type { AnonymousVolume } from "../../../../shared/docker-api/node-spec.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { isAutoscaled, replicaCount } from "../../../../shared/model/autoscaling.js";
 import { hasDefaultOrder } from "../../../../shared/model/default-order.js";
 import type { Node } from "../../../../shared/model/node.js";
@@ -84,13 +85,16 @@ export function waitsForAnonymousVolumes(
   const template = view.revision(service.id, revision)?.template ?? {};
   const labels = template.ContainerSpec?.Labels;
   if (!tracksAnonymousVolumes(labels) || isGlobal(service)) return false;
-  const isSingle = replicaCount(frame) <= 1 && !isAutoscaled(frame);
-  if (!isSingle && anonymousVolumePolicy(labels) !== "keep" && !knowsItsSlot(template))
+  if (hasInterchangeableReplicas(service, template) && anonymousVolumePolicy(labels) !== "keep")
     return false;
   if (frame.UpdateConfig?.Order === "start-first" && !hasDefaultOrder(frame, "update"))
     return false;
   if (!volumesStay(frame.Labels) || volumesAreReplicated(frame.Labels)) return false;
   return keepsAnonymousVolumes(view, service, revision);
+}
+
+export function hasInterchangeableReplicas({ frame }: Service, template: TaskSpec): boolean {
+  return (replicaCount(frame) > 1 || isAutoscaled(frame)) && !knowsItsSlot(template);
 }
 
 /** The volumes without which the slot's next task does not start. All are on one node. */
