@@ -40,7 +40,7 @@ export interface ArchiveStatus {
     readonly From: string;
     /** Absent while the span gets new commits. */
     readonly To?: string;
-    /** A span without `To` has all commits up to this time. Absent with the recipe of release 0.5.0. */
+    /** The span has all commits up to this time. Absent if `To` is certain, and with the recipe of release 0.5.0. */
     readonly Reached?: string;
   }[];
   /** Why new commits do not reach the archive, or why its upkeep fails. */

@@ -19,6 +19,13 @@ test("each span of an archive has a sentence, and an open span promises only wha
   ]);
 });
 
+test("a closed span promises only the time up to which it is known to have all commits", () => {
+  const span = { From: "2026-03-01T10:00:00Z", Reached: "2026-03-02T10:00:00Z" };
+  expect(spanSentences([{ ...span, To: "2026-03-03T10:00:00Z" }])).toEqual([
+    "rows can be restored to any time from 2026-03-01 to 2026-03-02. It may reach up to 2026-03-03, which only a restore can tell.",
+  ]);
+});
+
 test("an archive without spans lacks its full backup", () => {
   expect(spanSentences([])).toEqual(["The archive of rows has no full backup yet."]);
 });

@@ -10,6 +10,8 @@ export function describeSpans(
   if (Archive.Spans.length === 0) return [`The archive of ${Name} has no full backup yet.`];
   return Archive.Spans.map(({ From, Reached, To }) => {
     const start = `${Name} can be restored to any time from ${formatTime(Date.parse(From))}`;
+    if (To !== undefined && Reached !== undefined)
+      return `${start} to ${formatTime(Date.parse(Reached))}. It may reach up to ${formatTime(Date.parse(To))}, which only a restore can tell.`;
     if (To !== undefined) return `${start} to ${formatTime(Date.parse(To))}.`;
     // The archive may have begun to fail since its last report, so no span is said to last until now.
     if (Reached === undefined) return `${start} to its last archived commit.`;

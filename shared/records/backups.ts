@@ -22,13 +22,13 @@ export const Snapshot = Type.Object({
 });
 export type Snapshot = Static<typeof Snapshot>;
 
-/** A span of the archive. Any time between its ends can be restored. */
+/** A span of the archive. Any time between its ends can be restored, unless `reachedMs` is earlier. */
 export const ArchiveSpan = Type.Object({
   id: Text,
   fromMs: Type.Number(),
   /** Absent while the span gets every new commit. */
   toMs: Type.Optional(Type.Number()),
-  /** A span without an end has all commits up to this time. Absent if the archive's command does not say. */
+  /** The span has all commits up to this time. A span with an end has it only if that end is uncertain. */
   reachedMs: Type.Optional(Type.Number()),
   /** The size of a restored copy. */
   bytes: Type.Number(),

@@ -147,6 +147,27 @@ describeWithEngine("the recipe's archive", (socket) => {
       expect(output).toBe("true");
     });
 
+    test("promises no time after its last commit once etcd is lost", () => {
+      const loseEtcd = "kill $keeper; etcdctl del --prefix /archive/ > /dev/null";
+      const promised = `await '[[ $(field .spans[0].id) == $span ]]'
+        field ".spans[0] | .reached // .to | [. >= $before, . <= $after] | @text"`;
+      const output = run(
+        ...[withS3("us-east-1"), BUCKET, WITH_DATABASE, KEEP, "keeper=$!", UNTIL_BACKED_UP],
+        // The last segment is uploaded seconds after its last commit.
+        `span=$(field .spans[0].id); await '(($(date +%s) > $(field .spans[0].from)))'
+        pkill -STOP -f 'postgres: [a]rchiver'; before=$(date +%s)
+        segment=$(psql -qAtc 'create table last ()' -c 'select pg_walfile_name(pg_switch_wal() - 1)')
+        after=$(date +%s); await '(($(date +%s) > after + 1))'; pkill -CONT -f 'postgres: [a]rchiver'
+        await '[[ -e $PGDATA/pg_wal/archive_status/$segment.done ]]'`,
+        ...[loseEtcd, KEEP, promised],
+        `pg_ctl stop --silent --mode=immediate; rm -r $PGDATA; db-archive recover $span > /dev/null
+        pg_ctl start --silent --log=postgres.log`,
+        promised,
+      );
+      // At first only the backup is certain. The recovery then finds the last commit.
+      expect(output).toBe("[false,true]\n[true,true]");
+    });
+
     test("waits for a slow expiry", () => {
       const expiry = `await 'grep expired s3.log && ! pgrep -x pgbackrest'
         field .problem; cat keep.log; echo end`;

@@ -45,6 +45,11 @@ class State:
         position = [former.stanza, former.first, segment]
         self._write(former, {self.position_key: position, f"{self.reached_prefix}{former.stanza}": closed_at})
 
+    def note_restored(self, stanza: str, last_commit: int) -> None:
+        """A disaster may have taken etcd, and with it the time that `advance` has noted."""
+        key = f"{self.reached_prefix}{stanza}"
+        db_etcd.write_if_unchanged(key, None, {key: last_commit})
+
     def reached(self) -> dict[str, int]:
         """For each stanza, the time up to which it has all commits."""
         entries = db_etcd.read_directory(self.reached_prefix)

@@ -27,7 +27,7 @@ export function hasAllCommits(
   untilMs: number | undefined,
 ): boolean {
   if (untilMs === undefined) return toMs !== undefined;
-  return untilMs <= (toMs ?? reachedMs ?? -Infinity);
+  return untilMs <= (reachedMs ?? toMs ?? -Infinity);
 }
 
 /** Without a time, the newest span. @throws FailedPreconditionError */
@@ -38,8 +38,8 @@ export function chooseSpan(archive: Archive, untilMs: number | undefined): Archi
   const span = spanAt(archive, untilMs);
   if (span !== undefined) return span;
   const covered = spans.map(
-    ({ fromMs, toMs }) =>
-      `from ${formatUtc(fromMs)} to ${toMs === undefined ? "its last archived commit" : formatUtc(toMs)}`,
+    ({ fromMs, reachedMs, toMs }) =>
+      `from ${formatUtc(fromMs)} to ${toMs === undefined ? "its last archived commit" : formatUtc(reachedMs ?? toMs)}`,
   );
   return fail(
     `the archive cannot be restored to ${formatUtc(untilMs)}: it reaches ${covered.join(", and ")}. For a dump of another time, give its --id`,
