@@ -39,6 +39,16 @@ const RELEVANT_RECORDS: readonly string[] = ["deployment", "directories", "one-o
 /** `prepared`: the container exists, so the host has the directories, and may have started it without a report. */
 type Progress = "none" | "prepared" | "started";
 
+/** What a task shows about the directories of its slot. */
+interface TaskUse {
+  readonly slot: string;
+  readonly node: Node;
+  readonly atMs: number;
+  readonly mounted: readonly HostDirectory[];
+  /** A task that was stopped, or that only borrows the slot, can only add paths to what is known. */
+  readonly overrules: boolean;
+}
+
 export class DirectoryIndex implements StateIndex {
   readonly #view: StoreView;
   /** The services of which a revision mounts, or has mounted, a directory. */
@@ -139,37 +149,42 @@ export class DirectoryIndex implements StateIndex {
    * @param needed how far a task must have come to count
    */
   records(needed: "prepared" | "started"): ReadonlyMap<string, DirectoriesFacts> {
-    const view = this.#view;
     const records = new Map(this.stored);
     for (const service of this.services()) {
-      const tasks = view
-        .tasksOfService(service.id)
-        .filter((task) => [needed, "started"].includes(progressOf(task)))
-        .sort(mostRecentFirst);
       const decided = new Set<string>();
-      for (const task of tasks) {
-        const node = task.nodeId && view.node(task.nodeId);
-        const user = { service, slot: task.slot };
-        const slot = slotOfDirectories(view, user);
+      for (const use of this.#usesByTasks(service, needed)) {
+        const { node, slot } = use;
         const facts = records.get(slot);
-        const { asOfMs = 0, chosenNodeId, directories: known = [] } = facts ?? {};
-        if (node === undefined || (chosenNodeId ?? node.id) !== node.id) continue;
-        // A task that was stopped, or that only borrows the slot, never overrules what is known.
-        const overrules = shouldRun(task.desired) && !isOneOff(service.frame) && !decided.has(slot);
+        if ((facts?.chosenNodeId ?? node.id) !== node.id) continue;
+        const corrected = withUse(facts, decided.has(slot) ? { ...use, overrules: false } : use);
         decided.add(slot);
-        const mounted = this.dataDirectories(user, task.revision).filter(
-          ({ path }) => overrules || known.every((used) => used.path !== path),
-        );
-        if (mounted.length === 0) continue;
-        const directories = withDirectories(known, mounted, node);
-        const arrives = mounted.some(({ path }) =>
-          known.every((used) => used.path !== path || used.nodeId !== node.id),
-        );
-        const time = arrives && { asOfMs: Math.max(asOfMs, task.createdAtMs) };
-        records.set(slot, { ...facts, directories, ...time });
+        if (corrected !== undefined) records.set(slot, corrected);
       }
     }
-    return withConflicts(view, withReports(view, records));
+    return withConflicts(this.#view, withReports(this.#view, records));
+  }
+
+  /** The most recent task comes first. */
+  #usesByTasks(service: Service, needed: "prepared" | "started"): TaskUse[] {
+    const view = this.#view;
+    const tasks = view
+      .tasksOfService(service.id)
+      .filter((task) => [needed, "started"].includes(progressOf(task)))
+      .sort(mostRecentFirst);
+    const uses: TaskUse[] = [];
+    for (const task of tasks) {
+      const node = task.nodeId && view.node(task.nodeId);
+      if (node === undefined) continue;
+      const user = { service, slot: task.slot };
+      uses.push({
+        slot: slotOfDirectories(view, user),
+        node,
+        atMs: task.createdAtMs,
+        mounted: this.dataDirectories(user, task.revision),
+        overrules: shouldRun(task.desired) && !isOneOff(service.frame),
+      });
+    }
+    return uses;
   }
 
   #ownersWith(fact: keyof DirectoriesFacts): ReadonlySet<string> {
@@ -210,6 +225,21 @@ function mostRecentFirst(a: Task, b: Task): number {
   if (shouldRun(a.desired) !== shouldRun(b.desired)) return shouldRun(a.desired) ? -1 : 1;
   if (progressOf(a) !== progressOf(b)) return progressOf(a) === "started" ? -1 : 1;
   return b.version - a.version || compareText(a.id, b.id);
+}
+
+/** @returns undefined if the task adds nothing to the record */
+function withUse(facts: DirectoriesFacts | undefined, use: TaskUse): DirectoriesFacts | undefined {
+  const { atMs, node, overrules } = use;
+  const { asOfMs = 0, directories: known = [] } = facts ?? {};
+  const mounted = use.mounted.filter(
+    ({ path }) => overrules || known.every((used) => used.path !== path),
+  );
+  if (mounted.length === 0) return undefined;
+  const isNewOnNode = mounted.some(({ path }) =>
+    known.every((used) => used.path !== path || used.nodeId !== node.id),
+  );
+  const time = isNewOnNode && { asOfMs: Math.max(asOfMs, atMs) };
+  return { ...facts, directories: withDirectories(known, mounted, node), ...time };
 }
 
 function withDirectories(

@@ -78,7 +78,8 @@ export class DirectoryPlacement {
       if (service.id === this.#user.service.id && this.#spreads()) continue;
       for (const task of view.tasksOfService(service.id)) {
         const user = { service, slot: task.slot };
-        if (!isOnItsWay(view, task) || slotOfDirectories(view, user) === this.#slot) continue;
+        if (!isPendingOrPreparing(view, task) || slotOfDirectories(view, user) === this.#slot)
+          continue;
         const others = this.#index.dataDirectories(user, task.revision);
         const path = this.paths.find((path) =>
           others.some((other) => pathsOverlap(other.path, path)),
@@ -108,18 +109,24 @@ export class DirectoryPlacement {
 
   /** The uses of the path by other slots, with the likeliest first. */
   #ofOthers(path: string): SlotDirectory[] {
-    const { owner } = parseSlot(this.#slot);
     const taken = this.#spreads() ? this.#nodesOfOtherReplicas() : [];
-    const rank = ({ isWritten, slot }: SlotDirectory): number => {
-      const name = parseSlot(slot).owner;
-      if (name === owner) return 0;
-      if (this.#view.serviceByName(name) !== undefined) return isWritten ? 1 : 3;
-      return isWritten ? 2 : 4;
-    };
     return this.#index.used
       .filter((used) => used.slot !== this.#slot && pathsOverlap(used.path, path))
       .filter((used) => this.#mayJoin(used) && !taken.includes(used.nodeId))
-      .sort((a, b) => rank(a) - rank(b));
+      .sort((a, b) => this.#likeliestFirst(a, b));
+  }
+
+  /** The service's own slots come first, then the slots that write, and then those whose service still exists. */
+  #likeliestFirst(a: SlotDirectory, b: SlotDirectory): number {
+    const ownerOf = ({ slot }: SlotDirectory): string => parseSlot(slot).owner;
+    const isOwn = (used: SlotDirectory): boolean => ownerOf(used) === parseSlot(this.#slot).owner;
+    const exists = (used: SlotDirectory): boolean =>
+      this.#view.serviceByName(ownerOf(used)) !== undefined;
+    if (isOwn(a) !== isOwn(b)) return isOwn(a) ? -1 : 1;
+    if (isOwn(a)) return 0;
+    if (a.isWritten !== b.isWritten) return a.isWritten ? -1 : 1;
+    if (exists(a) !== exists(b)) return exists(a) ? -1 : 1;
+    return 0;
   }
 
   /** A constraint says that another directory is meant. What a removed service left on a removed node is history. */
@@ -166,7 +173,7 @@ function closestTo(path: string, all: readonly SlotDirectory[]): readonly SlotDi
  * Others do not follow a task before it has its container, because its host may lack the directory.
  * A task without a node that has an error has found no node, or no address.
  */
-function isOnItsWay(view: StoreView, task: Task): boolean {
+function isPendingOrPreparing(view: StoreView, task: Task): boolean {
   if (isTerminal(task.status.state) || !shouldRun(task.desired)) return false;
   if (!isPlaced(task)) return !isHeldBack(task) && task.status.error === undefined;
   const node = task.nodeId && view.node(task.nodeId);

@@ -51,12 +51,12 @@ export function directoryWarnings(before: StoreView, after: StoreView, service: 
       : `of ${hostsOf(settled)}, and waits whenever its host is away.`;
   const sentences = [
     `${name} keeps its data in ${paths.join(", ")} ${place}`,
-    ...describeCompany(after, service, own, others),
+    ...describeSharing(after, service, own, others),
     `If every host has the same files there, add \`x-directories: { shared: [${paths.join(", ")}] }\`.`,
   ];
   return [
     sentences.join(" "),
-    ...describeApart(after, service, own, others),
+    ...describeDivergence(after, service, own, others),
     ...describeUpdates(after, service, paths).map((text) => `${name}: ${text}`),
   ];
 }
@@ -90,7 +90,7 @@ function summary(view: StoreView, service: Service): string {
   ]);
 }
 
-function describeCompany(
+function describeSharing(
   view: StoreView,
   service: Service,
   own: readonly SlotDirectory[],
@@ -101,32 +101,32 @@ function describeCompany(
   const spreads = replicasSpread(view, service, service.revision);
   if (replicaCount(service.frame) > 1 && nodeIds.size === 1 && !spreads)
     sentences.push("All its replicas run on that host.");
-  const beside = others.filter(({ nodeId }) => nodeIds.has(nodeId));
-  if (beside.length > 0) sentences.push(`It shares these files with ${ownersOf(beside)}.`);
+  const onSameHost = others.filter(({ nodeId }) => nodeIds.has(nodeId));
+  if (onSameHost.length > 0) sentences.push(`It shares these files with ${ownersOf(onSameHost)}.`);
   return sentences;
 }
 
-function describeApart(
+function describeDivergence(
   view: StoreView,
   service: Service,
   own: readonly SlotDirectory[],
   others: readonly SlotDirectory[],
 ): string[] {
   const name = serviceName(service.frame);
-  const isApart = (used: SlotDirectory): boolean =>
+  const isOnOtherHost = (used: SlotDirectory): boolean =>
     own.some(({ nodeId, path }) => nodeId !== used.nodeId && pathsOverlap(path, used.path));
-  const replicas = own.filter(isApart);
-  const elsewhere = others.filter(isApart);
+  const replicas = own.filter(isOnOtherHost);
+  const elsewhere = others.filter(isOnOtherHost);
   if (replicas.length > 0 && replicasSpread(view, service, service.revision))
     return [
       `${name}: its replicas on different hosts do not share ${pathsOf(replicas)}: each host has its own.`,
     ];
-  const apart = [...replicas, ...elsewhere];
-  if (apart.length === 0) return [];
+  const diverging = [...replicas, ...elsewhere];
+  if (diverging.length === 0) return [];
   const all = [...own, ...others];
   const names = [...new Set(all.map(({ slot }) => parseSlot(slot).owner))].sort().join(" ");
   return [
-    `The tasks of ${ownersOf(all)} on ${hostsOf(all)} have different files in ${pathsOf(apart)}. If they should have the same, merge the files on one host, and run \`skep service relocate --to NODE ${names}\`.`,
+    `The tasks of ${ownersOf(all)} on ${hostsOf(all)} have different files in ${pathsOf(diverging)}. If they should have the same, merge the files on one host, and run \`skep service relocate --to NODE ${names}\`.`,
   ];
 }
 

@@ -10,7 +10,7 @@ import { namesOfSlot, usersOf } from "../lookup/volume-users.js";
 import { hasContent } from "../model/volume-state.js";
 import { ANYWHERE, isAvailable, SlotPlacement, type VolumePlace } from "./slot-placement.js";
 import { describeStopped } from "./volume-stops.js";
-import { describeApart } from "./volume-waits.js";
+import { describeSplitGroup } from "./volume-waits.js";
 
 /** `ANYWHERE` if all of its volumes are yet to be created. */
 export function oneOffPlace(view: StoreView, service: Service): VolumePlace {
@@ -36,7 +36,7 @@ export function oneOffPlace(view: StoreView, service: Service): VolumePlace {
     nodes.find((node) => isAvailable(node) && matchesNode(constraints, node)) ?? nodes[0];
   if (node !== undefined) return { nodeId: node.id };
   const waiting = places.flat().find(({ wait }) => wait !== undefined);
-  return waiting ?? { wait: { for: "user", reason: describeApart(view, choices.flat()) } };
+  return waiting ?? { wait: { for: "user", reason: describeSplitGroup(view, choices.flat()) } };
 }
 
 /** Where replicas have their own volumes, the task prefers the volume of its slot, and then any that a service uses. */

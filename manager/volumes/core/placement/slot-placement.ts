@@ -34,10 +34,10 @@ import {
 import { canBeFilled } from "./members.js";
 import {
   describeAbsent,
-  describeApart,
   describeAwaited,
   describeCopies,
   describeOutdated,
+  describeSplitGroup,
   describeUndecided,
 } from "./volume-waits.js";
 
@@ -86,7 +86,7 @@ export class SlotPlacement {
     const waiting = places.find(({ wait }) => wait !== undefined);
     if (waiting !== undefined) return waiting;
     if (own.length > 1 && new Set(places.map(({ nodeId }) => nodeId)).size > 1)
-      return waitFor("user", describeApart(view, own));
+      return waitFor("user", describeSplitGroup(view, own));
     return this.#checked(places.find((place) => place !== ANYWHERE) ?? ANYWHERE, free);
   }
 

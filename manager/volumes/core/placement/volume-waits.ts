@@ -97,7 +97,7 @@ export function describeAwaitedNode(view: StoreView, doubt: string, choice?: str
   return `${reason}: ${choices.join(", or ")}`;
 }
 
-export function describeApart(view: StoreView, volumes: readonly Volume[]): string {
+export function describeSplitGroup(view: StoreView, volumes: readonly Volume[]): string {
   const places = volumes.map(
     (volume) => `volume "${volume.name}" is on ${currentCopy(volume)?.hostname ?? "another node"}`,
   );
