@@ -44,6 +44,16 @@ test("a revert warns of a copy whose operation a restored state has ended", asyn
   expect((await world.begin("revert")).warnings.join()).toContain("may be incomplete");
 });
 
+test("a restore warns that the rest of the group starts empty, if its node is removed", async () => {
+  const world = await OperationWorld.start({ a: { keep: "all" }, b: {} });
+  await world.run("backup");
+  await world.apply({ kind: "remove-node", nodeId: N1 });
+  await world.pass(1);
+  expect((await world.begin("restore")).warnings).toEqual([
+    expect.stringMatching(/also need the volume b, .* starts empty/),
+  ]);
+});
+
 test("the repository is disconnected, however many other volumes the hosts have", async () => {
   const world = await OperationWorld.start({ a: { keep: "all" } });
   await world.run("backup");

@@ -33,6 +33,7 @@ import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./nodes/choo
 import type { VolumePlanningInput } from "./step.js";
 import {
   checkMayStop,
+  emptyStartWarnings,
   keptSources,
   lostWarnings,
   unfinishedWarnings,
@@ -113,6 +114,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
         `volume ${key} has no ${kept ? "kept copy" : "backup"} of that time, and keeps its present content`,
     ),
     ...lostWarnings(view, intent, sources),
+    ...emptyStartWarnings(view, intent, sources),
   ];
   return { volumes, nodeId, warnings };
 }

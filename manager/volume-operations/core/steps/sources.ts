@@ -155,6 +155,25 @@ export function lostWarnings(
   return warnings;
 }
 
+/** Names the volumes of the group that get nothing, and for which the services will not wait. */
+export function emptyStartWarnings(
+  view: StoreView,
+  intent: Intent,
+  provided: readonly Pick<Source, "key">[],
+): string[] {
+  const warnings: string[] = [];
+  for (const key of intent.volumes) {
+    const volume = volumeOf(view, key);
+    const copy = currentCopy(volume);
+    if (copy === undefined || nodeOfCopy(view, copy) !== undefined || canRestore(volume)) continue;
+    if (provided.some((source) => source.key === key)) continue;
+    warnings.push(
+      `the services also need the volume ${key}, whose node ${copy.hostname} was removed: no backup of it is known, and without one it starts empty`,
+    );
+  }
+  return warnings;
+}
+
 /** @throws FailedPreconditionError a move would stop tasks, and may not */
 export function checkMayStop(
   view: StoreView,
