@@ -6,6 +6,7 @@ import {
   FIRST_DIRECTORY_SEED,
   FIRST_DISTRIBUTED_SEED,
   FIRST_DRAIN_SEED,
+  FIRST_ROTATION_SEED,
 } from "./volumes/workloads.js";
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
 import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
@@ -73,6 +74,7 @@ export const VOLUME_SEEDS: SuiteSeeds = {
     5,
     36,
     FIRST_DIRECTORY_SEED,
+    FIRST_ROTATION_SEED,
     FIRST_DRAIN_SEED,
     ...seedRange(FIRST_DISTRIBUTED_SEED, 2),
   ],
@@ -80,6 +82,7 @@ export const VOLUME_SEEDS: SuiteSeeds = {
     ...seedRange(1, 50),
     ...seedRange(FIRST_MINIMUM_SEED, 8),
     ...seedRange(FIRST_DIRECTORY_SEED, 8),
+    ...seedRange(FIRST_ROTATION_SEED, 6),
     ...seedRange(FIRST_DRAIN_SEED, 8),
     ...seedRange(FIRST_DISTRIBUTED_SEED, 15),
   ],

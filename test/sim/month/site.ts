@@ -44,6 +44,7 @@ export class Site {
     live: new Map([[REPLICATED_DATA, { root: "rows", writes: [] }]]),
     restored: new Map(),
     open: new Set(),
+    nodeKeys: new Set(),
     events: new EventEmitter(),
   };
   /** The kind of each activity, operation on volumes and run of a job that has completed. */

@@ -1,7 +1,11 @@
 /** The commands of a user, made with the same functions as the API's routes. Time passes while they run. */
 import { Readable } from "node:stream";
 
-import { putRepository, type Repository } from "../../../manager/backups/repository.js";
+import {
+  putRepository,
+  readRepository,
+  type Repository,
+} from "../../../manager/backups/repository.js";
 import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
 import { beginDrain } from "../../../manager/drains/drains.js";
 import { planRelocation } from "../../../manager/services/core/plan-relocation.js";
@@ -26,6 +30,7 @@ import { SharedLog } from "../cluster/shared-log.js";
 import { newNode } from "../cluster/sim-cluster.js";
 import { EDITS } from "../whole/specs.js";
 import { become, update } from "../whole/user-requests.js";
+import { FIRST_NODE_KEY } from "./sim-storage.js";
 import type { VolumeHost } from "./volume-host.js";
 import type { World } from "./world.js";
 
@@ -35,7 +40,7 @@ const OPERATION_MS = 120_000;
 const REPOSITORY: Repository = {
   settings: { repository: "/backups", image: "restic", schedule: "@hourly", keep: "2" },
   password: "password",
-  nodeKey: "key",
+  nodeKey: FIRST_NODE_KEY,
   env: [],
   sshKey: "",
   knownHosts: "",
@@ -59,6 +64,14 @@ export class Administrator {
       return this.#begin(tx, { operation: "set-up", volumes: [CLUSTER_BACKUP] });
     });
     await this.follow(id);
+  }
+
+  async rotateKey(): Promise<void> {
+    await this.#send("backup rotate-key", (tx) => {
+      const present = readRepository(tx.view, "repository")!;
+      putRepository(tx, this.#random, "next", { ...present, nodeKey: "opens nothing" });
+      return this.#begin(tx, { operation: "set-up", volumes: [CLUSTER_BACKUP], rotatesKey: true });
+    });
   }
 
   /** The id of each service is its name. */
@@ -193,6 +206,9 @@ export class Administrator {
     this.#world.isRestoringState = true;
     await this.#log.restore(Readable.from(this.#state), epoch);
     this.#world.isRestoringState = false;
+    // A restore from the repository gives the nodes a key that opens it.
+    const { nodeKey = FIRST_NODE_KEY } = readRepository(this.#world.view, "repository") ?? {};
+    this.#world.repository.nodeKeys.add(nodeKey);
     events.emit("stateRestored");
     for (const manager of cluster.managers) manager.start();
     cluster.elect(0);

@@ -63,6 +63,8 @@ export interface Happenings {
   verified: [Backup, operationId: string];
   /** A restore begins to overwrite this content of replicated or shared data. */
   overwriting: [Backup, former: Content, operationId: string];
+  /** A step of an operation has succeeded with this key of the nodes. */
+  keyUsed: [nodeKey: string, step: string];
   forgotten: [Backup];
   /** Only an operation of a user has a request. */
   began: [VolumeOperation, OperationRequest | undefined];

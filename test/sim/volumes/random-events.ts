@@ -103,6 +103,14 @@ export const DRAINS: Events = {
   "drain with volumes": ({ host, user }) => user.drainWithVolumes(host),
 };
 
+export const ROTATIONS: Events = {
+  "rotate the key": ({ user }) => user.rotateKey(),
+  async "rotate the key during a backup"(context) {
+    await REQUESTS["backup"]!(context);
+    await context.user.rotateKey();
+  },
+};
+
 export const NODE_CHANGES: Events = {
   drain: ({ host, user }) => user.setAvailability(host, "drain"),
   async maintenance({ host, repairWithin, user, world }) {

@@ -15,6 +15,7 @@ import {
   NODE_CHANGES,
   OUTAGES,
   REQUESTS,
+  ROTATIONS,
 } from "./random-events.js";
 import { closeScene, openScene, type Scene } from "./scene.js";
 import { trace } from "./trace.js";
@@ -23,6 +24,7 @@ import {
   FIRST_DIRECTORY_SEED,
   FIRST_DISTRIBUTED_SEED,
   FIRST_DRAIN_SEED,
+  FIRST_ROTATION_SEED,
   type WorkloadName,
   workloadOf,
   WORKLOADS,
@@ -35,7 +37,8 @@ const PAUSE_MS_MAX = 5_000;
 
 export async function runSeed(seed: number, { only, print }: RunOptions = {}): Promise<RunReport> {
   const random = seededRandom(`volumes ${seed}/plan`);
-  const hasDirectories = seed >= FIRST_DIRECTORY_SEED && seed < FIRST_DRAIN_SEED;
+  const hasDirectories = seed >= FIRST_DIRECTORY_SEED && seed < FIRST_ROTATION_SEED;
+  const hasRotations = seed >= FIRST_ROTATION_SEED && seed < FIRST_DRAIN_SEED;
   const hasDisasters = seed % 3 === 0;
   const isDistributed = seed >= FIRST_DISTRIBUTED_SEED && !hasMinimums(seed);
   const raft = hasDisasters ? undefined : consensusPlanOf(seed)?.settings;
@@ -66,7 +69,12 @@ export async function runSeed(seed: number, { only, print }: RunOptions = {}): P
   const hasDrains = seed >= FIRST_DRAIN_SEED && seed < FIRST_DISTRIBUTED_SEED;
   const requests = isDistributed
     ? DISTRIBUTED_REQUESTS
-    : { ...REQUESTS, ...(hasDrains && DRAINS), ...(hasDirectories && DIRECTORY_REQUESTS) };
+    : {
+        ...REQUESTS,
+        ...(hasDrains && DRAINS),
+        ...(hasRotations && ROTATIONS),
+        ...(hasDirectories && DIRECTORY_REQUESTS),
+      };
   await runEvents(scene, { faults, requests }, random, only);
   await closeScene(scene);
   const { cluster, ended, violation } = world;

@@ -8,6 +8,7 @@ import { CurrentCopies } from "./checks/current-copies.js";
 import { leftovers, servicesThatWait } from "./checks/deviations.js";
 import { checkDirectories } from "./checks/directory-check.js";
 import { checkDistributed } from "./checks/distributed-check.js";
+import { checkKeys } from "./checks/key-check.js";
 import { checkMembers } from "./checks/member-check.js";
 import { checkMinimums } from "./checks/minimum-check.js";
 import { checkMoments } from "./checks/moment-check.js";
@@ -39,6 +40,7 @@ export async function openScene(world: World, workloads: readonly WorkloadName[]
   checkMinimums(world);
   checkMoments(world);
   checkRetention(world);
+  checkKeys(world);
   checkVerifications(world);
   checkRecoveries(world, current);
   checkOutcomes(world, current);

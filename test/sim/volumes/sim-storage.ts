@@ -35,8 +35,12 @@ export interface SimRepository {
   readonly restored: Map<string, Content>;
   /** The operations that have a helper service. */
   readonly open: Set<string>;
+  /** The keys of the nodes that open the repository. */
+  readonly nodeKeys: Set<string>;
   readonly events: EventEmitter<Happenings>;
 }
+
+export const FIRST_NODE_KEY = "key";
 
 const CLOSE_MS = 200;
 const STATE: Content = { root: "state", writes: [] };
@@ -55,14 +59,28 @@ export class SimStorage implements BackupStorage {
 
   async setUp(job: StorageJob): Promise<void> {
     const { random, store } = this.#term;
-    await this.#run(job, "set up", () => undefined);
-    await store.update((tx) =>
-      putRepository(tx, random, "repository", readRepository(tx.view, "next")!),
-    );
+    const { nodeKeys } = this.#repository;
+    const next = readRepository(store.committed, "next")!;
+    const nodeKey = await this.#run(job, "set up", () => {
+      const key = nodeKeys.has(next.nodeKey) ? next.nodeKey : newId(random);
+      nodeKeys.add(key);
+      return key;
+    });
+    await store.update((tx) => {
+      if (readRepository(tx.view, "next")?.nodeKey !== next.nodeKey)
+        throw new FailedPreconditionError("it was cancelled");
+      if (nodeKey !== next.nodeKey) putRepository(tx, random, "next", { ...next, nodeKey });
+      putRepository(tx, random, "repository", { ...next, nodeKey });
+    });
   }
 
   removeFormerKeys(job: StorageJob): Promise<number> {
-    return this.#run(job, "remove the former keys", () => 0);
+    const { nodeKeys } = this.#repository;
+    const present = this.#nodeKey();
+    return this.#run(job, "remove the former keys", () => {
+      for (const key of nodeKeys) if (key !== present) nodeKeys.delete(key);
+      return 0;
+    });
   }
 
   list(job: StorageJob): Promise<ReadonlyMap<string, readonly Snapshot[]>> {
@@ -223,8 +241,16 @@ export class SimStorage implements BackupStorage {
   async #run<T>(job: StorageJob, what: string, work: (call: Call) => Promise<T> | T): Promise<T> {
     job.signal.throwIfAborted();
     this.#repository.open.add(job.operationId);
+    const nodeKey = this.#nodeKey();
     await this.#calls.waitForNode(job.nodeId, job.signal);
-    return await this.#calls.run(job.nodeId, what, job.signal, work);
+    const result = await this.#calls.run(job.nodeId, what, job.signal, work);
+    if (nodeKey !== undefined) this.#repository.events.emit("keyUsed", nodeKey, what);
+    return result;
+  }
+
+  /** A helper gets the key that the cluster has when a step begins. */
+  #nodeKey(): string | undefined {
+    return readRepository(this.#term.store.committed, "repository")?.nodeKey;
   }
 }
 

@@ -18,7 +18,9 @@ export const FIRST_DISTRIBUTED_SEED = 100_000;
 /** The seeds from here to the distributed ones also have drains that take volumes along. */
 export const FIRST_DRAIN_SEED = 50_000;
 
-/** The seeds from here to those with drains have the workloads with directories. */
+/** The seeds from here to those with drains also rotate the key of the nodes. */
+export const FIRST_ROTATION_SEED = 40_000;
+/** The seeds from here to those with rotations have the workloads with directories. */
 export const FIRST_DIRECTORY_SEED = 30_000;
 
 export const STOP_LIMIT_MS = 12_000;

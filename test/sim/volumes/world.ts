@@ -22,7 +22,7 @@ import type { Copy, Happenings } from "./facts.js";
 import { type CallConditions, type CallContext, GOOD_CONDITIONS, NodeCalls } from "./node-calls.js";
 import { simulatedNodeVolumes } from "./sim-node-volumes.js";
 import { simulatedRooms } from "./sim-rooms.js";
-import { type SimRepository, SimStorage } from "./sim-storage.js";
+import { FIRST_NODE_KEY, type SimRepository, SimStorage } from "./sim-storage.js";
 import { VolumeHost } from "./volume-host.js";
 
 export type WorldOptions = Pick<SimClusterOptions, "consensus" | "managers" | "seed" | "workers">;
@@ -57,6 +57,7 @@ export class World {
     live: new Map(),
     restored: new Map(),
     open: new Set(),
+    nodeKeys: new Set([FIRST_NODE_KEY]),
     events: this.events,
   };
   readonly conditions: CallConditions = { ...GOOD_CONDITIONS };
