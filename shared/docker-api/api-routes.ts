@@ -104,7 +104,7 @@ import type {
 } from "./service-spec.js";
 import type { StackPlan, StackPlanRequest } from "./stack-plan.js";
 import type { ClusterImage, ImageHosts } from "./stored-images.js";
-import type { RepositoryRestoreRequest, RestoredSwarm, RestorePlan } from "./swarm-restore.js";
+import type { FromRepository, RestoredSwarm, RestorePlan } from "./swarm-restore.js";
 import type {
   Swarm,
   SwarmInitRequest,
@@ -145,19 +145,10 @@ export interface ServedRoutes {
   "GET /skep/v1/swarm/raft": { response: RaftReport };
   "GET /skep/v1/swarm/backup": { download: true };
   "POST /skep/v1/swarm/restore": { upload: true; response: RestoredSwarm };
-  "POST /skep/v1/swarm/restore/repository": {
-    body: RepositoryRestoreRequest;
-    response: RestoredSwarm;
-  };
+  "POST /skep/v1/swarm/restore/repository": FromRepository<RestoredSwarm>;
   "POST /skep/v1/swarm/restore/plan": { upload: true; response: RestorePlan };
-  "POST /skep/v1/swarm/restore/repository/plan": {
-    body: RepositoryRestoreRequest;
-    response: RestorePlan;
-  };
-  "POST /skep/v1/swarm/restore/list": {
-    body: RepositoryRestoreRequest;
-    response: readonly ShownSnapshot[];
-  };
+  "POST /skep/v1/swarm/restore/repository/plan": FromRepository<RestorePlan>;
+  "POST /skep/v1/swarm/restore/list": FromRepository<readonly ShownSnapshot[]>;
 
   "GET /skep/v1/client-certs": { response: readonly ShownClientCertificate[] };
   "POST /skep/v1/client-certs": {

@@ -16,6 +16,12 @@ export const RepositoryRestoreRequest = Type.Object({
 });
 export type RepositoryRestoreRequest = Static<typeof RepositoryRestoreRequest>;
 
+/** A route that reads the repository. */
+export interface FromRepository<Response> {
+  readonly body: RepositoryRestoreRequest;
+  readonly response: Response;
+}
+
 /** What a restore would know. The host stays as it is. */
 export interface RestorePlan {
   /** The time of the backup. A file has none, so the time of its last change is given. */
