@@ -11,6 +11,7 @@ import type { NodeNetworks, OverlayNetwork } from "../../shared/model/node-netwo
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { EncryptionMonitor } from "../../worker/network/encryption/encryption-monitor.js";
+import { kernelProbes } from "../../worker/network/encryption/esp-probes.js";
 import { IngressReconciler } from "../../worker/network/ingress/ingress-reconciler.js";
 import type { Kernel } from "../../worker/network/kernel/kernel.js";
 import { OverlayReconciler } from "../../worker/network/overlay/overlay-reconciler.js";
@@ -72,7 +73,12 @@ class Host {
     this.overlay = new OverlayReconciler(kernel);
     this.#ingress = new IngressReconciler(kernel, nodeId, [], (one) => this.overlay.mtuOf(one));
     const onChanged = (): void => undefined;
-    const options = { kernel, clock: systemClock, logger: silentLogger, onChanged };
+    const options = {
+      probes: kernelProbes(kernel),
+      clock: systemClock,
+      logger: silentLogger,
+      onChanged,
+    };
     this.monitor = new EncryptionMonitor(options);
   }
 

@@ -27,6 +27,7 @@ import { withRouterNames } from "./dns/core/router-names.js";
 import type { DnsServerSupervisor } from "./dns/dns-server-supervisor.js";
 import { DriftRepairer } from "./drift-repairer.js";
 import { EncryptionMonitor } from "./encryption/encryption-monitor.js";
+import { kernelProbes } from "./encryption/esp-probes.js";
 import { FirewallKeeper } from "./firewall/firewall-keeper.js";
 import type { HostNetworkOptions } from "./host-network-options.js";
 import { HostTasks } from "./host-tasks.js";
@@ -112,7 +113,8 @@ export class HostNetwork implements NetworkPlane {
     const onFaultChanged = (): void => this.#routes.markChanged();
     const reporting = { ...options, logger: this.#logger, onFaultChanged };
     this.#failures = new PassFailures(reporting);
-    this.#encryption = new EncryptionMonitor({ ...reporting, onChanged: onFaultChanged });
+    const probes = kernelProbes(kernel);
+    this.#encryption = new EncryptionMonitor({ ...reporting, probes, onChanged: onFaultChanged });
     this.#firewall = new FirewallKeeper({
       ...reporting,
       repairOwnChains: (applied) => this.#driftRepair.repairFirewall(applied),

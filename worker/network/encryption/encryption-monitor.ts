@@ -2,19 +2,14 @@
  * Tells the managers which step of each switch this host has applied, and from which peers no
  * encrypted packets arrive. Every host sends its peers a probe, so silence means that ESP is blocked.
  */
-import { createSocket } from "node:dgram";
-import { once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 
 import { Wakeup } from "../../../shared/async/wakeup.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { EncryptionDescription } from "../../../shared/docker-api/node-spec.js";
-import { isIpv6, type NodeNetworks, type Underlay } from "../../../shared/model/node-networks.js";
+import type { NodeNetworks, Underlay } from "../../../shared/model/node-networks.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { ENCRYPTED_SOURCE_PORT } from "../kernel/core/parse-overlay.js";
-import type { Kernel } from "../kernel/kernel.js";
-import { openBound } from "../netlink/system-calls.js";
 import {
   type HeardPeers,
   PROBE_PERIOD_MS,
@@ -22,16 +17,14 @@ import {
   withCounters,
   withPeers,
 } from "./core/heard-peers.js";
-import { parseReceived } from "./core/parse-xfrm.js";
 import { encryptedPeers } from "./core/xfrm-state.js";
+import type { EspProbes } from "./esp-probes.js";
 
 /** A command waits for the switch. */
 const SWITCH_PROBE_PERIOD_MS = SECOND_MS / 2;
-/** As a VXLAN header this belongs to no network, so the peer's kernel decrypts, counts and drops it. */
-const PROBE = new Uint8Array(16);
 
 export interface EncryptionMonitorOptions {
-  readonly kernel: Kernel;
+  readonly probes: EspProbes;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onChanged: () => void;
@@ -84,13 +77,13 @@ export class EncryptionMonitor {
   }
 
   async #check(): Promise<void> {
-    const { clock, kernel } = this.#options;
+    const { clock, probes } = this.#options;
     const underlay = this.#underlay;
     if (underlay === undefined || this.#peers.size === 0) return;
-    const { stdout } = await kernel.run(["ip", "-statistics", "xfrm", "state", "list"]);
-    this.#peers = withCounters(this.#peers, parseReceived(stdout, underlay.address), clock.nowMs());
+    const received = await probes.countReceived(underlay);
+    this.#peers = withCounters(this.#peers, received, clock.nowMs());
     this.#describe();
-    await sendProbes(kernel, underlay, [...this.#peers.keys()]);
+    await probes.send(underlay, [...this.#peers.keys()]);
   }
 
   #describe(): void {
@@ -104,25 +97,5 @@ export class EncryptionMonitor {
     if (isDeepStrictEqual(description, this.#description)) return;
     this.#description = description;
     onChanged();
-  }
-}
-
-/** The probes have the ports of encrypted networks, so the same policy encrypts them. */
-async function sendProbes(
-  kernel: Kernel,
-  { address, port }: Underlay,
-  peers: readonly string[],
-): Promise<void> {
-  const fd = await openBound(kernel.namespace, "udp", address, ENCRYPTED_SOURCE_PORT);
-  const socket = createSocket(isIpv6(address) ? "udp6" : "udp4");
-  try {
-    const listening = once(socket, "listening");
-    socket.bind({ fd });
-    await listening;
-    // A probe that this host refuses to send does not arrive, which the peer reports.
-    const sent = peers.map((peer) => new Promise((done) => socket.send(PROBE, port, peer, done)));
-    await Promise.all(sent);
-  } finally {
-    socket.close();
   }
 }
