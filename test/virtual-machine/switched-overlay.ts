@@ -90,6 +90,7 @@ class Host {
     await this.overlay.apply(node);
     await this.#ingress.apply(node);
     this.monitor.observe(node);
+    this.monitor.reportSteps(node);
   }
 }
 

@@ -137,8 +137,12 @@ export class HostNetwork implements NetworkPlane {
     this.#requestPass();
     const { keys: _, ...stored } = desired; // keys must not reach the disk
     await this.#file.write(stored);
-    if (this.#applied === desired) applied();
-    else this.#onApplied.set(desired, applied);
+    const report = (): void => {
+      this.#encryption.reportSteps(desired);
+      applied();
+    };
+    if (this.#applied === desired) report();
+    else this.#onApplied.set(desired, report);
   }
 
   avoidTasks(slow: ReadonlySet<TaskId>): void {
@@ -318,10 +322,10 @@ export class HostNetwork implements NetworkPlane {
     await this.#failures.ofPasses.judge(this.#program(node));
     measurements?.networkPasses.observe((clock.nowMs() - startMs) / SECOND_MS);
     this.#applied = node;
+    this.#encryption.observe(node);
     this.#onApplied.get(node)?.();
     this.#onApplied.delete(node);
     this.#resets.observe(node);
-    this.#encryption.observe(node);
     await this.#ingress.applyDeferred(node, [...this.#addresses.pids().values()]);
     this.#passes.wake();
     await this.#addresses.applyDeferred();

@@ -31,7 +31,9 @@ export class NetworkStateFile {
 
   /** @param state without the keys of encrypted networks, which must not reach the disk */
   async write(state: Omit<NodeNetworks, "keys">): Promise<void> {
-    await replaceFile(this.#path, JSON.stringify(state), "soon");
+    // A power failure must not bring back the clear text of a network that has been encrypted.
+    const isSwitching = state.networks.some(({ switchStep }) => switchStep !== undefined);
+    await replaceFile(this.#path, JSON.stringify(state), isSwitching ? "durable" : "soon");
     if (!this.#isMigrated) await rm(this.#formerPath, { force: true });
     this.#isMigrated = true;
   }

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -357,6 +357,29 @@ describeWithLab("the network of a host", () => {
         const ports = runInside(host1.name, ["nft", "list", "map", "ip", "skep", "ports"]);
         expect(ports).toContain(`tcp . ${publishedPort} :`);
       }
+    }
+    await new HostNetwork(options).removeAll();
+    rmSync(folder, { recursive: true });
+  });
+
+  test("reports the step of a switch only once a restart would keep it", async () => {
+    using spaces = new Namespaces();
+    const folder = mkdtempSync(join(tmpdir(), "skep-network-"));
+    const [host1] = (await createHosts(spaces, [NET])).hosts;
+    const options = optionsFor(folder, host1!);
+    const plain = nodeNetworksFor(HOST1.nodeId, [NET]);
+    const networks = plain.networks.map((network) => ({ ...network, switchStep: "clear 7" }));
+    const unwritable = join(options.folder, "networks.json.new");
+    mkdirSync(unwritable, { recursive: true });
+    {
+      await using running = new Running(options);
+      const { network } = running;
+      await expect(network.update({ ...plain, networks })).rejects.toThrow(unwritable);
+      await network.waitUntilApplied(NEVER_ABORTED);
+      expect((await network.describe()).Encryption).toEqual({});
+      rmSync(unwritable, { recursive: true });
+      await new Promise<void>((resolve) => void network.update({ ...plain, networks }, resolve));
+      expect((await network.describe()).Encryption).toEqual({ Steps: { "id-of-net1": "clear 7" } });
     }
     await new HostNetwork(options).removeAll();
     rmSync(folder, { recursive: true });

@@ -48,16 +48,22 @@ export class EncryptionMonitor {
 
   /** @param applied is in the kernel */
   observe(applied: NodeNetworks): void {
-    const peers = encryptedPeers(applied);
-    // A state from the disk has no keys, so its steps are not complete.
-    const lacksKeys = peers !== undefined && applied.keys === undefined;
+    const peers = encryptedPeers(applied) ?? [];
+    this.#underlay = applied.underlay;
+    this.#peers = withPeers(this.#peers, peers, this.#options.clock.nowMs());
+    this.#describe();
+  }
+
+  /**
+   * Reports the steps of a state that has been observed.
+   * @param stored is also on disk. Otherwise a restart could undo a step on which other hosts rely.
+   */
+  reportSteps(stored: NodeNetworks): void {
     const steps: Record<string, string> = {};
-    for (const { networkId, switchStep } of applied.networks)
-      if (switchStep !== undefined && !lacksKeys) steps[networkId] = switchStep;
+    for (const { networkId, switchStep } of stored.networks)
+      if (switchStep !== undefined) steps[networkId] = switchStep;
     if (!isDeepStrictEqual(steps, this.#steps)) this.#wakeup.wake();
     this.#steps = steps;
-    this.#underlay = applied.underlay;
-    this.#peers = withPeers(this.#peers, peers ?? [], this.#options.clock.nowMs());
     this.#describe();
   }
 
