@@ -3,7 +3,11 @@
  * be lost after they took effect, as when an engine is killed. Tests can make containers exit, fail
  * their health check or disappear.
  */
-import type { NetworkFault, NodeDescription } from "../../shared/docker-api/node-spec.js";
+import type {
+  EncryptionDescription,
+  NetworkFault,
+  NodeDescription,
+} from "../../shared/docker-api/node-spec.js";
 import {
   EngineUnavailableError,
   ImageUnavailableError,
@@ -64,6 +68,7 @@ export class SimulatedEngine implements Engine {
     Platform: { OS: "linux", Architecture: "x86_64" },
   };
   #networkFault: NetworkFault | undefined;
+  #encryption: EncryptionDescription | undefined;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #tasks = new Map<TaskId, TaskObservation>();
@@ -156,6 +161,11 @@ export class SimulatedEngine implements Engine {
     this.#emit({ kind: "resync" });
   }
 
+  setEncryption(encryption: EncryptionDescription): void {
+    this.#encryption = encryption;
+    this.#emit({ kind: "resync" });
+  }
+
   hang(): void {
     this.availability = "hung";
   }
@@ -171,8 +181,12 @@ export class SimulatedEngine implements Engine {
 
   async describe(signal: AbortSignal): Promise<NodeDescription> {
     await this.#answer(signal);
-    if (this.#networkFault === undefined) return this.description;
-    const Network = { ...this.description.Network, Fault: this.#networkFault };
+    if (this.#networkFault === undefined && this.#encryption === undefined) return this.description;
+    const Network = {
+      ...this.description.Network,
+      ...(this.#networkFault && { Fault: this.#networkFault }),
+      ...(this.#encryption && { Encryption: this.#encryption }),
+    };
     return { ...this.description, Network };
   }
 

@@ -9,6 +9,7 @@ import {
   FIRST_ROTATION_SEED,
 } from "./volumes/workloads.js";
 import { FIRST_ADDRESS_JOB_SEED } from "./whole/address-job-check.js";
+import { FIRST_ENCRYPTION_SEED } from "./whole/encryption.js";
 import { FIRST_FLOATING_SEED } from "./whole/floating-addresses.js";
 import { FIRST_PROBLEM_SEED } from "./whole/long-faults.js";
 import { FIRST_MINIMUM_SEED } from "./whole/minimums.js";
@@ -43,6 +44,9 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 1),
     ...seedRange(FIRST_MINIMUM_SEED, 3),
     ...seedRange(FIRST_NETWORK_FAULT_SEED, 3),
+    ...seedRange(FIRST_ENCRYPTION_SEED, 2),
+    // In this one a daemon restarts before a stage is on its disk.
+    FIRST_ENCRYPTION_SEED + 7,
   ],
   release: [
     ...seedRange(1, 120),
@@ -55,6 +59,7 @@ export const CLUSTER_SEEDS: SuiteSeeds = {
     ...seedRange(FIRST_ADDRESS_JOB_SEED, 20),
     ...seedRange(FIRST_MINIMUM_SEED, 20),
     ...seedRange(FIRST_NETWORK_FAULT_SEED, 20),
+    ...seedRange(FIRST_ENCRYPTION_SEED, 20),
   ],
 };
 

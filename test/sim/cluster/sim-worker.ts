@@ -21,6 +21,7 @@ import { AgentDisk } from "./agent-disk.js";
 import type { Network } from "./network.js";
 import { ProcessEngine } from "./process-access.js";
 import { ProcessClock } from "./process-clock.js";
+import type { SimKernel } from "./sim-kernel.js";
 
 /** Maximum time to apply a network change to the kernel. */
 const APPLIED_MS = 40;
@@ -60,6 +61,8 @@ export class SimWorker {
   /** The last table of routes that it received. */
   routes: RouteTable | undefined;
   router: Pick<Caddy, "busyAddresses"> | undefined;
+  /** Only simulations of encryption need the state of the kernel. */
+  kernel: SimKernel | undefined;
   /** Called at each start of the process. */
   volumeOptions: (
     process: ProcessClock,
@@ -100,6 +103,7 @@ export class SimWorker {
       logger,
     });
     drain.run(this.#stop.signal).catch(onFailed);
+    this.kernel?.start(process, logger, this.#stop.signal).catch(onFailed);
     const agent = new Agent({
       engine: new ProcessEngine(this.engine, process),
       managers,
@@ -113,7 +117,7 @@ export class SimWorker {
             if (this.router) drain.follow(applied);
             else applied();
           });
-          return Promise.resolve();
+          return this.kernel?.update(state) ?? Promise.resolve();
         },
       },
       ...(probe && { witness: { port: CLUSTER_PORT, probe: (asked) => probe(this, asked) } }),

@@ -22,6 +22,30 @@ const BUGS: readonly Bug[] = [
     "rankOf(b) - rankOf(a)",
     "rankOf(a) - rankOf(b)",
   ],
+  [
+    "a switch of encryption waits for only one host",
+    "manager/networks/encryption/core/plan-switch.ts",
+    "const late = hosts.find(",
+    "const late = hosts.slice(0, 1).find(",
+  ],
+  [
+    "a switch of encryption calls the network encrypted a stage early",
+    "shared/model/encryption-switch.ts",
+    'stage === "required" ? "on" : "off"',
+    'stage === "required" || stage === "sent" ? "on" : "off"',
+  ],
+  [
+    "a switch of encryption stops when it has to wait",
+    "manager/networks/encryption/encryption-switcher.ts",
+    'loop.enqueueAfter("networks", CHECK_PERIOD_MS);',
+    "",
+  ],
+  [
+    "a switch of encryption goes on before a host has stored its stage",
+    "worker/network/encryption/encryption-monitor.ts",
+    "this.#underlay = applied.underlay;",
+    "this.#underlay = applied.underlay; queueMicrotask(() => this.reportSteps(applied));",
+  ],
 ];
 
 export const NETWORK_MUTANTS: readonly Mutant[] = BUGS.map(([name, file, find, replace]) => {

@@ -7,6 +7,7 @@ import type { GenericResource } from "../../../shared/docker-api/resources.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { pick } from "../pick.js";
 import { type ConsensusPlan, consensusPlanOf } from "./consensus-plan.js";
+import { ENCRYPTION_EVENTS, hasEncryption } from "./encryption.js";
 import { ELECTION_FAULTS, FAULTS } from "./faults.js";
 import { FLOATING_REQUESTS, hasFloating } from "./floating-addresses.js";
 import { hasProblems, LONG_EVENTS, LONG_RUN_MS } from "./long-faults.js";
@@ -71,6 +72,7 @@ export function planOf(seed: number): Plan {
   if (hasPrimaries(seed))
     always.push(...Object.keys(PRIMARY_REQUESTS).flatMap((kind) => [kind, kind, kind]));
   if (hasNetworkFaults(seed)) always.push(...Object.keys(NETWORK_FAULTS));
+  if (hasEncryption(seed)) always.push(...ENCRYPTION_EVENTS);
   if (hasRoutes(seed)) always.push(...Object.keys(ROUTE_REQUESTS), ...Object.keys(ROUTE_REQUESTS));
   const plan = {
     seed,

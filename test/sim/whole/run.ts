@@ -2,9 +2,11 @@
  * Runs one cluster simulation from its plan: the events, a quiet period in which the cluster must
  * converge, and the result.
  */
+import { applyWithKeys } from "../../../manager/networks/keys/new-keys.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { ENCRYPTION_PLUGIN } from "../../../shared/model/node.js";
 import { seededRandom } from "../../../shared/ports/random.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
@@ -17,6 +19,13 @@ import { checksOf } from "./checks.js";
 import { findDeviations } from "./convergence-check.js";
 import { describeEvent } from "./describe-event.js";
 import { DrainCheck } from "./drain-check.js";
+import {
+  ENCRYPTION_FAULTS,
+  ENCRYPTION_REQUESTS,
+  hasEncryption,
+  setUpEncryption,
+} from "./encryption.js";
+import { EncryptionCheck } from "./encryption-check.js";
 import { FAULTS } from "./faults.js";
 import {
   FLOATING_REQUESTS,
@@ -78,6 +87,7 @@ export async function runPlan(plan: Plan, print?: (line: string) => void): Promi
   if (hasFloating(plan.seed))
     for (const manager of cluster.managers) manager.moreLoops = floatingLoops;
   if (hasProblems(plan.seed)) keepProblems(cluster);
+  if (hasEncryption(plan.seed)) setUpEncryption(cluster);
   await cluster.start();
   const run = new Run(plan, cluster, print ?? (() => undefined));
   return await run.run();
@@ -121,6 +131,7 @@ class Run {
       ...(hasFloating(plan.seed) ? [floatingCheck(this.#context)] : []),
       ...(hasPrimaries(plan.seed) ? [new PrimaryCheck(this.#context, plan.seed)] : []),
       ...(hasProblems(plan.seed) ? [new ProblemCheck(this.#context)] : []),
+      ...(hasEncryption(plan.seed) ? [new EncryptionCheck(this.#context)] : []),
       ...oneOffClients(this.#context, plan),
     ];
     cluster.store.watch(({ events }) => this.#committed(events));
@@ -211,6 +222,8 @@ class Run {
   #setUpHosts(): void {
     const { seed, hosts } = this.#plan;
     networkRequests(seed).forEach((request, i) => this.#request(request, `network ${i}`));
+    const canEncrypt = hasEncryption(seed);
+    const plugins = canEncrypt ? ["overlay", ENCRYPTION_PLUGIN] : ["overlay"];
     this.#cluster.workers.forEach(({ engine, name, nodeId, hasJoined }, i) => {
       const { nanoCpus, memoryBytes, generics } = hosts[i]!;
       engine.behaviourOf = ({ taskId, template }) => {
@@ -220,9 +233,9 @@ class Run {
       engine.disconnect();
       engine.description = {
         Hostname: name,
-        Release: { StateFormat: STATE_FORMAT },
+        Release: { StateFormat: STATE_FORMAT, ...(canEncrypt && { SwitchesEncryption: true }) },
         Platform: { OS: "linux", Architecture: "x86_64" },
-        Engine: { Plugins: [{ Type: "Network", Name: "overlay" }] },
+        Engine: { Plugins: plugins.map((Name) => ({ Type: "Network", Name })) },
         Resources: {
           NanoCPUs: nanoCpus,
           MemoryBytes: memoryBytes,
@@ -256,14 +269,20 @@ class Run {
 
   #runEvent({ kind, number }: PlannedEvent): void {
     const random = seededRandom(`whole ${this.#plan.seed}/happening ${number}`);
-    const fault = FAULTS[kind] ?? MANAGER_FAULTS[kind] ?? NETWORK_FAULTS[kind] ?? LONG_FAULTS[kind];
+    const fault =
+      FAULTS[kind] ??
+      MANAGER_FAULTS[kind] ??
+      NETWORK_FAULTS[kind] ??
+      LONG_FAULTS[kind] ??
+      ENCRYPTION_FAULTS[kind];
     const request =
       USER_REQUESTS[kind] ??
       CANARY_REQUESTS[kind] ??
       MINIMUM_REQUESTS[kind] ??
       ROUTE_REQUESTS[kind] ??
       PRIMARY_REQUESTS[kind] ??
-      FLOATING_REQUESTS[kind];
+      FLOATING_REQUESTS[kind] ??
+      ENCRYPTION_REQUESTS[kind];
     if (request !== undefined) this.#request(request, `${number} ${kind}`);
     if (fault === undefined) return;
     const { lastsMs, begin } = fault;
@@ -290,7 +309,7 @@ class Run {
         clock.after(RETRY_MS, () => this.#request(request, name, then, attempt + 1));
     };
     const written = consensus.update((tx) => {
-      for (const change of request(tx.view, random, tx.atMs)) tx.apply(change);
+      for (const change of request(tx.view, random, tx.atMs)) applyWithKeys(tx, change, random);
     });
     written.then(
       () => {
