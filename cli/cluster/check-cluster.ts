@@ -4,6 +4,7 @@ import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { PartialFailureError } from "../errors.js";
 import { isUnavailable } from "../operations/floating-addresses.js";
 import { floatingProblems } from "../operations/routes.js";
+import { unless } from "../optional-answer.js";
 import { certificateProblems } from "./core/cluster-health.js";
 import { groupProblems, newHostProblems, systemProblems } from "./core/host-facts.js";
 import { nodeOf } from "./core/plan-set-up.js";
@@ -17,6 +18,7 @@ import {
   canBeProbed,
   findCluster,
   type FoundCluster,
+  hasEncryptedNetworks,
   nameOf,
   testPorts,
   warnOfRouters,
@@ -39,13 +41,16 @@ export async function checkCluster(
     (host) => typeof host.facts.skep === "object" && canBeProbed(host, cluster),
   );
   const listed = typeof found === "string" ? NOTHING_LISTED : await listedProblems(fleet, found);
+  const needsEsp =
+    typeof found !== "string" &&
+    (await unless("failed", hasEncryptedNetworks(fleet, found))) === true;
   const subjects = {
     hosts: [
       ...fleet.unreachable.values(),
       ...fleet.hosts.flatMap((host) => hostProblems(host, members, clusterId)),
       ...groupProblems(fleet.hosts.map(({ facts }) => facts)),
     ],
-    ports: (await testPorts(probed, cluster, { installer })).problems,
+    ports: (await testPorts(probed, cluster, { installer, needsEsp })).problems,
     ...(typeof found === "string"
       ? { managers: [found] }
       : {

@@ -37,8 +37,8 @@ describeIf("the temporary folder", hasLocks ? undefined : "it needs Linux and fl
   test("is not removed while a package is unpacked into it", async () => {
     const root = mkdtempSync(join(tmpdir(), "skep-scripts-"));
     onTestFinished(() => rmSync(root, { recursive: true }));
-    mkdirSync(join(root, "usr/lib/skep"), { recursive: true });
-    writeFileSync(join(root, "usr/lib/skep/node"), "#!/bin/sh\n");
+    mkdirSync(join(root, "usr/lib/skep/dist/bundle/koffi"), { recursive: true });
+    writeFileSync(join(root, "usr/lib/skep/node"), "#!/bin/sh\n", { mode: 0o755 });
     const content = execFileSync("tar", ["-czf", "-", "-C", root, "./usr"]);
 
     const holder = spawn("sh", ["-euc", HOLD_FOLDER.replaceAll(/\/var\/lib|\/run/g, root)]);

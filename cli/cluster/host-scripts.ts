@@ -86,8 +86,8 @@ cat >/dev/null || :
 flock "$folder" flock /run/skep-setup.lock rm -rf "$folder"`;
 
 /**
- * Stores its input as the package, and unpacks the runtime, which tests the ports. It locks the folder,
- * whose removal would fail if a file appeared meanwhile.
+ * Stores its input as the package, and unpacks the runtime and the native code, which test the ports.
+ * It locks the folder, whose removal would fail if a file appeared meanwhile.
  */
 export function receivePackage(folder: string, format: "deb" | "files"): string {
   const tar = format === "deb" ? "dpkg-deb --fsys-tarfile package.deb" : "gzip -dc package.files";
@@ -95,9 +95,8 @@ export function receivePackage(folder: string, format: "deb" | "files"): string 
 exec 8<.
 flock 8
 cat >package.${format}
-${tar} | tar -xO ./usr/lib/skep/node >node
-chmod +x node
-./node --version`;
+${tar} | tar -x ./usr/lib/skep/node ./usr/lib/skep/dist/bundle/koffi
+usr/lib/skep/node --version`;
 }
 
 /** The output goes to a file: a write to a broken connection would end dpkg in the middle. */

@@ -43,7 +43,7 @@ export class Installer implements AsyncDisposable {
   /** The path of a Node.js on a host that has Skep or the package. */
   runtimeOn({ ssh }: Host): string {
     const folder = this.#folders.get(ssh);
-    return folder === undefined ? INSTALLED_RUNTIME : `${folder}/node`;
+    return `${folder ?? ""}${INSTALLED_RUNTIME}`;
   }
 
   /** Copies the package to a temporary folder of the host, and tries its runtime there. */

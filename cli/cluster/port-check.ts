@@ -1,16 +1,17 @@
 /** Tests each port of a cluster between all pairs of hosts, with a probe that runs on each of them. */
 import { randomBytes } from "node:crypto";
+import { posix } from "node:path";
 import { createInterface } from "node:readline";
 
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { isEngineInterface } from "../../shared/model/interface-names.js";
-import { candidateAddresses, evaluateProbes } from "./core/reachability.js";
+import { candidateAddresses, ESP, evaluateProbes } from "./core/reachability.js";
 import type { Listen, Listening, Send } from "./port-probe-main.js";
 import type { SshHost } from "./ssh-host.js";
 
 export interface ProbeTarget {
-  readonly ssh: SshHost;
-  /** The path of a Node.js on the host. */
+  readonly ssh: Pick<SshHost, "label" | "start">;
+  /** The path of the Node.js of a package, which is installed or unpacked. */
   readonly runtime: string;
   /** The host's address in the cluster, if the host is a member. */
   readonly memberAddress: string | undefined;
@@ -21,6 +22,7 @@ export interface PortCheck {
   readonly probe: string;
   readonly controlPort: number;
   readonly dataPort: number;
+  readonly needsEsp: boolean;
   /** The interface or the subnet from which new hosts get their address. */
   readonly advertise?: string | undefined;
 }
@@ -34,7 +36,7 @@ export interface PortResult {
 /** @throws FailedPreconditionError if a probe has failed */
 export async function checkPorts(
   targets: readonly ProbeTarget[],
-  { advertise, controlPort: tcpPort, dataPort, probe }: PortCheck,
+  { advertise, controlPort: tcpPort, dataPort, needsEsp, probe }: PortCheck,
 ): Promise<PortResult> {
   const probes = targets.map((target) => startProbe(target, probe));
   const askAll = <T>(request: (index: number) => unknown): Promise<T[]> =>
@@ -46,6 +48,7 @@ export async function checkPorts(
       ...test,
       index,
       memberAddress: targets[index]?.memberAddress,
+      espBundle: needsEsp ? bundleBeside(targets[index]?.runtime ?? "") : undefined,
     }));
     const hosts = targets.map((target, at) => describe(target, listening[at], advertise));
     const unfit = hosts.flatMap(({ problems }) => problems);
@@ -57,7 +60,12 @@ export async function checkPorts(
     const connected = await askAll<boolean[]>(targetsOf);
     const received = await askAll<string[]>(() => "report");
     const ports = [`${tcpPort}/tcp`, ...udpPorts.map((port) => `${port}/udp`)];
+    if (needsEsp) ports.push(ESP);
     return evaluateProbes(hosts, ports, ({ address, from, port, to }) => {
+      if (port === ESP) {
+        const isTested = listening[from]?.testsEsp === true && listening[to]?.testsEsp === true;
+        return !isTested || received[to]?.includes(`${from} ${address} esp`) === true;
+      }
       if (port.endsWith("udp"))
         return received[to]?.includes(`${from} ${address} ${port}`) === true;
       const at = targetsOf(from).findIndex(
@@ -71,9 +79,13 @@ export async function checkPorts(
   }
 }
 
+function bundleBeside(runtime: string): string {
+  return posix.join(posix.dirname(runtime), "dist/bundle");
+}
+
 function describe(
   { memberAddress, ssh: { label } }: ProbeTarget,
-  { addresses, inUse }: Listening = { addresses: [], inUse: [] },
+  { addresses, inUse }: Omit<Listening, "testsEsp"> = { addresses: [], inUse: [] },
   advertise: string | undefined,
 ): { label: string; isMember: boolean; candidates: string[]; problems: string[] } {
   if (memberAddress !== undefined)

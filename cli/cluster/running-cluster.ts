@@ -8,10 +8,11 @@ import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import type { Context, KnownHost } from "../daemon/contexts.js";
 import { printRouterWarnings } from "../operations/routes.js";
 import { unless } from "../optional-answer.js";
+import { hasEncryption } from "../stack/core/default-encryption.js";
 import { nodeOf } from "./core/plan-set-up.js";
 import { type ClusterState, type Fleet, get, type Host } from "./fleet.js";
 import type { Installer } from "./installer.js";
-import { checkPorts, type PortResult } from "./port-check.js";
+import { checkPorts, type PortCheck, type PortResult } from "./port-check.js";
 
 export interface FoundCluster {
   readonly managers: readonly Host[];
@@ -54,13 +55,22 @@ export function canBeProbed(host: Host, cluster: ClusterState | undefined): bool
   );
 }
 
+export async function hasEncryptedNetworks(
+  fleet: Fleet,
+  { managers }: FoundCluster,
+): Promise<boolean> {
+  const networks = await fleet.onManager(managers, (client) => get(client, "GET /networks"));
+  return networks.some(hasEncryption);
+}
+
 export function testPorts(
   hosts: readonly Host[],
   cluster: ClusterState | undefined,
   {
     advertise,
     installer,
-  }: { readonly installer: Installer; readonly advertise?: string | undefined },
+    needsEsp,
+  }: Pick<PortCheck, "advertise" | "needsEsp"> & { readonly installer: Installer },
 ): Promise<PortResult> {
   const targets = hosts.map((host) => ({
     ssh: host.ssh,
@@ -72,6 +82,7 @@ export function testPorts(
   const listener = cluster?.nodes.find(({ ManagerStatus }) => ManagerStatus?.Addr)?.ManagerStatus;
   return checkPorts(targets, {
     advertise,
+    needsEsp,
     probe: installer.probe,
     controlPort: Number(/\d+$/.exec(listener?.Addr ?? "")?.[0] ?? CLUSTER_PORT),
     dataPort: cluster?.swarm.DataPathPort || DEFAULT_DATA_PATH.port,

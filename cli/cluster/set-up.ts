@@ -6,11 +6,14 @@ import { isDeepStrictEqual } from "node:util";
 
 import { Limiter } from "../../shared/async/limiter.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
+import type { Node } from "../../shared/docker-api/node-spec.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
+import { ENABLE_ESP, encryptionProblem } from "../../shared/model/node.js";
 import { TRUST } from "../../shared/model/settings/table/trust.js";
 import { CLUSTER_PORT } from "../../shared/rpc/host-port.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
+import { printLine } from "../context.js";
 import {
   type Context,
   readContexts,
@@ -40,6 +43,8 @@ import {
   contextOf,
   findCluster,
   type FoundCluster,
+  hasEncryptedNetworks,
+  nameOf,
   testPorts,
 } from "./running-cluster.js";
 
@@ -103,7 +108,9 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
           `the context ${name} is that of another cluster: choose another name with --name, or forget it with skep context rm ${name}`,
         ]),
   ]);
-  const plan = await planFor(fleet, found, options);
+  const hasNew = hosts.some(({ nodeId }) => !nodeId);
+  const needsEsp = hasNew && found !== undefined && (await hasEncryptedNetworks(fleet, found));
+  const plan = await planFor(fleet, found, { ...options, needsEsp });
   const pending = plan.filter(({ steps }) => steps.length > 0);
   const abandoned = abandonedNodes(hosts, found?.cluster).map(({ ID }) => ID);
   const lines = [
@@ -125,6 +132,7 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
     address: ssh.address,
   }));
   const cluster = await fleet.readCluster(managers);
+  if (needsEsp) warnOfKernels(fleet, cluster.nodes, [...nodeIds.values()]);
   const context = contextOf(name, cluster, [...(earlier?.hosts ?? []), ...joined]);
   await storeContext(env, name, context);
   if (earlier !== undefined && earlier.name !== name)
@@ -141,7 +149,7 @@ export async function setUp(fleet: Fleet, options: SetUpOptions): Promise<Contex
 async function planFor(
   fleet: Fleet,
   found: FoundCluster | undefined,
-  options: SetUpOptions,
+  options: SetUpOptions & { readonly needsEsp: boolean },
 ): Promise<PlannedHost[]> {
   const { hosts } = fleet;
   const steps = planSetUp(hosts, found?.cluster, options.managers);
@@ -175,6 +183,18 @@ function warningsOf(
       found?.cluster,
     );
   return added === 0 && wanted === undefined ? [] : managersWarning(count, wanted ?? count);
+}
+
+/** Only a host's daemon tests its kernel. The scheduler keeps tasks away from it, so the join is harmless. */
+function warnOfKernels(fleet: Fleet, nodes: readonly Node[], joinedIds: readonly string[]): void {
+  for (const node of nodes.filter(({ ID }) => joinedIds.includes(ID))) {
+    const problem = encryptionProblem({ description: node.Description });
+    if (problem === undefined) continue;
+    printLine(
+      fleet.context.stderr,
+      `WARNING: ${nameOf(node)} gets no tasks of encrypted networks, because it ${problem}. ${ENABLE_ESP}.`,
+    );
+  }
 }
 
 function rangeLines(found: FoundCluster | undefined, flags: RangeFlags): string[] {

@@ -18,6 +18,7 @@ import {
 } from "../../cli/cluster/host-scripts.js";
 import type { Send } from "../../cli/cluster/port-probe-main.js";
 import { sendJson } from "../../shared/http-proxy.js";
+import { ENCRYPTION_LABEL, ENCRYPTION_PLUGIN } from "../../shared/model/node.js";
 import { inspectionOutput } from "../samples/host-facts.js";
 import { readLine, type SshSession } from "./ssh-sessions.js";
 
@@ -45,6 +46,8 @@ export interface FakeHost {
   /** Without one, the user is root. */
   sudoPassword?: string;
   dropsDatagrams?: boolean;
+  dropsEsp?: boolean;
+  kernelLacksEsp?: boolean;
   hasTemporaryFolder?: boolean;
   role?: "manager" | "worker";
   /** A real API, which answers in place of the few routes. */
@@ -54,7 +57,10 @@ export interface FakeHost {
 export class FakeHosts {
   readonly all: FakeHost[] = [];
   /** What the managers answer to further routes, by path. An error is a refusal. */
-  readonly answers = new Map<string, unknown>([["/skep/v1/problems", { Open: [], Pending: [] }]]);
+  readonly answers = new Map<string, unknown>([
+    ["/skep/v1/problems", { Open: [], Pending: [] }],
+    ["/networks", []],
+  ]);
   /** The nodes that joins have left when they timed out, by id. */
   readonly namelessNodes = new Map<string, object>();
   #spec: unknown;
@@ -106,14 +112,15 @@ export class FakeHosts {
     return "";
   }
 
-  async #probe({ address, dropsDatagrams }: FakeHost, stream: Socket): Promise<string> {
+  async #probe({ address, dropsDatagrams, dropsEsp }: FakeHost, stream: Socket): Promise<string> {
     const answer = (value: unknown): boolean => stream.write(`${JSON.stringify(value)}\n`);
     await readLine(stream);
-    answer({ addresses: [{ name: "eth0", address }], inUse: [] });
+    answer({ addresses: [{ name: "eth0", address }], inUse: [], testsEsp: true });
     answer((JSON.parse(await readLine(stream)) as Send).map(() => true));
     await readLine(stream);
-    const ports = dropsDatagrams === true ? [] : [2377, 4789];
-    answer(this.all.flatMap((_, from) => ports.map((port) => `${from} ${address} ${port}/udp`)));
+    const ports = dropsDatagrams === true ? [] : ["2377/udp", "4789/udp"];
+    if (dropsEsp !== true) ports.push("esp");
+    answer(this.all.flatMap((_, from) => ports.map((port) => `${from} ${address} ${port}`)));
     return "";
   }
 
@@ -192,12 +199,15 @@ async function hold(stream: Socket, output: string): Promise<string> {
   return "";
 }
 
-function nodeOf({ address, name, role }: FakeHost): object {
+function nodeOf({ address, kernelLacksEsp, name, role }: FakeHost): object {
+  const engine = kernelLacksEsp
+    ? { Labels: { [ENCRYPTION_LABEL]: "unavailable: its kernel lacks IPsec ESP" } }
+    : { Plugins: [{ Type: "Network", Name: ENCRYPTION_PLUGIN }] };
   const manager = { Reachability: "reachable", Addr: `${address}:2377` };
   return {
     ID: `id-${name}`,
     Spec: { Role: role },
-    Description: { Hostname: name },
+    Description: { Hostname: name, Engine: engine },
     Status: { State: "ready", Addr: address },
     ManagerStatus: role === "manager" ? manager : undefined,
   };

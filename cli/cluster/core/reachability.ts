@@ -8,6 +8,9 @@ import { offsetIn, parseRange, rangeOf } from "../../../shared/model/ip-address.
 const PREFERRED = [["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"], ["100.64.0.0/10"]];
 const LINK_LOCAL = "169.254.0.0/16";
 
+/** Encrypted networks need it beside the ports. */
+export const ESP = "IP protocol 50 (ESP)";
+
 export interface InterfaceAddress {
   readonly name: string;
   readonly address: string;
@@ -59,10 +62,13 @@ export function evaluateProbes(
   arrived: Arrived,
 ): { readonly addresses: readonly string[]; readonly problems: readonly string[] } {
   const sendersTo = (to: number): number[] => [...hosts.keys()].filter((from) => from !== to);
+  // A path whose ESP cannot be tested counts as open, so ESP does not choose the address.
+  const testedPorts = ports.filter((port) => port !== ESP);
   const addresses = hosts.map(({ candidates }, to) => {
     const reachedBy = (address: string): number =>
-      sendersTo(to).filter((from) => ports.some((port) => arrived({ from, to, address, port })))
-        .length;
+      sendersTo(to).filter((from) =>
+        testedPorts.some((port) => arrived({ from, to, address, port })),
+      ).length;
     return candidates.toSorted((a, b) => reachedBy(b) - reachedBy(a))[0] ?? "";
   });
   const problems = hosts.flatMap(({ candidates, label }, to) =>
@@ -72,7 +78,7 @@ export function evaluateProbes(
       const sender = hosts[from]?.label;
       const blocked = ports.filter((port) => !arrived({ from, to, address, port }));
       if (blocked.length === 0) return [];
-      const remedy = `allow ${blocked.length === 1 ? "this port" : "these ports"} from ${source} in the firewall of ${label}, and in that of your provider`;
+      const remedy = `allow ${pronounFor(blocked)} from ${source} in the firewall of ${label}, and in that of your provider`;
       const other =
         blocked.length === ports.length && candidates.length > 1
           ? `; the host's addresses are ${candidates.join(", ")}, and --advertise-addr chooses among them`
@@ -81,4 +87,9 @@ export function evaluateProbes(
     }),
   );
   return { addresses, problems };
+}
+
+function pronounFor(blocked: readonly string[]): string {
+  if (blocked.includes(ESP)) return "this traffic";
+  return blocked.length === 1 ? "this port" : "these ports";
 }

@@ -75,6 +75,38 @@ test.each([
   expect([...Object.values(changes()), contexts()]).toEqual([[], [], []]);
 });
 
+test("a host that is added must admit ESP once a network is encrypted", async () => {
+  const { changes, cluster, hosts } = await workplace();
+  hosts.add("a");
+  const b = hosts.add("b", { dropsEsp: true, kernelLacksEsp: true });
+  const c = hosts.add("c", { dropsEsp: true, kernelLacksEsp: true });
+  expect(await cluster("up --managers 1 a b")).toMatchObject(SUCCESS);
+  changes();
+
+  hosts.answers.set("/networks", [{ Name: "ingress", Options: { encrypted: "" } }]);
+  hosts.answers.set("/skep/v1/swarm/raft", { members: [{ role: "leader" }] });
+  // With a route and no routers, the check connects to no address.
+  hosts.answers.set("/skep/v1/routes", { Routes: [{ URL: "https://shop.test" }], Routers: [] });
+  expect(await cluster("check")).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/^a cannot reach b at \S+ on IP protocol 50/) as string,
+  });
+  b.dropsEsp = false;
+  expect(await cluster("add c")).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/^a cannot reach c at \S+ on IP protocol 50/) as string,
+  });
+  expect(changes()).toEqual({ a: [], b: [], c: [] });
+
+  c.dropsEsp = false;
+  expect(await cluster("add c")).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(
+      /^WARNING: c gets no tasks .* lacks IPsec ESP[^\n]*\n$/,
+    ) as string,
+  });
+});
+
 test("a failure names its host, and the same command does the rest", async () => {
   const { changes, cluster, contexts, hosts } = await workplace();
   hosts.add("a");
