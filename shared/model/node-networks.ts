@@ -175,6 +175,11 @@ export function usesIpsec({
   return encryption !== undefined || accepts !== undefined;
 }
 
+/** Whether the host drops clear text. Then every host that is not down has stopped sending any. */
+export function requiresEncryption({ accepts, encryption }: OverlayNetwork): boolean {
+  return encryption !== undefined && accepts === undefined;
+}
+
 export function hasIpv6(networks: NodeNetworks["networks"]): boolean {
   return networks.some(({ subnets }) => subnets.some(({ cidr }) => isIpv6(cidr)));
 }

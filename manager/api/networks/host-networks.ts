@@ -3,7 +3,11 @@ import type { EndpointResource, NetworkInspect } from "../../../shared/docker-ap
 import { undefinedIfRefused } from "../../../shared/engine/response-status.js";
 import { formatTime } from "../../../shared/model/format-time.js";
 import { ENGINE_NETWORK_LABEL } from "../../../shared/model/network.js";
-import { isIpv6, type OverlayNetwork } from "../../../shared/model/node-networks.js";
+import {
+  isIpv6,
+  type OverlayNetwork,
+  requiresEncryption,
+} from "../../../shared/model/node-networks.js";
 import type { Filters } from "../../lookup/core/filters.js";
 import { VNI_OPTION } from "../../networks/core/show-network.js";
 import type { ApiContext } from "../api-context.js";
@@ -83,7 +87,10 @@ function showServed(network: OverlayNetwork): NetworkInspect {
     Ingress: network.kind === "ingress",
     ConfigFrom: { Network: "" },
     ConfigOnly: false,
-    Options: { [VNI_OPTION]: `${network.vni}`, ...(network.encryption && { encrypted: "" }) },
+    Options: {
+      [VNI_OPTION]: `${network.vni}`,
+      ...(requiresEncryption(network) && { encrypted: "" }),
+    },
     Containers: {},
     Labels: { ...network.labels },
   };

@@ -13,6 +13,7 @@ import {
   isIpv6,
   type NodeNetworks,
   type OverlayNetwork,
+  requiresEncryption,
   type Underlay,
 } from "../../../../shared/model/node-networks.js";
 import { portKey } from "../../../../shared/model/port-key.js";
@@ -176,7 +177,7 @@ function encryptedVnis({
   networks,
   underlay,
 }: Pick<NodeNetworks, "networks" | "underlay">): string[] {
-  const encrypted = networks.filter(({ accepts, encryption }) => encryption && !accepts);
+  const encrypted = networks.filter(requiresEncryption);
   return encrypted.length === 0 ? [] : [vxlanMatch(underlay, encrypted)];
 }
 
