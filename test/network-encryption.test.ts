@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { ownPart } from "../manager/networks/state/core/network-parts.js";
 import { MINUTE_MS } from "../shared/core/time.js";
+import type { ClientRole } from "../shared/docker-api/client-certificate.js";
 import type { ProblemList } from "../shared/docker-api/problem.js";
 import { isEncrypted } from "../shared/model/network.js";
 import { ENCRYPTION_LABEL, ENCRYPTION_PLUGIN } from "../shared/model/node.js";
@@ -124,6 +125,10 @@ describe("a deployment", () => {
     expect((await deploy(withOption("true"))).stderr).toContain(
       "run `skep network update --encrypted shop_default`",
     );
+    await swarm.skep("network update --encrypted shop_default");
+    expect((await deploy(withOption("false"))).stderr).toContain(
+      "run `skep network update --encrypted=false shop_default` as an administrator.",
+    );
   });
 
   test("keeps Swarm's default as `stack deploy`", async () => {
@@ -204,12 +209,45 @@ describe("a network that serves", () => {
     expect((await swarm.skep("network inspect shop_default")).stdout).not.toContain("encrypt");
   });
 
+  test("is a problem whose remedy names what prevents the switch", async () => {
+    await giveAddress("n2", PUBLIC);
+    await swarm.report("n1", { Engine: WITHOUT_ESP });
+    const [problem] = await problems();
+    expect(problem?.Remedy).toMatch(
+      /^It cannot be encrypted yet, because host n1 cannot encrypt .* esp4 .*\. Then run `skep network update --encrypted /,
+    );
+  });
+
+  test.each(["ingress", "shop_default"])(
+    "%s is encrypted by an operator, and switched back only by an administrator",
+    async (name) => {
+      const path = `/skep/v1/networks/${name}/encryption`;
+      const request = async (role: ClientRole, Encrypted: boolean): Promise<unknown> => {
+        const { json } = await swarm.api.callAs(role, {
+          method: "POST",
+          path,
+          body: { Encrypted },
+        });
+        await swarm.clock.advance(MINUTE_MS);
+        return json;
+      };
+      await request("operator", true);
+      expect(await request("operator", false)).toMatchObject({
+        message: expect.stringContaining("switching encryption off needs the role admin"),
+      });
+      expect(encryptedNetworks()).toEqual([name]);
+      await request("admin", false);
+      expect(encryptedNetworks()).toEqual([]);
+    },
+  );
+
   test("is switched without a host that is down", async () => {
     stuck.add("n1");
     await swarm.report("n1", {}, "down");
     expect(await swarm.skep(SWITCH_ON)).toMatchObject({
       status: 0,
-      stderr: "WARNING: host n1 is down, and follows the change when it returns\n",
+      stderr:
+        "WARNING: host n1 is down, and follows the change when it returns. Tasks that still run there send clear text until then\n",
     });
     expect(encryptedNetworks()).toEqual(["shop_default"]);
   });

@@ -29,8 +29,12 @@ export async function switchEncryption(
         throw new FailedPreconditionError(
           `network ${name} is ${state.Encrypted ? "" : "not "}encrypted: ${state.Failure ?? "another command has switched it back"}`,
         );
+      const until = isWanted ? ". Tasks that still run there send clear text until then" : "";
       for (const host of state.DownNodes)
-        printLine(stderr, `WARNING: host ${host} is down, and follows the change when it returns`);
+        printLine(
+          stderr,
+          `WARNING: host ${host} is down, and follows the change when it returns${until}`,
+        );
       return;
     }
     if (clock.nowMs() >= deadlineMs)

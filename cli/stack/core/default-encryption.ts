@@ -98,8 +98,11 @@ function unappliedChoices({ declared, existing }: EncryptionInput): string[] {
     const choice = choiceOf(network);
     if (present === undefined || choice === undefined || choice === hasEncryption(present))
       continue;
+    const command = choice
+      ? switchCommand(name, "on")
+      : `${switchCommand(name, "off")} as an administrator`;
     warnings.push(
-      `WARNING: network ${name} is ${choice ? "not " : ""}encrypted, and a deployment does not change an existing network. To apply the file's choice, run ${switchCommand(name, choice ? "on" : "off")}.`,
+      `WARNING: network ${name} is ${choice ? "not " : ""}encrypted, and a deployment does not change an existing network. To apply the file's choice, run ${command}.`,
     );
   }
   return warnings;

@@ -30,7 +30,7 @@ import type { StoreView } from "../../../store/core/view.js";
 import { ALLOW_ESP, blockedPaths, describeBlocked, hostsOn } from "./network-hosts.js";
 
 /** A switch to encryption is given up if its first stage, which changes no traffic, takes longer. */
-export const TRIAL_LIMIT_MS = 30 * SECOND_MS;
+const TRIAL_LIMIT_MS = 30 * SECOND_MS;
 
 /**
  * @returns undefined if the network is as wanted, or on its way there
@@ -116,7 +116,12 @@ function waitingReason(
   return blocked.length === 0 ? undefined : `${describeBlocked(blocked)}. ${ALLOW_ESP}`;
 }
 
-function refusalReason(view: StoreView, network: Network, to: Encryption): string | undefined {
+/** @returns sentences without a final period, or undefined if the switch can begin */
+export function refusalReason(
+  view: StoreView,
+  network: Network,
+  to: Encryption,
+): string | undefined {
   const hosts = hostsOn(view, network);
   // Any manager may become the leader. One that is down must be upgraded before it returns.
   const managers = view.nodes().filter(({ manager }) => manager !== undefined);

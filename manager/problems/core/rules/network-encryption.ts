@@ -28,6 +28,7 @@ import {
   describeBlocked,
   hostsOn,
 } from "../../../networks/encryption/core/network-hosts.js";
+import { refusalReason } from "../../../networks/encryption/core/plan-switch.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 
@@ -50,7 +51,7 @@ export function findExposedNetworks({ view }: RuleInput): Finding[] {
       subject: { Type: "network", Name: name },
       severity: "warning",
       cause: `Network ${name} is not encrypted, and its traffic crosses the untrusted address ${underlayAddress(exposed)} of host ${nodeHostname(exposed)}`,
-      remedy: `Encrypt it while it serves, with ${switchCommand(name, "on")}. If the path between the hosts is private, see ${docsCommand("encryption trusted-addresses")}.`,
+      remedy: `${howToEncrypt(view, network)} If the path between the hosts is private, see ${docsCommand("encryption trusted-addresses")}.`,
       ...(stack !== undefined && { stacks: [stack] }),
     });
   }
@@ -107,6 +108,14 @@ export function findHostsWithoutEncryption({ view }: RuleInput): Finding[] {
     });
   }
   return findings;
+}
+
+function howToEncrypt(view: StoreView, network: Network): string {
+  const command = switchCommand(networkName(network.spec), "on");
+  const refusal = refusalReason(view, network, "on");
+  return refusal === undefined
+    ? `Encrypt it while it serves, with ${command}.`
+    : `It cannot be encrypted yet, because ${refusal}. Then run ${command}.`;
 }
 
 function sendsEncrypted(network: Network): boolean {
