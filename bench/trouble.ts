@@ -11,15 +11,18 @@ import { Laboratory } from "../deploy/lab/laboratory.js";
 import { SECOND_MS } from "../shared/core/time.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { importResticImage } from "../test/backups/restic-image.js";
+import { PATH } from "../test/network/namespaces.js";
 import { type Clients, withClients } from "../test/routes/clients.js";
 import { importRouterImage } from "../test/routes/router-image.js";
 import { commandLine } from "../test/setup/command-line.js";
+import { probeNetwork } from "../worker/network/probe/capability.js";
 import type { Figure, Progress, Report } from "./report.js";
 import { failedRequests } from "./routes.js";
 import { AGEING_HOST, formAgeingCluster } from "./trouble/ageing.js";
 import { setUpRepository } from "./trouble/data.js";
 import { trialFigures } from "./trouble/figures.js";
 import { type Inbox, startInbox } from "./trouble/inbox.js";
+import { KERNEL_WITHOUT_ESP } from "./trouble/networks.js";
 import { NEED_REPOSITORY, selectRounds } from "./trouble/rounds.js";
 import { LEAK } from "./trouble/services.js";
 import { LIMIT_MS, NEVER, Site } from "./trouble/site.js";
@@ -40,7 +43,7 @@ interface Run {
 }
 
 export async function benchTrouble(progress: Progress, kinds?: readonly string[]): Promise<Report> {
-  const rounds = selectRounds(kinds);
+  const rounds = selectRounds(kinds, await impossibleTroubles(progress));
   const root = mkdtempSync(join(tmpdir(), "skep-trouble-"));
   try {
     const hosts = MANAGERS.length + (rounds.ageing.length > 0 ? 1 : 0);
@@ -67,6 +70,13 @@ export async function benchTrouble(progress: Progress, kinds?: readonly string[]
   } finally {
     rmSync(root, { recursive: true });
   }
+}
+
+async function impossibleTroubles(progress: Progress): Promise<Trouble[]> {
+  const capability = await probeNetwork(PATH);
+  if (capability.kind === "available" && capability.encryptionProblem !== undefined) return [];
+  progress("node.encryption is not caused on this machine: it needs a kernel without ESP");
+  return [KERNEL_WITHOUT_ESP];
 }
 
 async function importImages({ hosts }: Laboratory): Promise<void> {

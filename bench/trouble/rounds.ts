@@ -11,6 +11,7 @@ import {
   UNVERIFIED_BACKUP,
 } from "./data.js";
 import { BLOCKING_FIREWALL, DUE_REBOOT, NO_SPARE_MANAGER, POWER_CUT, shortageOf } from "./hosts.js";
+import { EXPOSED_NETWORK, KERNEL_WITHOUT_ESP } from "./networks.js";
 import {
   CRASH_LOOP,
   FAILING_JOB,
@@ -50,28 +51,31 @@ const MAIN: Rounds = [
     NO_SPARE_MANAGER,
   ],
   [LEAK],
+  [EXPOSED_NETWORK],
   [BLOCKING_FIREWALL, DUE_REBOOT],
   [POWER_CUT],
 ];
-const AGEING: Rounds = [[GROWING_DISK], [STUCK_BACKUP], [EXPIRING_ROOT]];
+const AGEING: Rounds = [[KERNEL_WITHOUT_ESP], [GROWING_DISK], [STUCK_BACKUP], [EXPIRING_ROOT]];
 
 export const NEED_REPOSITORY = [FAILING_ARCHIVE, FAILING_BACKUP, UNVERIFIED_BACKUP, STUCK_BACKUP];
 
 /**
  * @param kinds such as `node`, `node.disk` or `node.disk.inodes`; undefined selects all
+ * @param impossible the troubles that this machine cannot cause
  * @throws InvalidArgumentError
  */
 export function selectRounds(
   kinds: readonly string[] | undefined,
+  impossible: readonly Trouble[],
 ): Record<"main" | "ageing", Rounds> {
-  if (kinds === undefined) return { main: MAIN, ageing: AGEING };
   const all = [...MAIN, ...AGEING].flat();
-  const unknown = kinds.find((kind) => !all.some((trouble) => isOfKind(trouble, kind)));
+  const unknown = kinds?.find((kind) => !all.some((trouble) => isOfKind(trouble, kind)));
   if (unknown !== undefined)
     throw new InvalidArgumentError(
       `there is no kind "${unknown}"; the kinds are ${all.map(nameOf).sort().join(", ")}`,
     );
-  const isSelected = (trouble: Trouble): boolean => kinds.some((kind) => isOfKind(trouble, kind));
+  const isSelected = (trouble: Trouble): boolean =>
+    !impossible.includes(trouble) && (kinds?.some((kind) => isOfKind(trouble, kind)) ?? true);
   const select = (rounds: Rounds): Rounds =>
     rounds.map((round) => round.filter(isSelected)).filter((round) => round.length > 0);
   return { main: select(MAIN), ageing: select(AGEING) };
