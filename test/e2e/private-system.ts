@@ -218,7 +218,7 @@ export class PrivateSystem implements AsyncDisposable {
   }
 
   /** Runs the command after it with this machine's files, in the system's network. */
-  get inNetwork(): string[] {
+  get inNetwork(): readonly [string, ...string[]] {
     return ["nsenter", "--target", this.#init, "--net", "--"];
   }
 

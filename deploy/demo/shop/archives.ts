@@ -73,7 +73,7 @@ export async function importImage(
 }
 
 /** @returns a folder with `KIND.tar` for each recipe */
-function provideArchives(): Promise<string> {
+export function provideArchives(): Promise<string> {
   return provideCached(CACHE_NAME, async (scratch) => {
     const archives = join(scratch, "archives");
     mkdirSync(archives);

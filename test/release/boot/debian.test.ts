@@ -9,9 +9,11 @@ import { READ_BOOT_ID } from "../../../cli/cluster/host-scripts.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { DebianHosts, HOST_LIMIT_MS, IS_EMULATED } from "../../e2e/debian-hosts/debian-hosts.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
+import { SUBNET } from "../../e2e/ssh-hosts.js";
 import { CADDY } from "../../routes/router-image.js";
 import { condaObstacle } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
+import { Ledger } from "./ledger.js";
 import { IMAGE, NAMES, Site } from "./site.js";
 
 const LONG = { timeout: 8 * HOST_LIMIT_MS };
@@ -71,6 +73,7 @@ const HOG_MS = 90 * SECOND_MS;
 
 let hosts: DebianHosts;
 let site: Site;
+let oldLedger: Ledger;
 
 function onAll(script: string): Promise<string[]> {
   return Promise.all(NAMES.map((name) => hosts.on(name, script)));
@@ -81,9 +84,10 @@ async function tasksAndDaemons(): Promise<unknown> {
   return { daemons, tasks: await site.tasks() };
 }
 
-function untilProblem(kind: string): Promise<void> {
+/** @param text is a problem's kind, or a part of its remedy. */
+function untilProblem(text: string): Promise<void> {
   return eventuallyPasses(async () => {
-    expect(await site.skep("problem", "ls", "--format=json")).toContain(kind);
+    expect(await site.skep("problem", "ls", "--format=json")).toContain(text);
   }, HOST_LIMIT_MS);
 }
 
@@ -115,6 +119,39 @@ describeIf("hosts that boot Debian", DebianHosts.obstacle ?? condaObstacle(CADDY
     await site.deploy();
     await site.untilItAnswers();
   });
+
+  // This machine's kernel may lack IPsec. After these tests, all networks stay encrypted.
+  if (IS_EMULATED) {
+    test("a database's rows cross a trusted range in the clear", LONG, async () => {
+      await Ledger.importImage(site);
+      oldLedger = new Ledger("old", hosts, site);
+      await oldLedger.deploy();
+      expect(await oldLedger.isRowCaptured()).toBe(true);
+    });
+
+    test("in an untrusted range, a new stack's rows are encrypted", LONG, async () => {
+      await site.skep("swarm", "update", "--untrusted-range-add", `${SUBNET}.0/24`);
+      const ledger = new Ledger("new", hosts, site);
+      await ledger.deploy();
+      expect(await ledger.isRowCaptured()).toBe(false);
+      expect(await site.skep("network", "inspect", "ingress")).toContain('"encrypted"');
+      await site.expectAnswers();
+      await site.skep("stack", "rm", "new");
+    });
+
+    test("the remedy encrypts the older networks, and ends no connection", LONG, async () => {
+      const before = [await oldLedger.tasks(), await site.tasks()];
+      await untilProblem("network update --encrypted old_default");
+      await untilProblem("network update --encrypted site_default");
+      const { stdout } = await hosts.ssh.skep.run(["status"]);
+      for (const [, remedy = ""] of stdout.matchAll(/`skep (network update .*?)`/g))
+        await site.skep(...remedy.split(" "));
+      expect(await oldLedger.isRowCaptured()).toBe(false);
+      await site.expectAnswers();
+      expect([await oldLedger.tasks(), await site.tasks()]).toEqual(before);
+      await site.skep("stack", "rm", "old");
+    });
+  }
 
   test("a secret survives a logout and the cleaning of temporary files", LONG, async () => {
     const before = await tasksAndDaemons();

@@ -72,8 +72,8 @@ export class Site {
   async deploy(): Promise<void> {
     const { laptop } = this.#hosts.ssh;
     laptop.program(process.execPath).start(["-e", OUTSIDE_SERVER]);
-    await this.#importImage(IMAGE, await packImage());
-    await this.#importImage(
+    await this.importImage(IMAGE, await packImage());
+    await this.importImage(
       ROUTER_IMAGE,
       readFileSync(await provideRouterArchive()),
       shellWord(ROUTER_LABEL),
@@ -113,7 +113,7 @@ export class Site {
     return ids.split("\n").sort();
   }
 
-  async #importImage(image: string, archive: Buffer, flags = ""): Promise<void> {
+  async importImage(image: string, archive: Buffer, flags = ""): Promise<void> {
     await Promise.all(
       NAMES.map((name) => this.#hosts.on(name, `docker import ${flags} - ${image}`, archive)),
     );

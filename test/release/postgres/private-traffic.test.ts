@@ -1,17 +1,16 @@
 // What a capture between two hosts shows of the database, after the commands of the README.
-import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { provideDebianPackages } from "../../../deploy/provision/debian-packages.mjs";
 import { probeNetwork } from "../../../worker/network/probe/capability.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import type { Host } from "../../e2e/cluster/test-cluster.js";
 import { joinAsManagers, skepOn } from "../../e2e/destroy-hosts.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
+import { capturePackets, type Wire } from "../../network/capture.js";
 import { PATH } from "../../network/namespaces.js";
 import { buildDatabaseImage, copyRecipe } from "../../postgres/images.js";
 import { RunningDatabase } from "../../postgres/running-database.js";
@@ -20,17 +19,14 @@ import { startWriters } from "../../postgres/trial/writers.js";
 import { patienceMs } from "../../setup/patience.js";
 import { describeWithLab } from "../../setup/requirements.js";
 import { SET_UP_TIMEOUT_MS } from "../../shop/running-shop.js";
-import { commandIn } from "../../virtual-machine/guest-system.js";
 
-const TCPDUMP = { name: "tcpdump", packages: ["tcpdump"], dependencies: "included" } as const;
 const HOSTS = ["host1", "host2", "host3"] as Host[];
 const LONG = { timeout: 2 * SET_UP_TIMEOUT_MS };
 const PATIENCE_MS = patienceMs(120_000);
-const END = "the end of the capture";
 
 const capability = await probeNetwork(PATH);
 const obstacle = capability.kind === "available" ? capability.encryptionProblem : capability.reason;
-/** The tests in a virtual machine cover the kernel's part on such a machine. */
+/** On such a machine, `release/boot` shows the same on emulated hosts, with a database of one member. */
 const WITH_ESP = {
   ...LONG,
   skip: obstacle !== undefined,
@@ -58,30 +54,15 @@ describeWithLab("the rows of a database", () => {
   async function isRowCaptured(database: RunningDatabase): Promise<boolean> {
     const { lab } = cluster;
     const host = (await database.primary()).host as Host;
-    const tcpdump = commandIn(await provideDebianPackages(TCPDUMP), "usr/bin/tcpdump");
-    const options = ["-i", "eth0", "-n", "-Z", "root", "--immediate-mode", "-U", "-w", "-"];
-    const [program, ...args] = lab.commandFor(host, [...tcpdump, ...options]);
-    const capture = spawn(program, args);
-    let packets = "";
-    let messages = "";
-    capture.stdout.setEncoding("latin1").on("data", (text: string) => (packets += text));
-    capture.stderr.setEncoding("utf8").on("data", (text: string) => (messages += text));
-    try {
-      await eventuallyPasses(async () => expect(messages).toContain("listening on"));
-      const row = randomBytes(8).toString("hex");
-      await database.sql(
-        `create table if not exists cards (number text); insert into cards values ('${row}')`,
-      );
-      const other = lab.host(host === "host1" ? "host2" : "host1").address;
-      await eventuallyPasses(async () => {
-        await cluster.run(host, ["bash", "-c", `echo ${END} > /dev/udp/${other}/9`]);
-        expect(packets.includes(END)).toBe(true);
-      });
-      return packets.includes(row);
-    } finally {
-      capture.stdout.destroy(); // the next packet ends it, also if the signal only reaches nsenter
-      capture.kill();
-    }
+    const wire: Wire = {
+      inside: (command) => lab.commandFor(host, command),
+      device: "eth0",
+      neighbour: lab.host(host === "host1" ? "host2" : "host1").address,
+    };
+    const row = randomBytes(8).toString("hex");
+    const insert = `create table if not exists cards (number text); insert into cards values ('${row}')`;
+    const packets = await capturePackets(wire, () => database.sql(insert));
+    return packets.includes(row);
   }
 
   test(
