@@ -307,4 +307,20 @@ describe("a network that serves", () => {
     await swarm.report("n1", { Engine: WITHOUT_ESP });
     expect(await problems()).toMatchObject([{ Kind: "node.encryption", Subject: { Name: "n1" } }]);
   });
+
+  test("has a problem if a host that cannot encrypt is cut off from a routed service", async () => {
+    await swarm.skep("service rm shop_web");
+    await swarm.skep("network create --opt encrypted private");
+    await swarm.report("n1", { Engine: WITHOUT_ESP });
+    await swarm.skep("service create --detach --no-resolve-image --network private --name api api");
+    expect(await problems()).toEqual([]);
+    const update = await swarm.skep("service update --detach --route-add api.test:80 api");
+    expect(update.status, update.stderr).toBe(0);
+    expect(await problems()).toContainEqual(
+      expect.objectContaining({
+        Kind: "node.encryption",
+        Cause: expect.stringContaining("n1 serves no routes of the network private"),
+      }),
+    );
+  });
 });

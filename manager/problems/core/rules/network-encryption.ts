@@ -89,10 +89,10 @@ export function findBlockedEncryption({ view }: RuleInput): Finding[] {
   ];
 }
 
-/** Other encrypted networks need no finding, because a task that finds no host says why. */
+/** Only networks that visitors need count, because a task that finds no host says why. */
 export function findHostsWithoutEncryption({ view }: RuleInput): Finding[] {
-  const ingress = view.networks().find((network) => isIngress(network) && !isRemoved(network));
-  if (ingress === undefined || !isEncrypted(ingress)) return [];
+  const effect = effectOnVisitors(view);
+  if (effect === undefined) return [];
   const findings: Finding[] = [];
   for (const node of view.nodes()) {
     const problem = encryptionProblem(node);
@@ -103,11 +103,22 @@ export function findHostsWithoutEncryption({ view }: RuleInput): Finding[] {
       kind: "node.encryption",
       subject: { Type: "node", Name: name },
       severity: "warning",
-      cause: `Host ${name} serves no published ports and reaches no encrypted network, because it ${problem}`,
+      cause: `Host ${name} ${effect}, because it ${problem}`,
       remedy: `${ENABLE_ESP}.`,
     });
   }
   return findings;
+}
+
+/** Says what a host that cannot encrypt fails to serve. Returns undefined if it serves everything. */
+function effectOnVisitors(view: StoreView): string | undefined {
+  const encrypted = view
+    .networks()
+    .filter((network) => isEncrypted(network) && !isRemoved(network));
+  if (encrypted.some(isIngress))
+    return "serves no published ports and reaches no encrypted network";
+  const routed = encrypted.find((network) => carriesRoutes(view, network));
+  return routed && `serves no routes of the network ${networkName(routed.spec)}`;
 }
 
 function howToEncrypt(view: StoreView, network: Network): string {
@@ -129,11 +140,16 @@ function isUnprotected(network: Network): boolean {
 
 /** Every host is on the ingress network, also while nothing uses it. */
 function isIngressUsed(view: StoreView, ingress: Network): boolean {
+  if (carriesRoutes(view, ingress)) return true;
+  return view.services().some(({ id, revision: number }) => {
+    const revision = view.revision(id, number);
+    return revision !== undefined && isOnNetwork(revision, [ingress]);
+  });
+}
+
+function carriesRoutes(view: StoreView, network: Network): boolean {
   return view.services().some(({ frame, id, revision: number }) => {
     const revision = view.revision(id, number);
-    if (revision === undefined) return false;
-    return (
-      isOnNetwork(revision, [ingress]) || (isRouted(frame) && isRouteNetwork(revision, ingress))
-    );
+    return revision !== undefined && isRouted(frame) && isRouteNetwork(revision, network);
   });
 }
