@@ -54,6 +54,16 @@ test("a restore warns that the rest of the group starts empty, if its node is re
   ]);
 });
 
+test("it also warns if only the repository can have the chosen backup", async () => {
+  const world = await OperationWorld.start({ a: { keep: "all" }, b: {} });
+  await world.run("backup");
+  await world.apply({ kind: "remove-node", nodeId: N1 });
+  await world.pass(1);
+  expect((await world.begin("restore", { snapshotId: "abcdef12" })).warnings).toEqual([
+    expect.stringMatching(/also need the volume b, .* starts empty/),
+  ]);
+});
+
 test("the repository is disconnected, however many other volumes the hosts have", async () => {
   const world = await OperationWorld.start({ a: { keep: "all" } });
   await world.run("backup");

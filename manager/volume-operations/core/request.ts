@@ -99,7 +99,11 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
   const nodeId = chooseNode(view, { ...asked, ...(kept && { nodeId: kept.nodeId }) });
   const intent = { ...asked, nodeId };
   const backups = kind === "restore" ? recordedBackups(view, intent) : [];
-  if (leavesDataAlone(request) || backups === undefined) return { volumes, nodeId, warnings: [] };
+  if (leavesDataAlone(request)) return { volumes, nodeId, warnings: [] };
+  if (backups === undefined) {
+    const named = request.volumes.map((key) => ({ key }));
+    return { volumes, nodeId, warnings: emptyStartWarnings(view, intent, named) };
+  }
   const sources = withRestOfGroup(view, intent, kept?.sources ?? backups);
   checkMayStop(view, intent, sources);
   const replacedKeys = (kept?.sources ?? backups).map(({ key }) => key);
