@@ -292,6 +292,12 @@ describe("nodes", () => {
 });
 
 describe("the swarm", () => {
+  test("a forced new cluster warns of hosts that this manager has not learnt of", async () => {
+    const { stderr } = await skep("swarm init --force-new-cluster");
+    expect(stderr).toContain("cannot wait for a host that joined");
+    expect((await skep("swarm init")).stderr).toBe("");
+  });
+
   test("init prints the join command", async () => {
     const { stdout } = await skep("swarm init --advertise-addr 192.0.2.1 --task-history-limit 3");
     expect(stdout).toBe(

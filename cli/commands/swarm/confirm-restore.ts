@@ -4,7 +4,7 @@ import { confirm } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { humanDuration } from "../../output/human.js";
 
-const LATER_HOSTS = `The restored cluster cannot wait for a host that joined after the backup. If data has moved to such a host,
+export const LATER_HOSTS = `The restored cluster cannot wait for a host that joined after the backup. If data has moved to such a host,
 its service starts on the older copy, and stops for your choice once that host has joined again.
 To prevent that, use a newer backup, or keep skepd stopped on a host of the backup until the later hosts have joined again.`;
 

@@ -14,6 +14,9 @@ import { printUnlockKey, unlockInstructions } from "./unlock-instructions.js";
 
 const SUBNET_BITS = 24;
 
+const UNKNOWN_HOSTS = `The new cluster cannot wait for a host that joined while this manager was cut off. If data has moved to such a host,
+its service starts on the older copy, and stops for your choice once that host has joined again.`;
+
 const subnetsFlag: Flag<string[]> = {
   valueType: "ipNetSlice",
   summary: "default address pool in CIDR format (default [])",
@@ -45,7 +48,7 @@ export const initCommand = defineCommand({
   synopsis: "[OPTIONS]",
   arguments: NO_ARGUMENTS,
   flags: FLAGS,
-  async run({ client, stdout }, { flags }) {
+  async run({ client, stderr, stdout }, { flags }) {
     const labels = withRanges({}, flags);
     const body: SwarmInitRequest = omitUndefined({
       ListenAddr: flags["listen-addr"] ?? DEFAULT_LISTEN_ADDRESS,
@@ -59,6 +62,7 @@ export const initCommand = defineCommand({
       Spec: withSettings(Object.keys(labels).length === 0 ? {} : { Labels: labels }, flags),
       Availability: flags.availability,
     });
+    if (flags["force-new-cluster"] === true) printLine(stderr, `WARNING: ${UNKNOWN_HOSTS}`);
     const nodeId = await client.request("POST /swarm/init", { body });
     printLine(stdout, `Swarm initialized: current node (${nodeId}) is now a manager.\n`);
     await printJoinCommands({ client, stdout }, nodeId, ["worker"]);

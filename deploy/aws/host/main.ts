@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 
 import { Argument, Command, Option } from "commander";
 
+import { LATER_HOSTS } from "../../../cli/commands/swarm/confirm-restore.js";
 import { missingImagesAdvice } from "../../../cli/images/missing-images.js";
 import { allowDistantHosts } from "../../../shared/connect-attempts.js";
 import { ClusterError, FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
@@ -128,6 +129,7 @@ async function restore(flags: RestoreChoice & { readonly list?: boolean }): Prom
     for (const { ID, Time } of await backups.list(flags.bucket)) console.log(ID.slice(0, 8), Time);
     return;
   }
+  console.log(LATER_HOSTS);
   const { Backup, MissingImages = [] } = await backups.restore(bucket, flags);
   console.log("Restored: this host is the only manager. The others join it by themselves.");
   const advice = missingImagesAdvice(MissingImages);

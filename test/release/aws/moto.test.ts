@@ -168,7 +168,9 @@ describeIf("moto", toolsObstacle, () => {
       await skepAws.output(["backup"]);
       await skepd.kill();
       const restored = await launch(instances[1]!.id, "manager", engineSocket);
-      expect(await restored.skepAws.output(["restore"])).toContain("The state is that of");
+      expect(await restored.skepAws.output(["restore"])).toMatch(
+        /cannot wait for a host that joined after the backup.*The state is that of/s,
+      );
       await eventuallyPasses(async () => {
         const images = ["image", "ls", "--format", "{{.Name}} {{.Copies}}"];
         expect(await restored.skepd.skep.output(images)).toBe("skep.internal/app:1 1/1");

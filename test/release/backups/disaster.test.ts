@@ -162,9 +162,11 @@ describeIf("the loss of all hosts", condaObstacle(MINIO) ?? whyNoArchives(), () 
             "-eo",
             "pipefail",
             "-c",
-            `cd ${storage.folder}; REPOSITORY=${setUp[0]}\n${script}`,
+            `cd ${storage.folder}; export REPOSITORY=${setUp[0]}\n${script}`,
           ]);
         expect(STEPS).toHaveLength(2);
+        const declined = await follow(`echo n | script --quiet --command '${STEPS[0]!}' /dev/null`);
+        expect(declined).toMatch(/It knows these hosts: host1, host2\..*Nothing was changed/s);
         await follow(STEPS[0]!);
         await joinAll(NEW);
         await eventuallyPasses(async () => {
