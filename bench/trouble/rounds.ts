@@ -22,6 +22,7 @@ import {
   NO_ROOM_TO_SCALE,
   PAUSED_UPDATE,
   UNDONE_RELEASE,
+  UNFINISHED_RELEASE,
 } from "./services.js";
 import { nameOf, type Trouble } from "./trial.js";
 
@@ -53,6 +54,7 @@ const MAIN: Rounds = [
   [LEAK],
   [EXPOSED_NETWORK],
   [BLOCKING_FIREWALL, DUE_REBOOT],
+  [UNFINISHED_RELEASE],
   [POWER_CUT],
 ];
 const AGEING: Rounds = [[KERNEL_WITHOUT_ESP], [GROWING_DISK], [STUCK_BACKUP], [EXPIRING_ROOT]];

@@ -134,24 +134,50 @@ export const UNDONE_RELEASE: Trouble = {
   subject: "blog",
   async run(site, trial) {
     const deploy = "skep deploy --resolve-image never -c blog.yaml";
-    writeBlog(site, IDLE);
+    writeStack(site, "blog", IDLE);
     await site.run(deploy);
-    writeBlog(site, "mkdir /site/released; exit 1");
+    writeStack(site, "blog", "mkdir /site/released; exit 1");
     await site.run(`! ${deploy}`);
     await trial.notice(await site.markedAtMs("released"));
     await site.run(trial.advised("skep rollback"));
   },
 };
 
-function writeBlog(site: Site, script: string): void {
+/** The host returns before it is a problem itself. */
+export const UNFINISHED_RELEASE: Trouble = {
+  kind: "release.unfinished",
+  subject: "wiki",
+  async run(site, trial) {
+    const deploy = "skep deploy --resolve-image never -c wiki.yaml";
+    const constraints = ["node.hostname == host3"];
+    writeStack(site, "wiki", IDLE, constraints);
+    await site.run(deploy);
+    await site.lab.off("host3");
+    writeStack(site, "wiki", `echo new; ${IDLE}`, constraints);
+    const sinceMs = Date.now();
+    await site.run(`! ${deploy} --timeout 10s`);
+    await site.lab.on("host3");
+    await trial.notice(sinceMs);
+    await site.run(trial.advised("skep rollback"));
+  },
+  cleanUp: ({ lab }) => lab.on("host3"),
+};
+
+function writeStack(
+  site: Site,
+  name: string,
+  script: string,
+  constraints: readonly string[] = [],
+): void {
   const app = {
     image: IMAGE,
     pull_policy: "never",
     command: ["sh", "-c", script],
     stop_signal: "KILL",
     volumes: [`${site.folder}:/site`],
+    deploy: { placement: { constraints } },
   };
-  site.write("blog.yaml", JSON.stringify({ name: "blog", services: { app } }));
+  site.write(`${name}.yaml`, JSON.stringify({ name, services: { app } }));
 }
 
 /** Each task starts workers of 15 MB, which are smaller than any daemon, up to twice the memory of its host. */
