@@ -26,6 +26,8 @@ export const DirectoriesFacts = Type.Object({
   chosenInEpoch: Type.Optional(Type.Integer()),
   /** The slot was on these hosts at that time, so a restored state ignores earlier uses on other hosts. */
   asOfMs: Type.Optional(Type.Number()),
+  /** The slot first started in this epoch, when no host had reported files of it. Absent in a state that was never restored. */
+  startedInEpoch: Type.Optional(Type.Integer()),
   /** This node has later files than those on which a restored state has started the slot. A user must choose. */
   conflictingNodeId: Type.Optional(Text),
 });

@@ -127,6 +127,29 @@ describe("a host that joined after the backup, and has the newer files", () => {
     }),
   );
 
+  test("also stops a service that the backup lacks, and that was deployed anew", () =>
+    play("before the deployment", async (stage) => {
+      const { other, user, world } = stage;
+      await user.joinAgain(other);
+      await world.advance(SETTLE_MS);
+      await relocate(stage, other);
+      // Otherwise the first host would remember the service.
+      await user.joinAgain(stage.home);
+      await restore(stage);
+      await user.removeFormerNodes();
+      await user.deploy(WORKLOADS.wiki.services);
+      await world.advance(SETTLE_MS);
+      await user.joinAgain(other);
+      await world.advance(SETTLE_MS);
+      const [reason = ""] = servicesThatWait(world);
+      expect(reason).toContain(`had newer files on ${other.name}`);
+      await followAdvice(world, user, reason.split(", or ")[0]!);
+      await world.advance(SETTLE_MS);
+      await user.joinAgain(stage.home);
+      await world.advance(SETTLE_MS);
+      expect(servicesThatWait(world)).toEqual([]);
+    }));
+
   test("lets the service go on once the user removes it", () =>
     play("after the deployment", async (stage) => {
       await returnAfterStart(stage);

@@ -44,6 +44,7 @@ interface TaskUse {
   readonly slot: string;
   readonly node: Node;
   readonly atMs: number;
+  readonly epoch: number;
   readonly mounted: readonly HostDirectory[];
   /** A task that was stopped, or that only borrows the slot, can only add paths to what is known. */
   readonly overrules: boolean;
@@ -180,6 +181,7 @@ export class DirectoryIndex implements StateIndex {
         slot: slotOfDirectories(view, user),
         node,
         atMs: task.createdAtMs,
+        epoch: epochOf(view),
         mounted: this.dataDirectories(user, task.revision),
         overrules: shouldRun(task.desired) && !isOneOff(service.frame),
       });
@@ -229,7 +231,7 @@ function mostRecentFirst(a: Task, b: Task): number {
 
 /** @returns undefined if the task adds nothing to the record */
 function withUse(facts: DirectoriesFacts | undefined, use: TaskUse): DirectoriesFacts | undefined {
-  const { atMs, node, overrules } = use;
+  const { atMs, epoch, node, overrules } = use;
   const { asOfMs = 0, directories: known = [] } = facts ?? {};
   const mounted = use.mounted.filter(
     ({ path }) => overrules || known.every((used) => used.path !== path),
@@ -239,7 +241,8 @@ function withUse(facts: DirectoriesFacts | undefined, use: TaskUse): Directories
     known.every((used) => used.path !== path || used.nodeId !== node.id),
   );
   const time = isNewOnNode && { asOfMs: Math.max(asOfMs, atMs) };
-  return { ...facts, directories: withDirectories(known, mounted, node), ...time };
+  const first = facts === undefined && epoch > 0 && { startedInEpoch: epoch };
+  return { ...facts, directories: withDirectories(known, mounted, node), ...time, ...first };
 }
 
 function withDirectories(

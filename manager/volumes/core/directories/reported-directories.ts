@@ -87,9 +87,12 @@ function missedUse(
   if (group.some(({ slot }) => records.get(slot)?.chosenInEpoch === epoch)) return undefined;
   const uses = reports.filter((report) => isOfGroup(report, group));
   if (uses.every(({ Epoch }) => Epoch < epoch)) return undefined;
-  return uses.find(({ atMs, Epoch, node, Slot }) => {
-    const isElsewhere = group.every(({ nodeId }) => nodeId !== node.id);
-    return isElsewhere && Epoch < epoch && atMs > (records.get(Slot)?.asOfMs ?? 0);
+  return uses.find(({ atMs, Epoch, node, Slot, Written }) => {
+    if (Epoch >= epoch || group.some(({ nodeId }) => nodeId === node.id)) return false;
+    const { asOfMs = 0, startedInEpoch } = records.get(Slot) ?? {};
+    // The backup lacked the slot, so the restored state knew of none of its earlier writes.
+    if (startedInEpoch === epoch) return Written === true;
+    return atMs > asOfMs;
   });
 }
 
