@@ -114,6 +114,7 @@ function withoutDnsOrders({ services = [], tasks = [] }: ClusterState): {
   };
 }
 
+/** `Watch` follows from the clock and from the record of the watch, which `lostRecords` checks. */
 async function releases(
   skepd: Manager,
   services: readonly StoredObject[],
@@ -123,7 +124,7 @@ async function releases(
   for (const stack of stacks) {
     if (stack === undefined) continue;
     for (const release of await skepd.request<Release[]>(`/skep/v1/stacks/${stack}/releases`))
-      found.push({ ID: `${stack}/${release.Number}`, ...release });
+      found.push({ ID: `${stack}/${release.Number}`, ...without(release, "Watch") });
   }
   return found;
 }
