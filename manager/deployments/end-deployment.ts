@@ -3,11 +3,13 @@ import type { Operation } from "../../shared/docker-api/operation.js";
 import { newId } from "../../shared/model/ids.js";
 import { nodeHostname } from "../../shared/model/node.js";
 import { goesBack } from "../../shared/model/release.js";
+import { serviceName } from "../../shared/model/service.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { DeploymentState } from "../../shared/records/deployment.js";
 import { endOperation } from "../operations/operation-records.js";
 import { findRecord, listRecords } from "../records/core/read-records.js";
 import { updateRecord } from "../records/write-records.js";
+import { waitsToMigrate } from "../releases/core/migrations.js";
 import { releaseRecords } from "../releases/core/read-releases.js";
 import { servicesOf } from "../releases/core/stack-content.js";
 import { endLease, historyOf } from "../releases/deployments.js";
@@ -92,9 +94,12 @@ function noteAwaitedHost(tx: Transaction, { ID: id, Subject: stack }: Operation)
   const host = servicesOf(view, stack)
     .map((service) => awaitedHost(view, service))
     .find((node) => node !== undefined);
-  const services = servicesToWatch(view, record.facts.release, undefined, atMs).map(
-    ({ name }) => name,
-  );
+  const { release } = record.facts;
+  const migrations = servicesOf(view, stack)
+    .filter((service) => waitsToMigrate(view, service, Date.parse(release.StartedAt)))
+    .map(({ frame }) => serviceName(frame));
+  const watched = servicesToWatch(view, release, undefined, atMs).map(({ name }) => name);
+  const services = [...migrations, ...watched];
   if (host !== undefined && services.length > 0)
     updateRecord<"release">(tx, record, { unfinished: { host: nodeHostname(host), services } });
 }

@@ -312,6 +312,58 @@ describe("a new version that waits for the host of its data", () => {
     expect((await theProblem(2 * MINUTE_MS)).Kind).toBe("release.unfinished");
   });
 
+  describe("and whose migration has not started", () => {
+    const migrating = (version: number): string => `services:
+  migrate: { image: once, command: [v${version}], volumes: ["/srv/app:/data"], restart: "no" }
+  web:
+    image: app:${version}
+    volumes: ["/srv/app:/data"]
+    depends_on: { migrate: { condition: service_completed_successfully } }
+`;
+    /** The versions that have migrated. */
+    let migrations: Set<string>;
+
+    beforeEach(() => {
+      migrations = new Set();
+      project.swarm.api.store.watch(() => {
+        const { state } = project;
+        for (const { revision, serviceId, status } of state.tasks()) {
+          const [version] = state.revision(serviceId, revision)?.template.ContainerSpec?.Args ?? [];
+          if (version !== undefined && status.state === "complete") migrations.add(version);
+        }
+      });
+    });
+
+    test("does not migrate after its undo", async () => {
+      await project.deployed(migrating(1));
+      const [task] = await project.swarm.tasks("myshop_web");
+      await project.output(`node update --availability drain ${task!.NodeID!}`);
+      for (const version of [2, 3]) {
+        const { stderr, stdout } = await project.deploy(migrating(version), "--timeout 20s");
+        expect(stdout + stderr).toContain("Undoing the release");
+        if (version === 2) expect(stdout + stderr).not.toContain("migration is not undone");
+        expect(JSON.stringify(await after(0))).not.toContain("Skep went back");
+      }
+      await project.output(`node update --availability active ${task!.NodeID!}`);
+      await after(MINUTE_MS);
+      expect([await project.image(), ...migrations]).toEqual(["app:1", "v1"]);
+      await project.deployed(migrating(3));
+      expect([...migrations]).toEqual(["v1", "v3"]);
+    });
+
+    test("is a problem, whose rollback keeps the migration from starting", async () => {
+      const host = await loseHost(migrating(1));
+      expect((await project.deploy(migrating(2), "--timeout 20s")).status).toBe(1);
+      const problem = (await after(MINUTE_MS)).find(({ Kind }) => Kind === "release.unfinished");
+      expect(problem?.Cause).toContain("migrate");
+      const { stderr } = await project.swarm.skep("rollback -p myshop --timeout 20s 1");
+      expect(stderr).toContain(`${host}, which is down`);
+      await project.swarm.report(host, {}, "ready");
+      await after(MINUTE_MS);
+      expect([...migrations]).toEqual(["v1"]);
+    });
+  });
+
   test("is watched when it is deployed again, which closes the problem", async () => {
     await deployWithoutHost("app:2");
     await after(2 * MINUTE_MS);

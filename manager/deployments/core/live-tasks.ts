@@ -5,7 +5,7 @@ import { writtenSources } from "../../../shared/model/hand-overs.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import { shortName } from "../../../shared/model/stack.js";
-import type { Task } from "../../../shared/model/task.js";
+import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import { fail } from "../../operations/core/step.js";
 import { withReleasedDependents } from "../../orchestration/orchestrator/core/job-dependencies.js";
@@ -84,9 +84,10 @@ function isRunningJob(view: StoreView, name: string): boolean {
     .tasksOfService(service.id)
     .some(({ status }) => status.state === "complete");
   if (!isJob(service.frame) && !hasEnded) return false;
-  return liveTasksOf(view, service.id).some(
-    ({ desired }) => desired === "complete" || desired === "running",
-  );
+  // A task can have its node, and still wait for that node to accept tasks.
+  return liveTasksOf(view, service.id)
+    .filter(isPlaced)
+    .some(({ desired }) => desired === "complete" || desired === "running");
 }
 
 function templateOf(view: StoreView, { revision, serviceId }: Task): TaskSpec | undefined {

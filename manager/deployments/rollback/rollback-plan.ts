@@ -26,7 +26,11 @@ import { isJob, type Service, serviceName } from "../../../shared/model/service.
 import { checkService } from "../../access/check-tasks.js";
 import { SECRET } from "../../lookup/core/file-kind.js";
 import { findService } from "../../lookup/core/find-object.js";
-import { hasCompleted, migrationsSince } from "../../releases/core/migrations.js";
+import {
+  hasCompleted,
+  isUnstartedMigration,
+  migrationsSince,
+} from "../../releases/core/migrations.js";
 import {
   OutdatedReleaseError,
   outdatedVolumesOfRelease,
@@ -148,12 +152,14 @@ function removedNames({ removed }: Rollback): string[] {
 
 /**
  * Chooses when the services that the target lacks are removed. They go last if that works, because the newer
- * version of another service may need them until it is replaced.
+ * version of another service may need them until it is replaced. A migration that waits could start meanwhile.
  */
 function* bestAttempt(rollback: Rollback, change: SpecChange): Steps<Attempt> {
   const losing = [...removedNames(rollback), ...rollback.moves.map(({ From }) => From)];
   const passesData = dataHandOvers(change).some(({ from }) => losing.includes(serviceName(from)));
-  if (!passesData) {
+  const { removed, target, view } = rollback;
+  const cancelsMigration = removed.some((service) => isUnstartedMigration(view, service, target));
+  if (!passesData && !cancelsMigration) {
     const attempt = yield* tryOrder(rollback, { removesFirst: false });
     const works = attempt.refusals.size === 0 && waitingWarnings(attempt).length === 0;
     if (works || losing.length === 0) return attempt;

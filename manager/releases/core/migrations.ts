@@ -4,6 +4,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isRouted } from "../../../shared/model/route.js";
 import { isScheduled } from "../../../shared/model/schedule.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
+import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
 import { releasesOf } from "./read-releases.js";
@@ -38,8 +39,24 @@ export function hasCompleted(view: StoreView, { id }: Service): boolean {
   );
 }
 
+/** Whether the job got a run at this time or later, and no task of that run has had a host yet. */
+export function waitsToMigrate(view: StoreView, service: Service, sinceMs: number): boolean {
+  if (!isJob(service.frame) || isScheduled(service.frame)) return false;
+  const tasks = view
+    .tasksOfService(service.id)
+    .filter(({ revision }) => revision === service.revision);
+  const isWaiting = (task: Task): boolean => task.createdAtMs >= sinceMs && !isPlaced(task);
+  return tasks.length > 0 && tasks.every(isWaiting);
+}
+
+/** A rollback to the release removes such a job. Otherwise it would migrate the data under the former version. */
+export function isUnstartedMigration(view: StoreView, service: Service, target: Release): boolean {
+  return waitsToMigrate(view, service, Date.parse(target.EndedAt ?? target.StartedAt));
+}
+
 /**
  * Names the migrations that were deployed after a release, also those that have failed or were removed since.
+ * It leaves out a run that has not started.
  * @param present the services that the stack has now
  */
 export function migrationsSince(
@@ -55,9 +72,13 @@ export function migrationsSince(
     .map(({ Name }) => Name);
   const isInTarget = ({ Digest, Revision }: ReleasedService): boolean =>
     target.Services.some((service) => service.Digest === Digest && service.Revision === Revision);
+  const isUnstarted = ({ Name, Revision }: ReleasedService): boolean => {
+    const service = view.serviceByName(Name);
+    return service?.revision === Revision && isUnstartedMigration(view, service, target);
+  };
   const names = [...later.flatMap(({ Services }) => Services), ...present]
     .filter(({ Name, RunsOnce }) => RunsOnce === true || awaited.includes(Name))
-    .filter((service) => !isInTarget(service))
+    .filter((service) => !isInTarget(service) && !isUnstarted(service))
     .map(({ Name }) => Name);
   return [...new Set(names)].sort();
 }

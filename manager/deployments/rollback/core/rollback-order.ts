@@ -5,7 +5,12 @@ import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js"
 import { hasWorked } from "../../../../shared/model/release.js";
 import { splitAtSwitch } from "../../../../shared/model/route-moves.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
-import { lifetimeOf, presentLifetime, runsOnce } from "../../../releases/core/migrations.js";
+import {
+  isUnstartedMigration,
+  lifetimeOf,
+  presentLifetime,
+  runsOnce,
+} from "../../../releases/core/migrations.js";
 import { servicesOf } from "../../../releases/core/stack-content.js";
 import type { StoreView } from "../../../store/core/view.js";
 
@@ -13,7 +18,7 @@ export interface RollbackOrder {
   /** The services that are restored, in start order, each with its dependencies. */
   readonly restored: ReadonlyMap<string, readonly ReleaseDependency[]>;
   readonly removed: readonly Service[];
-  /** The names of the services that run once, such as migrations. A rollback leaves them alone. */
+  /** The names of the services that run once, such as migrations. A rollback leaves them alone, once they have started. */
   readonly jobs: readonly string[];
 }
 
@@ -34,7 +39,9 @@ export function rollbackOrder(
     const name = serviceName(service.frame);
     if (keeps.includes(name)) continue;
     const lifetime = released.get(name);
-    if (runsOnce(view, service)) {
+    if (isUnstartedMigration(view, service, target) && lifetime !== "repeated") {
+      removed.push(service);
+    } else if (runsOnce(view, service)) {
       // A server whose broken version exits with 0 is no migration. A release that has worked shows which it is.
       if (lifetime === undefined || (lifetime === "unknown" && !hasWorked(target))) jobs.add(name);
     } else if (

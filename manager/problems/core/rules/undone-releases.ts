@@ -33,9 +33,6 @@ function describeUndo(view: StoreView, undo: Release): Finding {
   const { RollbackOf: target = 0, Stack: stack, UndoOf: failedNumber = 0 } = undo;
   const failedKey = releaseKey({ Stack: stack, Number: failedNumber });
   const failed = findRecord(view, "release", failedKey)?.facts.release;
-  const result = hasFailed(undo)
-    ? `so did the return to release ${target}`
-    : `Skep went back to release ${target}`;
   const stay = `stay with the former one: \`skep rollback -p ${stack} ${target}\``;
   const remedy =
     runningRetry(view, stack)?.failsToo === true
@@ -47,9 +44,15 @@ function describeUndo(view: StoreView, undo: Release): Finding {
     subject: { Type: "stack", Name: stack },
     stacks: [stack],
     severity: "warning",
-    cause: `Release ${failedNumber} of ${stack} failed, and ${result}: ${failed?.Message ?? "the cause is unknown"}`,
+    cause: `Release ${failedNumber} of ${stack} failed, and ${describeResult(undo)}: ${failed?.Message ?? "the cause is unknown"}`,
     remedy: note === undefined ? remedy : `${note} ${remedy}`,
     opensAfterMs: 0,
     closesAfterMs: 0,
   };
+}
+
+function describeResult(undo: Release): string {
+  const target = `release ${undo.RollbackOf ?? 0}`;
+  if (undo.Outcome === "running") return `Skep is going back to ${target}`;
+  return hasFailed(undo) ? `so did the return to ${target}` : `Skep went back to ${target}`;
 }
