@@ -1,86 +1,27 @@
 // Where tasks with directories of their hosts run, and what the commands say about it, in a simulated swarm.
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
-import { findProblems } from "../manager/problems/core/find-problems.js";
-import { ruleInput } from "../manager/problems/rule-input.js";
 import { listRecords } from "../manager/records/core/read-records.js";
 import { removeRecord } from "../manager/records/write-records.js";
 import { nodeHostname } from "../shared/model/node.js";
-import { isPlaced } from "../shared/model/task.js";
 import { runAdvice } from "./setup/advice.js";
-import { ReleasedProject } from "./setup/released-project.js";
-import type { SkepRun } from "./setup/run-skep.js";
+import {
+  DATA,
+  deploy,
+  deployOnN1,
+  file,
+  findings,
+  hosts,
+  placedTasks,
+  project,
+  report,
+  run,
+  settle,
+  skep,
+  startProjectForEachTest,
+} from "./setup/directory-project.js";
 
-let project: ReleasedProject;
-beforeEach(async () => {
-  project = await ReleasedProject.start();
-});
-afterEach(() => project[Symbol.asyncDispose]());
-
-const DATA = 'volumes: ["/srv/app:/data"]';
-
-/** @param services the keys of each service, besides its image */
-function file(services: Record<string, string>, version = 1): string {
-  const lines = Object.entries(services).map(
-    ([name, keys]) => `  ${name}: { image: "${name}:${version}", ${keys} }\n`,
-  );
-  return `services:\n${lines.join("")}`;
-}
-
-function settle(): Promise<void> {
-  return project.swarm.clock.advance(20_000);
-}
-
-/** @returns the warnings */
-async function deploy(compose: string, flags = "-d"): Promise<string> {
-  const { stderr } = await project.deployed(compose, flags);
-  await settle();
-  return stderr;
-}
-
-async function skep(line: string): Promise<SkepRun> {
-  const { composeFile, files } = project.folder;
-  const result = await project.swarm.skep(line, { files, env: { COMPOSE_FILE: composeFile } });
-  await settle();
-  return result;
-}
-
-/** @returns all output, with single spaces */
-async function run(line: string): Promise<string> {
-  const { status, stderr, stdout } = await skep(line);
-  expect(status, stderr).toBe(0);
-  return (stdout + stderr).replaceAll(/\s+/g, " ");
-}
-
-async function report(host: string, state: "down" | "ready"): Promise<void> {
-  await project.swarm.report(host, {}, state);
-  await settle();
-}
-
-function placedTasks(name: string) {
-  const { state } = project;
-  return state
-    .tasksOfService(state.serviceByName(`myshop_${name}`)!.id)
-    .filter((task) => task.desired === "running" && isPlaced(task))
-    .sort((a, b) => a.slot - b.slot);
-}
-
-function hosts(name = "web"): string[] {
-  return placedTasks(name).map(({ nodeId }) => nodeHostname(project.state.node(nodeId!)!));
-}
-
-/** Deploys on n1, and then makes n1 the last host that a free task would choose. */
-async function deployOnN1(compose: string): Promise<string> {
-  await run("node update --availability pause n2");
-  await run("node update --availability pause manager1");
-  const warnings = await deploy(compose);
-  await run("node update --availability active n2");
-  await run("node update --availability active manager1");
-  await run(
-    "service create -d --no-resolve-image --replicas 5 --constraint node.hostname==n1 load",
-  );
-  return warnings;
-}
+startProjectForEachTest();
 
 describe("a task stays with its directory", () => {
   test("through an update, a rollback, a rebalance, a scale to 0 and a new deployment", async () => {
@@ -211,12 +152,7 @@ describe("the advice starts the task on another host", () => {
   test("of a host that is down, and the task does not return with that host", async () => {
     await deployOnN1(file({ web: DATA }));
     await report("n1", "down");
-    const input = ruleInput(
-      project.state,
-      { managerStatus: () => undefined },
-      project.swarm.clock.wallMs(),
-    );
-    const remedies = findProblems(input).map(({ remedy }) => remedy);
+    const remedies = findings().map(({ remedy }) => remedy);
     await runAdvice(remedies.join("\n"), "service relocate", skep, { NODE: "n2" });
     await report("n1", "ready");
     await run("service update -d --force myshop_web");

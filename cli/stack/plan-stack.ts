@@ -9,6 +9,7 @@ import { changesInFull, changesInShort } from "../../shared/plan-text/service-ch
 import type { CommandContext } from "../context.js";
 import { planPage } from "../output/plan-page.js";
 import { type EncryptionPlan, hasEncryption } from "./core/default-encryption.js";
+import { disagreementWarnings } from "./core/directory-declarations.js";
 import { encryptionOf } from "./encryption.js";
 import { withGeneratedSecrets } from "./generated-secrets.js";
 import { interruptionLines, withModeChange } from "./interruptions.js";
@@ -56,7 +57,11 @@ export async function planStack(
       ? withModeChange(step, before.Spec, after.Spec)
       : step;
   });
-  const warnings = [...plan.Warnings, ...encryption.warnings];
+  const warnings = [
+    ...plan.Warnings,
+    ...disagreementWarnings(wanted.Services.map(({ Spec }) => Spec)),
+    ...encryption.warnings,
+  ];
   return {
     stack,
     wanted,

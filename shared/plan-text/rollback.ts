@@ -38,7 +38,7 @@ export function rollbackInterruptions({ Services }: RollbackPlan): string[] {
 }
 
 export function rollbackWarnings(plan: RollbackPlan): string[] {
-  return [...plan.Warnings, ...moveWarnings(movesOfRollback(plan))];
+  return [...new Set(plan.Warnings), ...moveWarnings(movesOfRollback(plan))];
 }
 
 export function changesNothing({ Files, Remove, Services }: RollbackPlan): boolean {

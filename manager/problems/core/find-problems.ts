@@ -5,6 +5,7 @@ import { findMissedAnonymousVolumes } from "./rules/anonymous-volumes.js";
 import { findArchiveProblems } from "./rules/archives.js";
 import { findBackupProblems } from "./rules/backups.js";
 import { findExpiringClients, findExpiringRoot } from "./rules/cluster-certificates.js";
+import { findSplitDirectories } from "./rules/directory-splits.js";
 import { findDownNodes, findWeakQuorum } from "./rules/down-nodes.js";
 import { findDueReboots } from "./rules/due-reboots.js";
 import { findFailingRoutes } from "./rules/failing-routes.js";
@@ -40,6 +41,7 @@ const RULES: readonly ((input: RuleInput & CertificateInput) => readonly Finding
   findUnfinishedReleases,
   findUndecidedCopies,
   findMissedAnonymousVolumes,
+  findSplitDirectories,
   findBackupProblems,
   findArchiveProblems,
   findFailingCertificates,

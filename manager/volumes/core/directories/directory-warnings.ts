@@ -10,6 +10,8 @@ import { parseSlot } from "../model/mounts.js";
 import { describeTwoWriters, startsFirst } from "../model/start-first.js";
 import { DirectoryIndex } from "./directory-index.js";
 import { DirectoryPlacement } from "./directory-place.js";
+import { adviseReunion, describeSplit, directorySplits } from "./directory-splits.js";
+import { hostsOf, listOf, ownersOf, pathsOf } from "./list-directories.js";
 import {
   isInUse,
   mountedDirectories,
@@ -18,14 +20,26 @@ import {
 } from "./mounted-directories.js";
 
 /**
- * A change that leaves the directories as they are repeats none of this.
  * @param after the state at the end of the dry run
  * @param service the service as it is in `after`
  */
 export function directoryWarnings(before: StoreView, after: StoreView, service: Service): string[] {
+  if (mountedDirectories(after, { service, slot: 1 }, service.revision).length === 0) return [];
+  const splits = directorySplits(after, service).map(
+    (split) => `${describeSplit(split)}. ${adviseReunion(after, split)}`,
+  );
+  return [...describeChange(before, after, service, { isSplit: splits.length > 0 }), ...splits];
+}
+
+/** A change that leaves the directories as they are repeats none of this. */
+function describeChange(
+  before: StoreView,
+  after: StoreView,
+  service: Service,
+  { isSplit }: { readonly isSplit: boolean },
+): string[] {
   const name = serviceName(service.frame);
   const former = before.serviceByName(name);
-  if (mountedDirectories(after, { service, slot: 1 }, service.revision).length === 0) return [];
   if (former !== undefined && summary(before, former) === summary(after, service)) return [];
   const placement = new DirectoryPlacement(after, { service, slot: 1 }, service.revision);
   const { paths } = placement;
@@ -56,7 +70,7 @@ export function directoryWarnings(before: StoreView, after: StoreView, service: 
   ];
   return [
     sentences.join(" "),
-    ...describeDivergence(after, service, own, others),
+    ...describeDivergence(after, service, own, isSplit ? [] : others),
     ...describeUpdates(after, service, paths).map((text) => `${name}: ${text}`),
   ];
 }
@@ -121,27 +135,8 @@ function describeDivergence(
     return [
       `${name}: its replicas on different hosts do not share ${pathsOf(replicas)}: each host has its own.`,
     ];
-  const diverging = [...replicas, ...elsewhere];
-  if (diverging.length === 0) return [];
-  const all = [...own, ...others];
-  const names = [...new Set(all.map(({ slot }) => parseSlot(slot).owner))].sort().join(" ");
+  if (elsewhere.length === 0) return [];
   return [
-    `The tasks of ${ownersOf(all)} on ${hostsOf(all)} have different files in ${pathsOf(diverging)}. If they should have the same, merge the files on one host, and run \`skep service relocate --to NODE ${names}\`.`,
+    `${name} does not share ${pathsOf(elsewhere)} with ${ownersOf(elsewhere)} on ${hostsOf(elsewhere)}: each host has its own.`,
   ];
-}
-
-function hostsOf(all: readonly SlotDirectory[]): string {
-  return listOf(all.map(({ hostname }) => hostname));
-}
-
-function ownersOf(all: readonly SlotDirectory[]): string {
-  return listOf(all.map(({ slot }) => parseSlot(slot).owner));
-}
-
-function pathsOf(all: readonly SlotDirectory[]): string {
-  return listOf(all.map(({ path }) => path));
-}
-
-function listOf(texts: readonly string[]): string {
-  return [...new Set(texts)].sort().join(", ");
 }
