@@ -104,3 +104,14 @@ describe("services that should share a directory, and are tied to different host
     expect(warnings + (await deploy(file({ web, worker }, 2)))).not.toContain(SPLIT);
   });
 });
+
+test("a relocation says which services still wrote, and that the files must be there", async () => {
+  const reader = 'volumes: ["/srv/app:/data:ro"]';
+  await deployOnN1(file({ web: DATA, worker: DATA, reader }));
+  await run("service scale -d myshop_web=0");
+  const { stderr } = await skep("service relocate --to n2 myshop_web myshop_worker myshop_reader");
+  expect(stderr.trim().split("\n")).toEqual([
+    "Skep copies no files, so /srv/app must be on n2 already. A task cannot start without its directory.",
+    "myshop_worker was still running on n1. What it has written to /srv/app since you copied the files stays there, and is missing on n2.",
+  ]);
+});

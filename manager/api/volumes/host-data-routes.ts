@@ -2,7 +2,11 @@
 import type { FastifyInstance } from "fastify";
 
 import { RelocateRequest } from "../../../shared/docker-api/host-data.js";
-import { planRelocation, relocationWarnings } from "../../services/core/plan-relocation.js";
+import {
+  fileWarnings,
+  planRelocation,
+  relocationWarnings,
+} from "../../services/core/plan-relocation.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
 import { listHostData } from "../../volumes/core/placement/host-data.js";
 import { putDirectories } from "../../volumes/write-volumes.js";
@@ -19,9 +23,10 @@ export function serveHostData(app: FastifyInstance, context: ApiContext): void {
     return await writerFor(request, context).update(
       (tx) => {
         checkReadableByManagers(tx.view, RECORDS_FORMAT);
-        for (const [slot, facts] of planRelocation(tx.view, body, tx.atMs))
-          putDirectories(tx, slot, facts);
-        return { Warnings: relocationWarnings(tx.view, body) };
+        const planned = planRelocation(tx.view, body, tx.atMs);
+        const ofFiles = fileWarnings(tx.view, planned);
+        for (const [slot, facts] of planned) putDirectories(tx, slot, facts);
+        return { Warnings: [...ofFiles, ...relocationWarnings(tx.view, body)] };
       },
       idempotent(request, "relocate-services", () => ({ Warnings: [] })),
     );

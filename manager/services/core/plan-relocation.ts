@@ -18,9 +18,14 @@ import {
   slotsOfService,
   tiesOfOwner,
 } from "../../volumes/core/directories/host-ties.js";
-import { replicasSpread } from "../../volumes/core/directories/mounted-directories.js";
+import {
+  isInUse,
+  mountedDirectories,
+  replicasSpread,
+  type SlotDirectory,
+} from "../../volumes/core/directories/mounted-directories.js";
 import { epochOf } from "../../volumes/core/directories/reported-directories.js";
-import { parseSlot } from "../../volumes/core/model/mounts.js";
+import { parseSlot, userOfSlot } from "../../volumes/core/model/mounts.js";
 import { isAvailable } from "../../volumes/core/placement/slot-placement.js";
 import { tieOfSlot, volumePlace } from "../../volumes/core/placement/volume-node.js";
 
@@ -62,6 +67,43 @@ export function planRelocation(
       { ...relocated(records.get(slot), slot, ties, target), ...time },
     ]),
   );
+}
+
+/**
+ * Says which files the node must have, and which writes it cannot have.
+ * @param view the state before the relocation
+ * @param planned the result of `planRelocation`
+ */
+export function fileWarnings(
+  view: StoreView,
+  planned: ReadonlyMap<string, DirectoriesFacts>,
+): string[] {
+  const needed = new Set<string>();
+  const missed = new Set<string>();
+  for (const used of view.index(DirectoryIndex).used) {
+    const after = planned.get(used.slot)?.directories.find(({ path }) => path === used.path);
+    if (after === undefined || after.nodeId === used.nodeId || after.isOnNetwork) continue;
+    if (!isInUse(view, used)) continue;
+    needed.add(
+      `Skep copies no files, so ${used.path} must be on ${after.hostname} already. A task cannot start without its directory.`,
+    );
+    if (isBeingWritten(view, used))
+      missed.add(
+        `${parseSlot(used.slot).owner} was still running on ${used.hostname}. What it has written to ${used.path} since you copied the files stays there, and is missing on ${after.hostname}.`,
+      );
+  }
+  return [...needed, ...missed];
+}
+
+/** A task that is told to stop writes until it has ended. So may one whose host has only lost its connection. */
+function isBeingWritten(view: StoreView, { nodeId, path, slot }: SlotDirectory): boolean {
+  const user = userOfSlot(view, slot);
+  if (typeof user?.slot !== "number") return false;
+  return view
+    .tasksOfSlot(user.service.id, user.slot)
+    .filter((task) => task.nodeId === nodeId && ["starting", "running"].includes(task.status.state))
+    .flatMap(({ revision }) => mountedDirectories(view, user, revision))
+    .some((mounted) => mounted.isWritten && mounted.path === path);
 }
 
 /** Says why the services will not start on the node although they are relocated. */
