@@ -115,3 +115,13 @@ test("a relocation says which services still wrote, and that the files must be t
     "myshop_worker was still running on n1. What it has written to /srv/app since you copied the files stays there, and is missing on n2.",
   ]);
 });
+
+test("a deployment warns of a declaration that has no effect", async () => {
+  const mistyped = `${DATA}, x-directories: { shared: [/srv/ap, /srv/app/media, /srv/] }`;
+  const warnings = await deploy(`${file({ web: mistyped })}x-directories: { shared: [/srv/app] }`);
+  expect.soft(warnings).toContain("x-directories is ignored: write services.NAME.x-directories");
+  expect(warnings.match(/(?<=myshop_web: the shared directory )\S+/g)).toEqual([
+    "/srv/ap",
+    "/srv/app/media",
+  ]);
+});

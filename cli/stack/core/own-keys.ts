@@ -7,12 +7,8 @@ const OWN_KEYS = GROUPS.map(({ compose }) => compose).filter((compose) => compos
 
 /** @returns the path of the key that was probably meant, such as `volumes.NAME.x-backup` */
 export function intendedKey(key: string): string | undefined {
-  const word = key
-    .toLowerCase()
-    .replace(/^(?:x[_-])?(?:skep[._-])?/, "")
-    .replace(/ies$/, "y")
-    .replace(/ing$/, "e");
-  const own = OWN_KEYS.find((candidate) => resembles(word, candidate.key.slice("x-".length)));
+  const word = stemOf(key);
+  const own = OWN_KEYS.find((candidate) => resembles(word, stemOf(candidate.key)));
   return own && `${COMPOSE_SECTIONS[own.section]}.${own.key}`;
 }
 
@@ -30,6 +26,14 @@ export function outdentedKey(path: string): string | undefined {
 export function settingKey(parent: string, key: string): string {
   const group = GROUPS.find(({ compose }) => compose?.key === parent);
   return group?.settings.find(({ aliases }) => aliases?.includes(key))?.key ?? key;
+}
+
+function stemOf(key: string): string {
+  return key
+    .toLowerCase()
+    .replace(/^(?:x[_-])?(?:skep[._-])?/, "")
+    .replace(/ies$/, "y")
+    .replace(/ing$/, "e");
 }
 
 /** Two typing errors would turn `route` into `role` or `root`, so only swapped letters may count as two. */

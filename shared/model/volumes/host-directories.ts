@@ -66,6 +66,17 @@ export function unsharedDirectories(
   );
 }
 
+/** The paths that the labels declare to be shared, and that contain no directory which the template mounts. */
+export function unmatchedSharedPaths(template: TaskSpec, labels: Labels | undefined): string[] {
+  const { shared = [] } = DIRECTORIES.read(labels);
+  const sources = (template.ContainerSpec?.Mounts ?? [])
+    .map((mount) => directoryOf(mount) ?? mount.Source ?? "")
+    .filter((source) => source.startsWith("/"));
+  return shared.filter(
+    (outer) => !sources.some((source) => containsPath(normalPath(outer), normalPath(source))),
+  );
+}
+
 /** The path of the host that a mount depends on, if its content may differ between hosts. */
 export function directoryOf(mount: Mount): string | undefined {
   if (isSharedMount(mount)) return undefined;

@@ -9,6 +9,7 @@ import { FORMER_ROUTER_IMAGE } from "../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { labelWarnings } from "../../../../shared/model/settings/check-labels.js";
 import { hasSpreadEffect } from "../../../../shared/model/spread-label.js";
+import { unmatchedSharedPaths } from "../../../../shared/model/volumes/host-directories.js";
 import { backupWarnings } from "../../../backups/core/check-policies.js";
 import { routerImage } from "../../../routes/core/router-image.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -33,6 +34,7 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
     ...volumeOptionWarnings(view, service, before),
     ...ignoredLabels(service, template),
     ...templateWarnings(template),
+    ...sharedPathWarnings(service, template),
     ...portWarnings(view, service),
     ...minimumWarnings(service),
     ...stoppedScalingWarnings(service),
@@ -90,6 +92,13 @@ function templateWarnings({ Networks = [], Placement, Resources }: TaskSpec): st
         `a task gets one resource of the kind ${Kind}, which need not be ${Value}.`,
     ),
   ];
+}
+
+function sharedPathWarnings({ frame }: Service, template: TaskSpec): string[] {
+  return unmatchedSharedPaths(template, frame.Labels).map(
+    (path) =>
+      `the shared directory ${path} has no effect, because the service mounts neither that path of its host nor one inside it.`,
+  );
 }
 
 function canaryWarnings(view: StoreView, service: Service): string[] {
