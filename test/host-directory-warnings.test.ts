@@ -125,3 +125,14 @@ test("a deployment warns of a declaration that has no effect", async () => {
     "/srv/app/media",
   ]);
 });
+
+test.each(["deploy", "service ps"])("`%s` advises to activate a drained host", async (command) => {
+  await deployOnN1(file({ web: DATA }));
+  await run("node drain n1");
+  const text =
+    command === "deploy"
+      ? await deploy(file({ web: DATA }, 2))
+      : await run("service ps --no-trunc myshop_web");
+  await runAdvice(text, "node update", skep);
+  expect(hosts()).toEqual(["n1"]);
+});

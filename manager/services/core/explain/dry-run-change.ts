@@ -21,7 +21,10 @@ import { SimulatedState } from "../../../orchestration/explain/core/simulated-st
 import { waitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { directoryWarnings } from "../../../volumes/core/directories/directory-warnings.js";
+import {
+  directoryWarnings,
+  inactiveHostWarnings,
+} from "../../../volumes/core/directories/directory-warnings.js";
 import { changedService } from "../service-changes.js";
 import { anonymousVolumeWarnings } from "../warnings/anonymous-volume-warnings.js";
 import { serviceWarnings } from "../warnings/service-warnings.js";
@@ -49,6 +52,7 @@ export function dryRunChange(
     Warnings.push(...describeHeldStops(contextFor(simulation, service, input.observations)));
   Warnings.push(...anonymousVolumeWarnings(input.copyState(), view, service));
   Warnings.push(...directoryWarnings(input.copyState(), view, service));
+  Warnings.push(...inactiveHostWarnings(view, service));
   const Obstacle = changeRefusal(view, service, before, result);
   const plannedSteps = showSteps(view, serviceId, steps);
   const unchangedSteps = before === undefined ? [] : stepsWithoutChange(input, serviceId);

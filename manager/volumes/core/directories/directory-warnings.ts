@@ -1,9 +1,12 @@
 /** Tells the user of a plan which host a service will wait for, and which tasks will not see the same files. */
 import { replicaCount } from "../../../../shared/model/autoscaling.js";
 import { canarySettings } from "../../../../shared/model/canary.js";
+import { describeNodeState, nodeAvailability } from "../../../../shared/model/node.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { DIRECTORIES } from "../../../../shared/model/settings/table/volumes.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import { isPlaced } from "../../../../shared/model/task.js";
+import { shouldRun } from "../../../../shared/model/task-state.js";
 import { pathsOverlap } from "../../../../shared/model/volumes/host-directories.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { parseSlot } from "../model/mounts.js";
@@ -11,6 +14,7 @@ import { describeTwoWriters, startsFirst } from "../model/start-first.js";
 import { DirectoryIndex } from "./directory-index.js";
 import { DirectoryPlacement } from "./directory-place.js";
 import { adviseReunion, describeSplit, directorySplits } from "./directory-splits.js";
+import { describeWait, directoryTies } from "./host-ties.js";
 import { hostsOf, listOf, ownersOf, pathsOf } from "./list-directories.js";
 import {
   isInUse,
@@ -29,6 +33,23 @@ export function directoryWarnings(before: StoreView, after: StoreView, service: 
     (split) => `${describeSplit(split)}. ${adviseReunion(after, split)}`,
   );
   return [...describeChange(before, after, service, { isSplit: splits.length > 0 }), ...splits];
+}
+
+/**
+ * Says which drained or paused hosts the service's new tasks will wait for.
+ * @param view the state at the end of the dry run
+ */
+export function inactiveHostWarnings(view: StoreView, service: Service): string[] {
+  const warnings = new Set<string>();
+  for (const task of view.tasksOfService(service.id)) {
+    if (isPlaced(task) || !shouldRun(task.desired)) continue;
+    const [tie] = directoryTies(view, { service, slot: task.slot }, task.revision);
+    const node = tie && view.node(tie.nodeId);
+    if (tie === undefined || node === undefined || nodeAvailability(node) === "active") continue;
+    const reason = describeWait(view, tie, describeNodeState(node));
+    warnings.add(`${serviceName(service.frame)} will wait, because ${reason}.`);
+  }
+  return [...warnings];
 }
 
 /** A change that leaves the directories as they are repeats none of this. */

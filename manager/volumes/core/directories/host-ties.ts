@@ -1,6 +1,6 @@
 /** The data on a host that only a user can take elsewhere: directories, and anonymous volumes. */
 import type { NodeId } from "../../../../shared/model/ids.js";
-import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import {
@@ -83,7 +83,14 @@ export function describeTie({ kind, paths }: Pick<HostTie, "kind" | "paths">): s
 /** @param state what keeps the task from that node, as a phrase that follows "which" */
 export function describeWait(view: StoreView, tie: HostTie, state: string): string {
   const verb = tie.paths.length === 1 ? "is" : "are";
-  return `${describeTie(tie)} ${verb} on node ${tie.hostname}, which ${state}; ${adviseRelocation(view, tie)}`;
+  return `${describeTie(tie)} ${verb} on node ${tie.hostname}, which ${state}; ${adviseActivation(view, tie)}${adviseRelocation(view, tie)}`;
+}
+
+/** The first of two choices, if only a drain or a pause keeps the task from its node. */
+function adviseActivation(view: StoreView, { hostname, nodeId }: HostTie): string {
+  const node = view.node(nodeId);
+  if (node?.status.state !== "ready" || nodeAvailability(node) === "active") return "";
+  return `to start there, run \`skep node update --availability active ${hostname}\`; `;
 }
 
 /** A clause that begins with "to". */
