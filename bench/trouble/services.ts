@@ -175,6 +175,7 @@ function writeStack(
     command: ["sh", "-c", script],
     stop_signal: "KILL",
     volumes: [`${site.folder}:/site`],
+    "x-directories": { shared: [site.folder] },
     deploy: { placement: { constraints } },
   };
   site.write(`${name}.yaml`, JSON.stringify({ name, services: { app } }));
