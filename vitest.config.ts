@@ -99,7 +99,7 @@ export default defineConfig({
           include: ["{manager,worker,node,cli,dashboard,deploy,bench,scripts,test}/**/*.test.ts"],
           exclude: [
             "**/node_modules/**",
-            "test/{e2e,release}/**",
+            "test/{e2e,release,nightly}/**",
             ...QUICK_TESTS,
             SLOW_TESTS,
             SIMULATION_TESTS,
@@ -127,6 +127,7 @@ export default defineConfig({
       { test: endToEnd("e2e", "e2e/{one-host,kernel}", 1) },
       { test: endToEnd("journeys", "e2e/journeys", 2) },
       { test: { ...endToEnd("release", "release", 3), env: { SKEP_TEST_TIER: "release" } } },
+      { test: { ...endToEnd("nightly", "nightly", 6), env: { SKEP_TEST_TIER: "release" } } },
     ],
   },
 });

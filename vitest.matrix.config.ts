@@ -1,7 +1,7 @@
 /**
  * The network, restart and DNS tests on other kinds of hosts, one project each, with the gate's counts:
  *
- *     npm run test:release -- engines
+ *     npm run test:nightly -- engines
  */
 import { fileURLToPath } from "node:url";
 

@@ -1,14 +1,15 @@
 /**
- * Which tests each tier runs: `npm test`, the gate (`.ci/run`) and `npm run test:release`. The place
- * of a file decides its tier, by the projects of `vitest.config.ts`.
+ * Which tests each tier runs: `npm test`, the gate (`.ci/run`), `npm run test:release` and
+ * `npm run test:nightly`. The place of a file decides its tier, by the projects of `vitest.config.ts`.
  */
 import { readdirSync, readFileSync } from "node:fs";
-import { join, sep } from "node:path";
+import { basename, dirname, join, sep } from "node:path";
 
 import { ROOT } from "./bootstrap.mjs";
 
 /** @typedef {import("./test-runs.mjs").TestRun} TestRun */
-/** @typedef {import("./release-progress.mjs").Run & { readonly subject: string }} ReleaseRun */
+/** @typedef {import("./tier-progress.mjs").Run & { readonly subjects: readonly string[] }} TierRun */
+/** @typedef {"release" | "nightly"} Tier also the name of its folder in `test/` */
 
 /** These files have limits that a busy machine misses, so no other run shares it with them. */
 export const ALONE = [
@@ -26,18 +27,55 @@ export const ALONE = [
  * A database on three hosts uses CPU time even while its test waits. These subjects have
  * such databases, so they take turns, from the start of the tier.
  */
-export const DATABASE_SUBJECTS = ["postgres", "shop"];
+export const DATABASE_SUBJECTS = ["trial", "postgres", "shop"];
 
-/** These subjects start before the other ones, so that the tier does not end with one long run. */
-export const LONG_SUBJECTS = [
+/**
+ * These subjects start before the other ones, the longest first, so that a tier does not end with one long run.
+ * @type {Record<Tier, readonly string[]>}
+ */
+export const LONG_SUBJECTS = {
+  release: ["routes", "backups", "upgrades", "set-up", "networks"],
+  nightly: ["mutants", "seeds", "engines", "lts"],
+};
+
+/**
+ * These subjects are one run, so that they share its laboratories and its engine.
+ * @type {Record<Tier, readonly string[]>}
+ */
+export const SHARING_SUBJECTS = {
+  release: ["networks", "clients", "containers", "dashboard", "secrets"],
+  nightly: [],
+};
+
+/** The release tier has the soak of seed 1. */
+const NIGHTLY_SOAK_SEEDS = [2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+/** Those of `bench/main.ts`, without the two that are a part of another one. */
+export const BENCHMARKS = [
+  "schedule",
+  "converge",
+  "deploy",
+  "cost",
+  "growth",
+  "idle",
+  "idle-managers",
+  "million",
+  "million-stacks",
+  "move",
+  "network",
+  "raft",
+  "recover",
+  "redeploy",
+  "release",
   "routes",
-  "backups",
-  "upgrades",
-  "set-up",
-  "mutants",
-  "networks",
-  "seeds",
-  "engines",
+  "start",
+  "steady",
+  "surge",
+  "survive",
+  "trouble",
+  "update",
+  "update-newest",
+  "writes",
 ];
 
 /** The oldest Node.js that `package.json` allows. */
@@ -69,27 +107,72 @@ export function gateStages() {
   ];
 }
 
-/** @returns {ReleaseRun[]} in the order in which they start */
-export function releaseRuns() {
+/**
+ * @param {Tier} tier
+ * @param {readonly string[]} [chosen] subjects; none for all
+ * @returns {TierRun[]} in the order in which they start
+ */
+export function runsOfTier(tier, chosen = []) {
+  /** @param {string} subject */
+  const isChosen = (subject) => chosen.length === 0 || chosen.includes(subject);
+  const folders = readdirSync(join(ROOT, "test", tier)).filter(isChosen);
+  const sharing = folders.filter((subject) => SHARING_SUBJECTS[tier].includes(subject));
+  const separate = folders.filter((subject) => !sharing.includes(subject));
+  const further = tier === "release" ? furtherReleaseRuns() : furtherNightlyRuns();
   const runs = [
-    ...readdirSync(join(ROOT, "test", "release")).flatMap(runsOfFolder),
-    { subject: "slow", ...projects(["slow"]) },
-    { subject: "seeds", ...projects(["seeds"], RELEASE) },
-    { subject: "properties", ...vitest("properties", unitTestsWithFurtherInputs(), RELEASE) },
-    { subject: "engines", ...vitest("engines", ["--config=vitest.matrix.config.ts"]) },
-    { subject: "mutants", name: "npm run mutate", command: ["npm", "run", "mutate"] },
-    { subject: "lts", ...onNode(OLDEST_NODE, projects(["quick", "main-job", "unit"])) },
-    { subject: "lts", ...onNode(PACKAGED_NODE, projects(["quick", "main-job", "e2e"])) },
-    {
-      subject: "lts",
-      ...onNode(NEWEST_NODE, projects(["quick", "main-job", "unit", "simulations"])),
-    },
+    ...runsOfFolders(tier, sharing),
+    ...separate.flatMap((subject) => runsOfFolders(tier, [subject])),
+    ...further.filter(({ subjects }) => subjects.some(isChosen)),
   ];
-  const first = [...DATABASE_SUBJECTS, ...LONG_SUBJECTS];
+  const first = [...DATABASE_SUBJECTS, ...LONG_SUBJECTS[tier]].flatMap((subject) =>
+    runs.filter(({ subjects }) => subjects.includes(subject)),
+  );
+  return [...new Set([...first, ...runs])];
+}
+
+/** @returns {TierRun[]} those that are no folder of `test/release/` */
+function furtherReleaseRuns() {
+  return [soak(1), { subjects: ["slow"], ...projects(["slow"]) }];
+}
+
+/** @returns {TierRun[]} those that are no folder of `test/nightly/` */
+function furtherNightlyRuns() {
+  const emulated = { ...RELEASE, SKEP_TEST_KERNEL: "emulated" };
+  const onOtherNodes = [
+    onNode(OLDEST_NODE, projects(["quick", "main-job", "unit"])),
+    onNode(PACKAGED_NODE, projects(["quick", "main-job", "e2e"])),
+    onNode(NEWEST_NODE, projects(["quick", "main-job", "unit", "simulations"])),
+  ];
   return [
-    ...first.flatMap((name) => runs.filter(({ subject }) => subject === name)),
-    ...runs.filter(({ subject }) => !first.includes(subject)),
+    ...NIGHTLY_SOAK_SEEDS.map(soak),
+    { subjects: ["seeds"], ...projects(["seeds"], RELEASE) },
+    { subjects: ["properties"], ...vitest("properties", unitTestsWithFurtherInputs(), RELEASE) },
+    { subjects: ["fuzz"], ...script("fuzz") },
+    { subjects: ["mutants"], ...script("mutate") },
+    { subjects: ["engines"], ...vitest("engines", ["--config=vitest.matrix.config.ts"]) },
+    ...onOtherNodes.map((run) => ({ subjects: ["lts"], ...run })),
+    { subjects: ["emulated"], isAlone: true, ...vitest("emulated", ["release/boot/"], emulated) },
+    ...BENCHMARKS.map((name) => ({ subjects: ["bench"], isAlone: true, ...script("bench", name) })),
   ];
+}
+
+/**
+ * A soak judges how long visitors were refused, so it has the machine to itself.
+ * @param {number} seed
+ * @returns {TierRun}
+ */
+function soak(seed) {
+  return { subjects: ["soak"], isAlone: true, ...script("soak", "--seed", String(seed)) };
+}
+
+/**
+ * @param {string} name of a script of `package.json`
+ * @param {string[]} args
+ * @returns {TestRun}
+ */
+function script(name, ...args) {
+  const command = ["npm", "run", name, ...(args.length > 0 ? ["--", ...args] : [])];
+  return { name: command.join(" "), command };
 }
 
 /**
@@ -113,20 +196,26 @@ function projects(names, env) {
 }
 
 /**
- * The files of a subject are one run, so that they share its laboratories.
- * @param {string} subject a folder of `test/release/`
- * @returns {ReleaseRun[]}
+ * The files are one run, so that they share its laboratories, except for those that run alone.
+ * @param {Tier} tier
+ * @param {readonly string[]} subjects folders of that tier
+ * @returns {TierRun[]}
  */
-function runsOfFolder(subject) {
+function runsOfFolders(tier, subjects) {
   const env = { ...MIXED, ...RELEASE };
-  const files = testsBelow(`test/release/${subject}`);
+  const files = subjects.flatMap((subject) => testsBelow(`test/${tier}/${subject}`));
   const together = files.filter((path) => !ALONE.includes(path));
-  const alone = files.filter((path) => ALONE.includes(path));
-  const hasDatabase = DATABASE_SUBJECTS.includes(subject);
-  return [
-    { subject, hasDatabase, ...vitest(subject, together, env) },
-    ...alone.map((path) => ({ subject, isAlone: true, ...vitest(path, [path], env) })),
-  ];
+  const alone = files
+    .filter((path) => ALONE.includes(path))
+    .map((path) => ({
+      subjects: [basename(dirname(path))],
+      isAlone: true,
+      ...vitest(path, [path], env),
+    }));
+  // Without a file, vitest would run all.
+  if (together.length === 0) return alone;
+  const hasDatabase = subjects.some((subject) => DATABASE_SUBJECTS.includes(subject));
+  return [{ subjects, hasDatabase, ...vitest(subjects.join(", "), together, env) }, ...alone];
 }
 
 /**
@@ -141,7 +230,7 @@ function onNode(major, { command: [, ...args] }) {
 
 function unitTestsWithFurtherInputs() {
   return SOURCE_FOLDERS.flatMap(testsBelow)
-    .filter((path) => !path.startsWith("test/release/") && !path.endsWith(".seeds.test.ts"))
+    .filter((path) => !/^test\/(release|nightly)\//.test(path) && !path.endsWith(".seeds.test.ts"))
     .filter((path) => /^import .*\/tier\.js";$/m.test(readFileSync(join(ROOT, path), "utf8")));
 }
 

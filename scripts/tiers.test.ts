@@ -6,18 +6,22 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 
 import { ROOT } from "./bootstrap.mjs";
-import { shardOf } from "./release-progress.mjs";
+import { shardOf } from "./tier-progress.mjs";
 import {
   ALONE,
+  BENCHMARKS,
   DATABASE_SUBJECTS,
   gateStages,
   LONG_SUBJECTS,
   mainRuns,
-  releaseRuns,
+  runsOfTier,
+  SHARING_SUBJECTS,
 } from "./tiers.mjs";
 
 /** `npm run check` runs these. */
 const CHECKS = ["--project=tidy", "--project=aws-cdk"];
+
+const TIERS = ["release", "nightly"] as const;
 
 function wordsOf(runs: readonly { command: readonly string[] }[]): string[] {
   return runs.flatMap(({ command }) => command);
@@ -30,24 +34,26 @@ test("each test file is in exactly one tier", () => {
     file: string;
     projectName: string;
   }[];
-  const slow = releaseRuns().filter(({ subject }) => subject === "slow");
+  const slow = runsOfTier("release", ["slow"]);
   const flags = [...CHECKS, ...wordsOf([...mainRuns(), ...gateStages().flat(), ...slow])];
   const inProjects = listed
     .filter(({ projectName }) => flags.includes(`--project=${projectName}`))
     .map(({ file }) => relative(ROOT, file));
-  const inRelease = wordsOf(releaseRuns()).filter((word) => word.startsWith("test/release/"));
+  const inFolders = TIERS.flatMap((tier) =>
+    wordsOf(runsOfTier(tier)).filter((word) => word.startsWith(`test/${tier}/`)),
+  );
   const all = ["ls-files", "--cached", "--others", "--exclude-standard", "*.test.ts"];
   const files = execFileSync("git", all, options).trim().split("\n");
-  expect([...inProjects, ...inRelease].toSorted()).toEqual(files.toSorted());
+  expect([...inProjects, ...inFolders].toSorted()).toEqual(files.toSorted());
 });
 
-test("the release tier gives unit tests further inputs, and repeats no end-to-end test for that", () => {
-  const files = wordsOf(releaseRuns().filter(({ subject }) => subject === "properties"));
+test("the nightly tier gives unit tests further inputs, and repeats no end-to-end test for that", () => {
+  const files = wordsOf(runsOfTier("nightly", ["properties"]));
   expect(files).toContain("test/scenarios/convergence.test.ts");
-  expect(files.filter((path) => path.startsWith("test/e2e/"))).toEqual([]);
+  expect(files.filter((path) => /^test\/(e2e|release|nightly)\//.test(path))).toEqual([]);
 });
 
-test("the unit tests run on the packages' Node.js in the gate, and on the oldest before a release", () => {
+test("the unit tests run on the packages' Node.js in the gate, and on the oldest each night", () => {
   const nodesOfUnitTests = (runs: readonly { name: string; command: readonly string[] }[]) =>
     runs.filter(({ command }) => command.includes("--project=unit")).map(({ name }) => name);
   const runtime = readFileSync(join(ROOT, "cli/cluster/package/node-runtime.ts"), "utf8");
@@ -55,22 +61,45 @@ test("the unit tests run on the packages' Node.js in the gate, and on the oldest
   expect(nodesOfUnitTests(gateStages().flat())).toEqual([packaged]);
   const manifest = readFileSync(join(ROOT, "package.json"), "utf8");
   const { engines } = JSON.parse(manifest) as { engines: { node: string } };
-  expect(nodesOfUnitTests(releaseRuns())).toContain(engines.node.replace(">=", "Node.js "));
+  expect(nodesOfUnitTests(runsOfTier("nightly"))).toContain(engines.node.replace(">=", "Node.js "));
 });
 
 test("the files that run alone, and the subjects that are listed, exist", () => {
-  const runs = releaseRuns();
+  const runs = TIERS.flatMap((tier) => runsOfTier(tier));
   const alone = runs.filter(({ isAlone }) => isAlone).map(({ name }) => name);
-  expect(alone.toSorted()).toEqual(ALONE);
-  const listed = [...LONG_SUBJECTS, ...DATABASE_SUBJECTS];
-  expect(runs.map(({ subject }) => subject)).toEqual(expect.arrayContaining(listed));
+  expect(alone).toEqual(expect.arrayContaining(ALONE));
+  expect(runs.flatMap(({ subjects }) => subjects)).toEqual(
+    expect.arrayContaining(DATABASE_SUBJECTS),
+  );
+  for (const tier of TIERS) {
+    const listed = [...LONG_SUBJECTS[tier], ...SHARING_SUBJECTS[tier]];
+    expect(runsOfTier(tier).flatMap(({ subjects }) => subjects)).toEqual(
+      expect.arrayContaining(listed),
+    );
+  }
+});
+
+test("subjects that share laboratories are one run, which has only the chosen ones", () => {
+  const runs = runsOfTier("release", ["dashboard", "clients"]);
+  expect(runs.map(({ name }) => name)).toEqual(["clients, dashboard"]);
+  const folders = wordsOf(runs).flatMap((word) => /^test\/release\/(\w+)/.exec(word)?.[1] ?? []);
+  expect(new Set(folders)).toEqual(new Set(["clients", "dashboard"]));
+});
+
+test("the nightly tier has each benchmark", () => {
+  const program = readFileSync(join(ROOT, "bench", "main.ts"), "utf8");
+  const table = /^const BENCHES\b.*?^};/ms.exec(program)![0];
+  const names = table.match(/(?<=^ {2}"?)[a-z-]+(?="?: )/gm)!;
+  expect([...BENCHMARKS, "recover-short", "routes-throughput"].toSorted()).toEqual(
+    names.toSorted(),
+  );
 });
 
 test("the shards of the nightly workflow have each run once", () => {
   const workflow = readFileSync(join(ROOT, ".github", "workflows", "nightly.yml"), "utf8");
-  type Workflow = { jobs: { release: { strategy: { matrix: { shard: string[] } } } } };
-  const { shard: shards } = (parse(workflow) as Workflow).jobs.release.strategy.matrix;
-  const names = releaseRuns().map(({ name }) => name);
+  type Workflow = { jobs: { nightly: { strategy: { matrix: { shard: string[] } } } } };
+  const { shard: shards } = (parse(workflow) as Workflow).jobs.nightly.strategy.matrix;
+  const names = runsOfTier("nightly").map(({ name }) => name);
   expect(new Set(names).size).toBe(names.length);
   expect(shards.flatMap((shard) => shardOf(names, shard)).toSorted()).toEqual(names.toSorted());
 });

@@ -11,20 +11,20 @@ permissions:
 
 jobs:
   release:
-    name: Release tier ${{ matrix.shard }}
+    name: Release tier
+    uses: ./.github/workflows/tests.yml
+    with:
+      command: npm run test:release
+      # A runner has to download and build all that a developer's machine has cached.
+      timeout-minutes: 120
+
+  nightly:
+    name: Nightly tier ${{ matrix.shard }}
     strategy:
       fail-fast: false
       matrix:
-        shard: [1/6, 2/6, 3/6, 4/6, 5/6, 6/6]
+        shard: [1/10, 2/10, 3/10, 4/10, 5/10, 6/10, 7/10, 8/10, 9/10, 10/10]
     uses: ./.github/workflows/tests.yml
     with:
-      command: npm run test:release -- --shard ${{ matrix.shard }}
-      timeout-minutes: 150
-
-  # The release tier has time for only a few of its faults.
-  trial:
-    name: The whole trial of PostgreSQL
-    uses: ./.github/workflows/tests.yml
-    with:
-      command: SKEP_TRIAL_FAULTS=1-50 npm test -- postgres/trial.test
-      timeout-minutes: 150
+      command: npm run test:nightly -- --shard ${{ matrix.shard }}
+      timeout-minutes: 300

@@ -2,7 +2,7 @@
 import type { HostSettings } from "../../deploy/lab/host-settings.js";
 
 /**
- * For `npm run test:release -- engines`: `vitest.matrix.config.ts` names the tests of each. Engine
+ * For `npm run test:nightly -- engines`: `vitest.matrix.config.ts` names the tests of each. Engine
  * and system programs of a release go together; the others use this machine's.
  */
 export const HOST_SETS = {
@@ -15,7 +15,7 @@ export const HOST_SETS = {
   drop: { firewall: "drop" },
 } as const satisfies Readonly<Record<string, Partial<HostSettings>>>;
 
-/** For all tests with `SKEP_TEST_HOSTS=mixed`, which the gate and the release tier set: two engines in one cluster. */
+/** For all tests with `SKEP_TEST_HOSTS=mixed`, which all tiers with laboratories set: two engines in one cluster. */
 export const MIXED_HOSTS: Partial<HostSettings> = { engine: "mixed" };
 
 export type HostSet = keyof typeof HOST_SETS;

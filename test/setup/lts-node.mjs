@@ -1,4 +1,4 @@
-/** `lts-node.mjs MAJOR ARGUMENT…` runs that line of Node.js, for the gate's unit tests and the release tier's subject `lts`. */
+/** `lts-node.mjs MAJOR ARGUMENT…` runs that line of Node.js, for the gate's unit tests and the nightly tier's subject `lts`. */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";

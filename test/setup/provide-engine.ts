@@ -46,14 +46,15 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
 }
 
 /**
- * Installs them outside of the time limits of tests. Only the release tier has tests of pages, and
+ * Installs them outside of the time limits of tests. The gate has no tests of pages, and
  * elsewhere than in CI, they install Chromium themselves.
  */
 async function providePrograms({ name }: TestProject): Promise<void> {
   if (process.getuid?.() !== 0 || !hasApt()) return;
   try {
     await installMissing(PROGRAMS, console.log);
-    if (name === "release" && process.env["CI"] === "true") await provideChromium();
+    if (["release", "nightly"].includes(name) && process.env["CI"] === "true")
+      await provideChromium();
   } catch (error) {
     console.log((error as Error).message);
   }

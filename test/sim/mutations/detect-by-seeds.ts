@@ -43,7 +43,7 @@ export async function detectBySeeds(
   if (failed === undefined) return undefined;
   const { seed, property, detail } = failed;
   if (NO_BUG.test(detail)) throw new Error(detail);
-  const tier = suite.gate.includes(seed) ? "gate" : "release";
+  const tier = suite.gate.includes(seed) ? "gate" : "nightly";
   return { tier, violation: { seed, property }, detail };
 }
 

@@ -36,7 +36,8 @@ export async function detectByTests(root: string, path: string): Promise<Detecti
   const args = file === path ? [file] : [file, `--testNamePattern=^${basename(path)}$`];
   const failed = await firstFailure(root, args);
   if (failed === undefined) return undefined;
-  return { tier: path.startsWith("test/release/") ? "release" : "gate", detail: failed };
+  const tier = (["release", "nightly"] as const).find((name) => path.startsWith(`test/${name}/`));
+  return { tier: tier ?? "gate", detail: failed };
 }
 
 function testFileOf(path: string): string {

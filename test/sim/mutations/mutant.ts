@@ -24,7 +24,7 @@ export type Simulation = "simulation" | "cluster simulation";
 /** How a mutant was detected. */
 export interface Detection {
   /** The lowest tier that detects it. */
-  readonly tier: "gate" | "release";
+  readonly tier: "gate" | "release" | "nightly";
   /** Only from a simulation: the seed, and the invariant that its run violates. */
   readonly violation?: { readonly seed: number; readonly property: string };
   /** The name of the failed test, or the message of the violation. */

@@ -17,14 +17,14 @@ test("the page names the tier of each mutant, and keeps the rows of those that w
   const page = tableOf(
     mutants,
     new Map<Mutant, Detection | undefined>([
-      [late, bySeed("release", 70)],
+      [late, bySeed("nightly", 70)],
       [direct, { tier: "gate", detail: "differs in each run" }],
       [missed, undefined],
     ]),
     "",
   );
   expect(page.trimEnd().split("\n").slice(-3)).toEqual([
-    "| a bug too | `a.ts` | release | simulation, seed 70 | logs agree |",
+    "| a bug too | `a.ts` | nightly | simulation, seed 70 | logs agree |",
     "| b | `a.ts` | gate | `a.test.ts` |  |",
     "| a bug | `a.ts` | not detected | | |",
   ]);
@@ -33,13 +33,13 @@ test("the page names the tier of each mutant, and keeps the rows of those that w
 });
 
 test.each([
-  { gate: 17, release: 3, missed: 0, percent: 85, failures: [] },
-  { gate: 16, release: 3, missed: 0, percent: 84, failures: [/at least 85 %/] },
-  { gate: 19, release: 0, missed: 1, percent: 95, failures: [/not detected: 19/] },
-])("the verdict on $gate in the gate, $release in release and $missed missed", (expected) => {
+  { gate: 17, nightly: 3, missed: 0, percent: 85, failures: [] },
+  { gate: 16, nightly: 3, missed: 0, percent: 84, failures: [/at least 85 %/] },
+  { gate: 19, nightly: 0, missed: 1, percent: 95, failures: [/not detected: 19/] },
+])("the verdict on $gate in the gate, $nightly in nightly and $missed missed", (expected) => {
   const detections = [
     ...Array.from({ length: expected.gate }, () => bySeed("gate", 1)),
-    ...Array.from({ length: expected.release }, () => bySeed("release", 70)),
+    ...Array.from({ length: expected.nightly }, () => bySeed("nightly", 70)),
     ...Array.from({ length: expected.missed }, () => undefined),
   ];
   const outcomes = new Map(detections.map((detection, i) => [mutant(String(i)), detection]));

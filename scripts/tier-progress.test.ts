@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import { runRelease, shardOf } from "./release-progress.mjs";
+import { runTier, shardOf } from "./tier-progress.mjs";
 
 function createRelease() {
   const folder = mkdtempSync(join(tmpdir(), "skep-release-"));
@@ -26,14 +26,14 @@ function createRelease() {
   git("init --quiet");
   commit();
   /** A run fails while there is a file with its name. */
-  const run = async (start: "afresh" | "continue", names = ["a", "b", "c"]) => {
+  const run = async (start: "afresh" | "continue", names = ["a", "b", "c"], tier = "release") => {
     writeFileSync(log, "");
     const runs = names.map((name) => ({
       name,
       isAlone: name !== "c",
       command: ["sh", "-c", `printf ${name} >>${log}; test ! -e ${join(folder, name)}`],
     }));
-    const summaries = await runRelease(runs, { checkout, start });
+    const summaries = await runTier(runs, { tier, checkout, start });
     return {
       started: readFileSync(log, "utf8"),
       passed: summaries.reduce((sum, { passed }) => sum + passed, 0),
@@ -61,6 +61,13 @@ test("a run of one subject keeps the progress of the others", async () => {
   expect(await run("continue")).toMatchObject({ started: "c", passed: 3 });
 });
 
+test("a run of one tier does not count for its namesake in the other", async () => {
+  const { run } = createRelease();
+  await run("afresh", ["a"], "nightly");
+  expect(await run("continue")).toMatchObject({ started: "abc" });
+  expect(await run("continue", ["a"], "nightly")).toMatchObject({ started: "", passed: 1 });
+});
+
 test("progress belongs to one commit", async () => {
   const { commit, run } = createRelease();
   await run("afresh", ["a", "b"]);
@@ -83,7 +90,11 @@ test("runs on changed files are neither continued nor recorded", async () => {
 test("a run during which files change is not recorded", async () => {
   const { checkout, run } = createRelease();
   const source = join(checkout, "source");
-  await runRelease([{ name: "a", command: ["touch", source] }], { checkout, start: "afresh" });
+  await runTier([{ name: "a", command: ["touch", source] }], {
+    tier: "release",
+    checkout,
+    start: "afresh",
+  });
   rmSync(source);
   expect(await run("continue")).toMatchObject({ started: "abc" });
 });
@@ -95,7 +106,7 @@ test("runs with a database take turns, while another run goes on beside them", a
     { name: "second", hasDatabase: true, command: ["true"] },
     { name: "other", command: ["true"] },
   ];
-  await runRelease(runs, { checkout, start: "afresh" });
+  await runTier(runs, { tier: "release", checkout, start: "afresh" });
   const steps = printing.mock.calls.join("").match(/starting \w+|first has passed/g);
   expect(steps).toEqual([
     "starting first",

@@ -14,11 +14,8 @@ const PRINT_LOGS = `for task in $(docker ps --format '{{.Names}}'); do
   echo "the log of $task ends with"; docker logs --timestamps --tail 60 "$task" 2>&1
 done`;
 
-/** The worst false verdict, a power cut of all hosts, stalls of etcd, a full disk, and a false verdict during an update. */
-const DEFAULT_FAULTS = "1,5,11,12,15";
-
 const seed = process.env["SKEP_TRIAL_SEED"] ?? "1";
-const ranges = process.env["SKEP_TRIAL_FAULTS"] ?? DEFAULT_FAULTS;
+const ranges = process.env["SKEP_TRIAL_FAULTS"] ?? "1-50";
 const numbers = ranges.split(",").flatMap(numbersIn);
 
 function numbersIn(range: string): number[] {

@@ -1,4 +1,4 @@
-/** Executes the runs of the release tier, and records each that passes, so that it can continue. */
+/** Executes the runs of the release tier or the nightly tier, and records each that passes, so that it can continue. */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -21,12 +21,12 @@ export class UsageError extends Error {}
 
 /**
  * @param {readonly Run[]} runs
- * @param {{ checkout: string, start: "afresh" | "continue" }} progress `afresh` forgets these runs only
+ * @param {{ tier: string, checkout: string, start: "afresh" | "continue" }} progress `afresh` forgets these runs only
  * @returns {Promise<Summary[]>} also of the runs that have passed before
  * @throws UsageError if the progress to continue belongs to other sources
  */
-export async function runRelease(runs, { checkout, start }) {
-  const file = join(checkout, "node_modules", ".cache", "skep", "release-progress.json");
+export async function runTier(runs, { tier, checkout, start }) {
+  const file = join(checkout, "node_modules", ".cache", "skep", `${tier}-progress.json`);
   const commit = unchangedCommit(checkout);
   const passed = start === "continue" ? progressToContinue(file, commit) : progressOf(file, commit);
   if (start === "afresh") for (const { name } of runs) passed.delete(name);
