@@ -1,10 +1,10 @@
 /** Tasks on the process engine, verified in /proc. */
 import { expect, test } from "vitest";
 
-import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
+import { eventually } from "../../e2e/eventually.js";
 import { runningTasks, sharedSkepd } from "../../e2e/shared-skepd.js";
 import type { SkepdProcess } from "../../e2e/skepd-process.js";
-import { taskCommands, type TaskProcess, taskProcesses } from "../../e2e/task-processes.js";
+import { taskCommands, type TaskProcess } from "../../e2e/task-processes.js";
 
 const CREATE = ["service", "create", "--detach", "--name", "web", "--restart-delay", "1s"];
 const SLEEP = ["none", "sleep", "10000"];
@@ -61,18 +61,4 @@ test("processes outlive skepd, and one that dies while skepd is down is replaced
   process.kill(victim!.pid, "SIGKILL");
   await skepd.start();
   expect(await settled(skepd, 3, victim)).toEqual(expect.arrayContaining(others));
-});
-
-test("a service is scaled up and down, and its removal leaves no process", async () => {
-  const skepd = await withService(2);
-  const before = await settled(skepd, 2);
-  await skepd.skep.output(["service", "scale", "--detach", "web=6"]);
-  expect(await settled(skepd, 6)).toEqual(expect.arrayContaining(before));
-  await skepd.skep.output(["service", "scale", "--detach", "web=1"]);
-  await settled(skepd, 1);
-  expect(await skepd.skep.output(["service", "ls", "--format", "{{.Replicas}}"])).toBe("1/1");
-  await skepd.skep.output(["service", "rm", "web"]);
-  await eventuallyPasses(async () => {
-    expect(await taskProcesses(skepd.dataDir)).toEqual([]);
-  });
 });

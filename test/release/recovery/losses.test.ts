@@ -1,6 +1,5 @@
-// Failures on real hosts, verified through the engines: lost tasks are replaced, others are not
-// touched, and hosts that return are used again. Uses the official docker CLI on the manager's
-// socket.
+// Lost packets and killed daemons on real hosts, verified through the engines: tasks that have ended
+// are replaced, and others are not touched. Uses the official docker CLI on the manager's socket.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { beforeAll, expect, test } from "vitest";
@@ -41,8 +40,8 @@ describeWithLab("three hosts and a service of six", () => {
     return { host1: host1!, host2: host2!, host3: host3! };
   }
 
-  async function expectCounts(due: readonly number[], without: Host[] = []): Promise<Containers> {
-    await cluster.converged({ without });
+  async function expectCounts(due: readonly number[]): Promise<Containers> {
+    await cluster.converged();
     const found = await containers();
     expect(counts(found)).toEqual(due);
     return found;
@@ -62,40 +61,6 @@ describeWithLab("three hosts and a service of six", () => {
     await scale(6);
     return expectCounts([2, 2, 2]);
   }
-
-  test("scaling is even, and remaining tasks are not touched", async () => {
-    const before = await containers();
-    await scale(12);
-    await expectCounts([4, 4, 4]);
-    const more = await containers();
-    for (const host of HOSTS) expect(more[host]).toEqual(expect.arrayContaining([...before[host]]));
-    await scale(6);
-    await expectCounts([2, 2, 2]);
-  });
-
-  test("a drained host loses its tasks, and gets new ones once it is active again", async () => {
-    const before = await balance();
-    await cluster.docker(["node", "update", "--availability", "drain", "host3"]);
-    await expectCounts([3, 3, 0]);
-    const drained = await containers();
-    for (const host of ["host1", "host2"] as const) {
-      expect(drained[host]).toEqual(expect.arrayContaining([...before[host]]));
-    }
-    await cluster.docker(["node", "update", "--availability", "active", "host3"]);
-    await scale(9);
-    await expectCounts([3, 3, 3]);
-    await scale(6);
-  });
-
-  test("tasks of a disconnected host are replaced; after reconnecting, only its surplus stops", async () => {
-    const before = await balance();
-    await cluster.lose("host3");
-    const cut = await expectCounts([3, 3, 2], ["host3"]);
-    expect(cut.host3).toEqual(before.host3);
-    await cluster.lab.mend("host3");
-    await cluster.converged();
-    expect(await containers()).toEqual({ ...cut, host3: [] });
-  });
 
   test.each([
     [

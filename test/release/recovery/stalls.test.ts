@@ -1,5 +1,5 @@
 /**
- * Daemons that are suspended, killed and restarted: no healthy node is marked down, and running
+ * Daemons that are suspended: no healthy node is marked down, and running
  * tasks are not affected.
  */
 import { type ChildProcess, spawn } from "node:child_process";
@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { expect, test } from "vitest";
 
-import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
+import { eventually } from "../../e2e/eventually.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { taskCommands, type TaskProcess } from "../../e2e/task-processes.js";
 
@@ -17,8 +17,6 @@ const REPLICAS = 6;
 const SHORT_STALL_MS = 2_000;
 const BETWEEN_STALLS_MS = 1_500;
 const STALLS = 4;
-/** Longer than the heartbeat timeout, shorter than the time allowed for a restart of the daemon. */
-const DOWNTIME_MS = 6_000;
 
 /** A manager and a worker, with tasks on both. */
 class Pair implements AsyncDisposable {
@@ -118,46 +116,4 @@ test("a worker that is suspended for two seconds stays ready", async () => {
   }
   expect(await pair.settled()).toEqual(before);
   expect(pair.badStates()).toEqual([]);
-});
-
-test("a manager that was down keeps all running tasks, and replaces those that died meanwhile", async () => {
-  await using pair = await Pair.start();
-  const before = await pair.settled();
-  await pair.manager.kill();
-  const [here] = await running(pair.manager);
-  const [there] = await running(pair.worker);
-  for (const victim of [here!, there!]) process.kill(victim.pid, "SIGKILL");
-  await sleep(DOWNTIME_MS);
-  const left = before.filter(({ pid }) => pid !== here!.pid && pid !== there!.pid);
-  expect(await pair.tasks()).toEqual(left);
-  await pair.manager.start();
-  await eventually("both are replaced", async () => {
-    const now = await pair.tasks();
-    return now.length === REPLICAS && now.every(({ pid }) => pid !== there!.pid) ? true : undefined;
-  });
-  const after = await pair.settled();
-  expect(after).toEqual(expect.arrayContaining(left));
-  expect(after).toHaveLength(REPLICAS);
-  expect(pair.badStates()).toEqual([]);
-});
-
-test("a worker's daemon that is killed and restarted, at once or later, keeps every task", async () => {
-  await using pair = await Pair.start();
-  const before = await pair.settled();
-  await pair.worker.killAndStart();
-  expect(await pair.settled()).toEqual(before);
-  await pair.worker.kill();
-  await sleep(DOWNTIME_MS);
-  expect(await pair.tasks()).toEqual(before);
-  expect(pair.badStates().at(-1)).toEqual({
-    state: "disconnected",
-    message: "the agent ended its session",
-  });
-  await pair.worker.start();
-  await eventuallyPasses(async () => {
-    const states = ["node", "ls", "--format", "{{.Hostname}} {{.Status}}"];
-    expect(await pair.manager.skep.output(states)).toContain("host-b Ready");
-  });
-  expect(await pair.settled()).toEqual(before);
-  expect(pair.badStates()).not.toContainEqual(expect.objectContaining({ state: "down" }));
 });

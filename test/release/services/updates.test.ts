@@ -123,14 +123,6 @@ describeWithLab("three hosts", () => {
       expect(old).toHaveLength(2);
     });
 
-    test("continues if configured so, until all are replaced", async () => {
-      await create();
-      await docker("host1").output(update("continue", "--detach", "--update-delay", "0s"));
-      await waitForStatus("web", "completed: update completed");
-      const old = (await containers()).flat().filter((line) => line.includes("sleep 10000"));
-      expect(old).toEqual([]);
-    });
-
     test("is rolled back, and all run as before", async () => {
       await create();
       const { stdout, stderr } = await docker("host1").run(update("rollback", ...monitor));

@@ -1,6 +1,6 @@
 /**
  * Daemons that are suspended or killed, and managers without a quorum, with real Raft and the default
- * limits. `test/release/recovery/` does the same to real processes.
+ * limits. The subject `recovery` of the later tiers does the same to real processes.
  */
 import { expect, test } from "vitest";
 
