@@ -39,7 +39,7 @@ export default defineConfig({
     projects: Object.entries(TESTS).map(([name, files], groupOrder) => ({
       test: {
         name,
-        include: files.map((file) => `test/release/${file}.test.ts`),
+        include: files.map((file) => `test/{release,nightly}/${file}.test.ts`),
         globalSetup: SETUP,
         setupFiles: "test/setup/fail-on-bugs.ts",
         testTimeout: patienceMs(3 * MINUTE_MS),

@@ -13,14 +13,14 @@ import { ROOT } from "./bootstrap.mjs";
 
 /** These files have limits that a busy machine misses, so no other run shares it with them. */
 export const ALONE = [
-  "test/release/demos/demo.test.ts",
-  "test/release/drill/large-cluster.test.ts",
-  "test/release/networks/encrypted-networks.test.ts",
-  "test/release/networks/host-network.test.ts",
-  "test/release/overload/large-input.test.ts",
-  "test/release/routes/reloads.test.ts",
-  "test/release/services/autoscaling.test.ts",
-  "test/release/set-up/latency.test.ts",
+  "test/nightly/demos/demo.test.ts",
+  "test/nightly/drill/large-cluster.test.ts",
+  "test/nightly/networks/encrypted-networks.test.ts",
+  "test/nightly/networks/host-network.test.ts",
+  "test/nightly/overload/large-input.test.ts",
+  "test/nightly/routes/reloads.test.ts",
+  "test/nightly/services/autoscaling.test.ts",
+  "test/nightly/set-up/latency.test.ts",
 ];
 
 /**
@@ -34,8 +34,8 @@ export const DATABASE_SUBJECTS = ["trial", "postgres", "shop"];
  * @type {Record<Tier, readonly string[]>}
  */
 export const LONG_SUBJECTS = {
-  release: ["routes", "backups", "upgrades", "set-up", "networks"],
-  nightly: ["mutants", "seeds", "engines", "lts"],
+  release: ["networks", "set-up", "routes", "upgrades", "packages", "boot", "backups", "slow"],
+  nightly: ["backups", "routes", "mutants", "upgrades", "seeds", "engines", "lts"],
 };
 
 /**
@@ -43,8 +43,17 @@ export const LONG_SUBJECTS = {
  * @type {Record<Tier, readonly string[]>}
  */
 export const SHARING_SUBJECTS = {
-  release: ["networks", "clients", "containers", "dashboard", "secrets"],
-  nightly: [],
+  release: [
+    "clients",
+    "cluster",
+    "containers",
+    "dashboard",
+    "networks",
+    "recovery",
+    "secrets",
+    "services",
+  ],
+  nightly: ["cluster", "containers", "networks", "secrets"],
 };
 
 /** The release tier has the soak of seed 1. */

@@ -1,4 +1,4 @@
-// `skep drill` against the real API, and the refusals of an isolation. `test/release/drill` has live drills.
+// `skep drill` against the real API, and the refusals of an isolation. `test/nightly/drill` has live drills.
 import type { RequestListener } from "node:http";
 
 import { Type } from "@sinclair/typebox";

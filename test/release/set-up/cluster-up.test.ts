@@ -1,65 +1,23 @@
 // `skep cluster` on fresh hosts with systemd, sshd and sudo. Each test goes on from the one before.
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { ensureImage, IMAGE } from "../../../deploy/provision/image.mjs";
+import { BLOCK, expectRefusal, expectSuccess, LOGINS, NAMES, nodes, THREE_MANAGERS, traces, UNBLOCK } from "../../e2e/cluster-set-up.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";
 import { PrivateSystem } from "../../e2e/private-system.js";
 import { SSH_PASSWORD, SshHosts } from "../../e2e/ssh-hosts.js";
-import type { CommandResult } from "../../setup/command-line.js";
 import { condaObstacle, DOCKER_29, provideConda } from "../../setup/conda.mjs";
 import { describeIf } from "../../setup/requirements.js";
 import { revealed } from "../../setup/revealed.js";
 
-const NAMES = ["host1", "host2", "host3"];
-const LOGINS = NAMES.map((name) => `admin@${name}`);
 const LONG = { timeout: 15 * 60_000 };
-const THREE_MANAGERS = /^(host[123] Ready (Leader|Reachable)\n?){3}$/;
-/** What logins and the daemons write for themselves. */
-const UNRELATED = /^\/var\/(log|lib\/(sudo|systemd|skep\/))|\.sudo_as_admin_successful$/;
-const BLOCK = `nft 'table inet own { chain in { type filter hook input priority 0; ip saddr 192.0.2.1 udp dport 4789 drop; }; }'`;
 const CLOSE_HTTP = `nft 'table inet own { chain in { type filter hook input priority 0; tcp dport 80 drop; }; }'`;
-const UNBLOCK = "nft delete table inet own";
-
-let hosts: SshHosts;
-
-function expectSuccess({ code, stdout, stderr }: CommandResult): string {
-  expect(code, stdout + stderr).toBe(0);
-  return stdout;
-}
-
-function nodes(): Promise<string> {
-  return hosts.skep.output([
-    "node",
-    "ls",
-    "--format",
-    "{{.Hostname}} {{.Status}} {{.ManagerStatus}}",
-  ]);
-}
-
-/** The files, daemons and tables of the hosts. */
-function traces(names = NAMES): Promise<unknown[]> {
-  const running = "systemctl show -P MainPID skepd docker; nft list tables; id admin";
-  return Promise.all(
-    names.map(async (name) => [
-      hosts
-        .host(name)
-        .changes()
-        .filter((path) => !UNRELATED.test(path)),
-      await hosts.on(name, running),
-    ]),
-  );
-}
-
-async function expectRefusal(run: () => Promise<CommandResult>, message: RegExp): Promise<void> {
-  const before = await traces();
-  expect(await run()).toMatchObject({ code: 1, stderr: expect.stringMatching(message) });
-  expect(await traces()).toEqual(before);
-}
 
 const obstacle = PrivateSystem.obstacle ?? PrivateSystem.dockerObstacle ?? condaObstacle(DOCKER_29);
 
-describeIf("skep cluster", obstacle, () => {
-  describe("on three fresh hosts", () => {
+describeIf("skep cluster on three fresh hosts", obstacle, () => {
+  let hosts: SshHosts;
+
     beforeAll(async () => {
       hosts = await SshHosts.start(3);
     }, LONG.timeout);
@@ -67,24 +25,24 @@ describeIf("skep cluster", obstacle, () => {
 
     test("up names a blocked port or a wrong password, and changes nothing", LONG, async () => {
       await hosts.on("host3", BLOCK);
-      await expectRefusal(
+      await expectRefusal(hosts, 
         () => hosts.cluster("up", ...LOGINS),
         /^admin@host1 cannot reach admin@host3 at 192.0.2.3 on 4789\/udp: allow this port from 192.0.2.1 .*\nNothing was changed.\n$/,
       );
       await hosts.on("host3", UNBLOCK);
-      await expectRefusal(
+      await expectRefusal(hosts, 
         () => hosts.skep.run(["cluster", "up", "--sudo-password-file", "-", ...LOGINS], "wrong\n"),
         /^admin@host1 has refused the password for sudo\n$/,
       );
-      await expectRefusal(
+      await expectRefusal(hosts, 
         () => hosts.skep.run(["cluster", "up", ...LOGINS]),
         /needs a password for sudo/,
       );
-      await expectRefusal(
+      await expectRefusal(hosts, 
         () => hosts.cluster("up", "admin@host1", "nobody@host2"),
         /cannot log in to nobody@host2: .*Permission denied/,
       );
-      await expectRefusal(
+      await expectRefusal(hosts, 
         () => hosts.cluster("up", "admin@host1", "admin@192.0.2.1"),
         /same host name, host1/,
       );
@@ -107,7 +65,7 @@ describeIf("skep cluster", obstacle, () => {
       );
       up.send("y\n");
       const output = expectSuccess(await up.finished);
-      expect(await nodes()).toMatch(THREE_MANAGERS);
+      expect(await nodes(hosts)).toMatch(THREE_MANAGERS);
       expect(output).not.toContain("sesame");
 
       const docker = `${await provideConda(DOCKER_29)}/bin/docker`;
@@ -127,9 +85,9 @@ describeIf("skep cluster", obstacle, () => {
     });
 
     test("up changes nothing the second time", LONG, async () => {
-      const before = await traces();
+      const before = await traces(hosts);
       expect(expectSuccess(await hosts.cluster("up", ...LOGINS))).toContain("nothing to change");
-      expect(await traces()).toEqual(before);
+      expect(await traces(hosts)).toEqual(before);
       expect(await hosts.skep.output(["context", "ls", "--format", "{{.Name}} {{.Current}}"])).toBe(
         "default false\nshop true",
       );
@@ -175,7 +133,7 @@ describeIf("skep cluster", obstacle, () => {
       await eventuallyPasses(async () =>
         expect((await hosts.skep.run(["status"])).stdout).toContain("client bob"),
       );
-      await expectRefusal(
+      await expectRefusal(hosts, 
         () => hosts.cluster("check"),
         /^admin@host1 cannot reach admin@host3 at 192.0.2.3 on 4789\/udp: .*\nThe certificate of the client bob expires .*\n$/,
       );
@@ -210,14 +168,14 @@ describeIf("skep cluster", obstacle, () => {
 
     test("commands go through another manager while the first host is away", LONG, async () => {
       await hosts.on("host1", "ip link set eth0 down");
-      await eventuallyPasses(async () => expect(await nodes()).toContain("host1 Down Unreachable"));
+      await eventuallyPasses(async () => expect(await nodes(hosts)).toContain("host1 Down Unreachable"));
       expect(await hosts.cluster("check")).toMatchObject({
         code: 1,
         stdout: expect.stringContaining("managers: none of 3 may fail now"),
         stderr: expect.stringContaining("cannot log in to admin@host1"),
       });
       await hosts.on("host1", "ip link set eth0 up; ip route add default via 192.0.2.254");
-      await eventuallyPasses(async () => expect(await nodes()).toMatch(THREE_MANAGERS));
+      await eventuallyPasses(async () => expect(await nodes(hosts)).toMatch(THREE_MANAGERS));
     });
 
     test("add installs Docker from the distribution, and Skep without apt", LONG, async () => {
@@ -228,7 +186,7 @@ describeIf("skep cluster", obstacle, () => {
       expect(output).toMatch(
         /admin@host4 .*: install Docker, install Skep, .*join the cluster shop as a worker/,
       );
-      expect(await nodes()).toMatch(/\nhost4 Ready ?\nhost5 Ready$/);
+      expect(await nodes(hosts)).toMatch(/\nhost4 Ready ?\nhost5 Ready$/);
       const engines = await hosts.skep.output(["node", "ls", "--format", "{{.EngineVersion}}"]);
       expect(engines).not.toContain("process");
       expect(await hosts.on("host5", "dpkg --get-selections skep 2>/dev/null")).toBe("");
@@ -242,14 +200,14 @@ describeIf("skep cluster", obstacle, () => {
         await eventuallyPasses(async () => {
           expect(await hosts.skep.output(["volume", "ls"])).toContain("orders");
         });
-        await expectRefusal(
+        await expectRefusal(hosts, 
           () => hosts.cluster("remove", "host2"),
           /the volume orders exists only on host2: move it/,
         );
         await hosts.skep.output(["volume", "move", "--to", "host3", "orders"]);
         expect(await hosts.skep.output(["volume", "ls"])).toMatch(/^VOLUME.*\norders +host3 .*$/);
         expectSuccess(await hosts.cluster("remove", "host2", "admin@host5"));
-        expect(await nodes()).toMatch(/^host1 Ready \w+\nhost3 Ready \w+\nhost4 Ready$/);
+        expect(await nodes(hosts)).toMatch(/^host1 Ready \w+\nhost3 Ready \w+\nhost4 Ready$/);
         for (const name of ["host2", "host5"]) {
           expect(
             hosts
@@ -271,127 +229,13 @@ describeIf("skep cluster", obstacle, () => {
       expectSuccess(await hosts.cluster("up", "--name", "other", "admin@host2"));
       await hosts.skep.output(["context", "use", "shop"]);
       const other = /^admin@host2 is in another cluster, /;
-      await expectRefusal(() => hosts.cluster("add", "admin@host2"), other);
-      await expectRefusal(() => hosts.cluster("up", ...LOGINS), other);
-      await expectRefusal(
+      await expectRefusal(hosts, () => hosts.cluster("add", "admin@host2"), other);
+      await expectRefusal(hosts, () => hosts.cluster("up", ...LOGINS), other);
+      await expectRefusal(hosts, 
         () => hosts.cluster("up", "--name", "new", "admin@host5", "admin@host2"),
         other,
       );
       await hosts.skep.output(["context", "rm", "other"]);
-      await expectRefusal(() => hosts.cluster("up", "admin@host2", "admin@host5"), other);
+      await expectRefusal(hosts, () => hosts.cluster("up", "admin@host2", "admin@host5"), other);
     });
-  });
-
-  describe("up that is killed at each step", () => {
-    beforeAll(async () => {
-      hosts = await SshHosts.start(3);
-    }, LONG.timeout);
-    afterAll(() => hosts[Symbol.asyncDispose]());
-
-    /** Each is a line of progress, and a script that ends once the host is in the middle of that step. */
-    const STEPS: readonly (readonly [RegExp, string?])[] = [
-      [/host1: receiving the package/, "ls /var/lib/skep-setup.*/package.deb"],
-      [/testing the ports/, "ss --udp --listening --numeric | grep :4789"],
-      [/host1: installing Docker/, "pgrep -x dpkg"],
-      [/host1: installing Skep/, "pgrep -x dpkg"],
-      [/host1: creating the cluster/, "ls /var/lib/skep/certificates"],
-      [/host2: joining/],
-      // A join that has begun goes on without the command.
-      [/host3: joining|nothing to change/],
-    ];
-
-    test("has the same result when it is repeated", LONG, async () => {
-      await hosts.removeDocker("host1");
-      const interrupted = hosts.skep.start(SshHosts.line("up", ...LOGINS));
-      await interrupted.waitForOutput(/testing the ports/);
-      await hosts.program("pkill").run(["-INT", "--full", "bundle/cli/main.js"]);
-      expect(await interrupted.finished).toMatchObject({ code: 130, stderr: "" });
-      for (const [line, midst = ":"] of STEPS) {
-        const up = hosts.skep.start(SshHosts.line("up", ...LOGINS));
-        await up.waitForOutput(line);
-        await hosts.on(
-          "host1",
-          `timeout 120 sh -c 'until ${midst}; do sleep 0.02; done' >/dev/null 2>&1`,
-        );
-        await hosts.program("pkill").run(["-KILL", "--full", "bundle/cli/main.js"]);
-        await up.finished;
-      }
-      expectSuccess(await hosts.cluster("up", ...LOGINS));
-      expect(await nodes()).toMatch(THREE_MANAGERS);
-      expect(expectSuccess(await hosts.cluster("check"))).toContain("1 of 3 may fail");
-      for (const name of NAMES)
-        expect(
-          await hosts.on(name, "dpkg --audit; ls /var/lib | grep -x -e skep -e skep-setup.*"),
-        ).toBe("skep");
-    });
-
-    test("commands name a stopped skepd, and what starts it", LONG, async () => {
-      await hosts.on("host3", "systemctl stop skepd.socket skepd");
-      const remedy = /admin@host3 has a skepd that needs attention: .*systemctl start skepd/;
-      for (const words of [["check"], ["remove", "192.0.2.3"]] as const)
-        expect((await hosts.cluster(words[0], ...words.slice(1))).stderr).toMatch(remedy);
-      expect(await hosts.cluster("upgrade", "--plan")).toMatchObject({
-        stdout: expect.stringContaining("admin@host3: install the same release again"),
-        stderr: "",
-      });
-      await hosts.on("host3", "systemctl start skepd");
-      await eventuallyPasses(async () => expect(await nodes()).toMatch(THREE_MANAGERS));
-    });
-
-    test("a manager whose join was cut off becomes one at the next attempt", LONG, async () => {
-      await hosts.skep.output(["node", "demote", "host3"]);
-      await eventuallyPasses(async () => {
-        await hosts.on("host3", "skep swarm leave");
-      });
-      expect(expectSuccess(await hosts.cluster("remove", "--plan", "host2"))).toContain(
-        "the cluster will have 1 manager",
-      );
-      await hosts.skep.output(["node", "rm", "--force", "host3"]);
-      const token = await hosts.skep.output(["swarm", "join-token", "--quiet", "manager"]);
-      await hosts.on(
-        "host3",
-        `${BLOCK.replace(/ip saddr.*4789/, "tcp dport 2377")}
-        starts() { journalctl --unit skepd | grep -c 'state recovered'; }
-        earlier=$(starts)
-        skep swarm join --token ${token} 192.0.2.1:2377 >/dev/null 2>&1 &
-        until [ "$(starts)" -gt "$earlier" ]; do sleep 0.1; done
-        systemctl kill --signal KILL skepd; wait; ${UNBLOCK}`,
-      );
-      expect(await nodes()).toMatch(/Unknown|Down/);
-      expect(expectSuccess(await hosts.cluster("add", "admin@192.0.2.3"))).toContain(
-        "which an interrupted join has left",
-      );
-      expect(await nodes()).toMatch(THREE_MANAGERS);
-      expect(expectSuccess(await hosts.cluster("add", "admin@host3"))).toContain(
-        "nothing to change",
-      );
-    });
-
-    test("a host that has joined again by hand can be removed", LONG, async () => {
-      await hosts.skep.output(["node", "demote", "host3"]);
-      await eventuallyPasses(async () => {
-        await hosts.on("host3", "skep swarm leave");
-      });
-      await hosts.skep.output(["node", "rm", "--force", "host3"]);
-      const token = await hosts.skep.output(["swarm", "join-token", "--quiet", "manager"]);
-      await hosts.on("host3", `skep swarm join --token ${token} 192.0.2.1:2377`);
-      await eventuallyPasses(async () => expect(await nodes()).toMatch(THREE_MANAGERS));
-      expect(expectSuccess(await hosts.cluster("remove", "--plan", "host3"))).toContain(
-        "uninstall",
-      );
-    });
-
-    test("and is removed as a whole only with --force", LONG, async () => {
-      await expectRefusal(
-        () => hosts.cluster("remove", ...NAMES),
-        /these are all hosts of the cluster/,
-      );
-      expectSuccess(await hosts.cluster("remove", "--force", ...NAMES));
-      expect(await hosts.skep.output(["context", "ls", "--format", "{{.Name}}"])).toBe("default");
-      for (const name of NAMES)
-        expect(
-          await hosts.on(name, "ls /var/lib /usr/bin --ignore skep-test-engine"),
-        ).not.toContain("skep");
-    });
-  });
 });

@@ -1,4 +1,4 @@
-/** `test/release/routes/dns-challenges.test.ts` has the failures that Knot and Pebble can cause. */
+/** `test/nightly/routes/dns-challenges.test.ts` has the failures that Knot and Pebble can cause. */
 import { expect, test } from "vitest";
 
 import { HOUR_MS } from "../../../../../shared/core/time.js";

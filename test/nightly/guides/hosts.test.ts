@@ -58,7 +58,7 @@ describeIf("the guides about hosts", READER_OBSTACLE, () => {
 
     test("a host is drained, and then replaced together with its volume", async () => {
       const page = new Page("guides/reboot.md", { "add --": "add --advertise-addr wg0 --" });
-      page.next(); // these hosts cannot reboot, unlike those of test/release/reboot/
+      page.next(); // these hosts cannot reboot, unlike those of test/nightly/reboot/
       const hosts = () => run("skep service ps -f desired-state=running --format {{.Node}} clock");
       await run(page.next());
       expect(await hosts()).not.toContain("host2");

@@ -1,4 +1,4 @@
-// The limits of time of a set-up. This file runs alone, so all other tests belong in `cluster-up.test.ts`.
+// The limits of time of a set-up. This file runs alone, so it has no other tests.
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { PrivateSystem } from "../../e2e/private-system.js";
