@@ -147,6 +147,7 @@ function furtherReleaseRuns() {
 /** @returns {TierRun[]} those that are no folder of `test/nightly/` */
 function furtherNightlyRuns() {
   const emulated = { ...RELEASE, SKEP_TEST_KERNEL: "emulated" };
+  const fromOldRelease = { ...RELEASE, SKEP_TEST_UPGRADE_FROM: "df63b63" };
   const onOtherNodes = [
     onNode(OLDEST_NODE, projects(["quick", "main-job", "unit"])),
     onNode(PACKAGED_NODE, projects(["quick", "main-job", "e2e"])),
@@ -160,6 +161,7 @@ function furtherNightlyRuns() {
     { subjects: ["mutants"], ...script("mutate") },
     { subjects: ["engines"], ...vitest("engines", ["--config=vitest.matrix.config.ts"]) },
     ...onOtherNodes.map((run) => ({ subjects: ["lts"], ...run })),
+    { subjects: ["upgrades"], ...vitest("from 0.2.0", ["set-up/cluster-upgrade"], fromOldRelease) },
     { subjects: ["emulated"], isAlone: true, ...vitest("emulated", ["release/boot/"], emulated) },
     ...BENCHMARKS.map((name) => ({ subjects: ["bench"], isAlone: true, ...script("bench", name) })),
   ];

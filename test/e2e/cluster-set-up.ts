@@ -40,9 +40,12 @@ export function traces(hosts: SshHosts): Promise<unknown[]> {
   );
 }
 
-export async function expectRefusal(hosts: SshHosts, run: () => Promise<CommandResult>, message: RegExp): Promise<void> {
+export async function expectRefusal(
+  hosts: SshHosts,
+  run: () => Promise<CommandResult>,
+  message: RegExp,
+): Promise<void> {
   const before = await traces(hosts);
   expect(await run()).toMatchObject({ code: 1, stderr: expect.stringMatching(message) });
   expect(await traces(hosts)).toEqual(before);
 }
-
