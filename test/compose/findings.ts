@@ -1,6 +1,6 @@
 /**
  * Small projects that Skep once read in another way than Compose. A unit test checks Skep against
- * them, and the release tier checks them against Compose.
+ * them, and the nightly tier checks them against Compose.
  */
 import type { Meaning } from "./meaning.js";
 import type { Sample } from "./sample.js";

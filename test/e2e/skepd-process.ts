@@ -48,7 +48,7 @@ export interface SkepdSettings {
   readonly initialData?: string;
   /**
    * The limits of a cluster that this daemon creates. They are relaxed in the gate and the product's
-   * defaults in the release tier. A test that waits for a node to be down asks for the defaults.
+   * defaults in the later tiers. A test that waits for a node to be down asks for the defaults.
    */
   readonly failureDetection?: "relaxed" | "default";
 }

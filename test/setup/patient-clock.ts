@@ -8,7 +8,7 @@ import { systemClock } from "../../shared/ports/system-clock.js";
 import { slowdown } from "./patience.js";
 import { byTier } from "./tier.js";
 
-/** The release tier asserts latencies, which depend on these limits. */
+/** The later tiers assert latencies, which depend on these limits. */
 const FACTOR = byTier({ gate: slowdown(), release: 1 });
 
 export const patientClock: Clock = {

@@ -81,7 +81,7 @@ export function useFaultsLab(size: { managers: number; hosts?: number }): TestCl
   });
 }
 
-/** A laboratory for the tests of one `describe`, for the release tier. */
+/** A laboratory for the tests of one `describe`. The gate has no time for it. */
 export function useOwnLab(options: Omit<LabOptions, "dir">): TestCluster {
   const dir = labFolder();
   const cluster = new TestCluster(dir);

@@ -116,7 +116,7 @@ export class TestCluster {
     return lookedMs;
   }
 
-  /** In the gate no node is down only because the machine is busy. The release tier has defaults. */
+  /** In the gate no node is down only because the machine is busy. The later tiers have defaults. */
   async relaxFailureDetection(): Promise<void> {
     const relaxed = [...RELAXED_NODE_FLAGS, `--election-tick=${RELAXED_ELECTION_TICKS}`];
     await this.#updateSettings(byTier({ gate: relaxed, release: [] }));
