@@ -42,9 +42,8 @@ test("a silent command ends with its input, and that is no success", async () =>
   expect(() => process.kill(Number(pid), 0)).toThrow("ESRCH");
 });
 
-test("a load that is ended does not see the end of its input, and can clean up", async () => {
-  const line =
-    "trap 'echo cleaned' EXIT; cat | sh -c 'echo loading; while read -r row; do :; done; echo committed'";
+/** Ends a load once it has printed `loading`. Its input stays open. */
+async function endLoad(line: string) {
   const [program = "", ...args] = printingProcessId(shellCommand(line));
   const load = spawn(program, args);
   let output = "";
@@ -55,8 +54,20 @@ test("a load that is ended does not see the end of its input, and can clean up",
   expect(String(await once(watcher.stdout, "data"))).toBe("watching\n");
   expect(load.exitCode).toBeNull();
   watcher.stdin.end();
-  expect(await once(load, "close")).toEqual([143, null]);
-  expect(output).toMatch(/^\d+\nloading\ncleaned\n$/);
+  const [status] = (await once(load, "close")) as [number | null];
+  return { status, output: output.replace(/^\d+\n/, "") };
+}
+
+test("a load that is ended does not see the end of its input, and can clean up", async () => {
+  const line =
+    "trap 'echo cleaned' EXIT; cat | sh -c 'echo loading; while read -r row; do :; done; echo committed'";
+  expect(await endLoad(line)).toEqual({ status: 143, output: "loading\ncleaned\n" });
+});
+
+// As db-load, dash does not collect an ended child while it waits for input.
+test("a load that waits for input when its child is ended still gives its status", async () => {
+  const line = `exec sh -c 'trap "exit 86" TERM; sleep 600 & echo loading; read -r row'`;
+  expect(await endLoad(line)).toEqual({ status: 86, output: "loading\n" });
 });
 
 test.each([

@@ -20,10 +20,13 @@ export function shellCommand(line: string): readonly string[] {
 /**
  * Children are ended before their parents: the container's first process inherits orphans, and PostgreSQL
  * restarts if one is killed. The youngest child is ended first, so that the end of a pipeline never sees the end of its input.
+ * A zombie does not count as a child. Its parent may be waiting for input, and needs the signal to learn of the end.
  */
 const END_PROCESS = `end() {
   children=
-  for child in $(cat /proc/$1/task/*/children); do children="$child $children"; done
+  for child in $(cat /proc/$1/task/*/children); do
+    case $(cat /proc/$child/stat) in *") Z "*) ;; *) children="$child $children" ;; esac
+  done
   [ -n "$children" ] || kill -$signal $1
   for child in $children; do end $child; done
 }`;
