@@ -320,7 +320,7 @@ export class Worker {
       probePort,
       isRetired: (taskId) => this.#agent.isRetired(taskId),
       report: (report) => this.#agent.reportRouter(report),
-      avoidTasks: (taskIds) => this.#network?.avoidTasks(taskIds),
+      chooseTasks: (choice) => this.#network?.chooseTasks(choice),
       clock,
       logger: logger.child({ part: "router" }),
     });

@@ -21,6 +21,7 @@ import type { RouteTable, ServedRoute } from "../../shared/model/route-table.js"
 import { ADMIN_SOCKET, ROUTER_FOLDER } from "../../shared/model/router.js";
 import { NameIndex } from "../../worker/network/dns/core/dns-answers.js";
 import {
+  NO_CHOICE,
   ROUTER_RESOLVER,
   versionSplits,
   withRouterNames,
@@ -120,7 +121,7 @@ export async function startCaddy() {
       for (const [serviceId, split] of versionSplits(node.networks))
         await writeFile(join(folder, SPLIT_FILE_PREFIX + serviceId), splitText(split));
       const noNames = { listen: [], networks: [], clients: [] };
-      index = new NameIndex(withRouterNames(noNames, node, new Set()));
+      index = new NameIndex(withRouterNames(noNames, node, NO_CHOICE));
     },
     async load(table: Partial<RouteTable>, { directivesOf, edit = String }: Loading = {}) {
       const empty = { routes: [], certificates: [], challengeSuffix: "", trustedProxies: [] };

@@ -23,7 +23,7 @@ import type { Timer } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { DriftCheckSchedule } from "./core/drift-check-schedule.js";
 import { dnsState, networkNames } from "./dns/core/dns-state.js";
-import { withRouterNames } from "./dns/core/router-names.js";
+import { NO_CHOICE, type RouterChoice, withRouterNames } from "./dns/core/router-names.js";
 import type { DnsServerSupervisor } from "./dns/dns-server-supervisor.js";
 import { DriftRepairer } from "./drift-repairer.js";
 import { EncryptionMonitor } from "./encryption/encryption-monitor.js";
@@ -71,7 +71,7 @@ export class HostNetwork implements NetworkPlane {
   /** Last applied state; a pass is due while it differs from the desired one. */
   #applied: NodeNetworks | undefined;
   #isPassDue = false;
-  #slowTasks: ReadonlySet<TaskId> = new Set();
+  #routerChoice = NO_CHOICE;
   readonly #firewall: FirewallKeeper;
   readonly #encryption: EncryptionMonitor;
   readonly #checks: DriftCheckSchedule;
@@ -145,10 +145,11 @@ export class HostNetwork implements NetworkPlane {
     else this.#onApplied.set(desired, report);
   }
 
-  avoidTasks(slow: ReadonlySet<TaskId>): void {
-    if (isDeepStrictEqual(slow, this.#slowTasks)) return;
-    this.#logger.info({ tasks: [...slow] }, "the tasks that the router avoids have changed");
-    this.#slowTasks = slow;
+  chooseTasks(choice: RouterChoice): void {
+    if (isDeepStrictEqual(choice, this.#routerChoice)) return;
+    const tasks = { slow: [...choice.slow], retained: [...choice.retained] };
+    this.#logger.info(tasks, "the tasks that the router avoids or retains have changed");
+    this.#routerChoice = choice;
     this.#requestPass();
   }
 
@@ -343,7 +344,7 @@ export class HostNetwork implements NetworkPlane {
     const [programmed] = await applying;
     this.#tasks.setProgrammed(programmed);
     const ofTasks = dnsState(node, this.#tasks.dnsClients(), names);
-    const state = withRouterNames(ofTasks, node, this.#slowTasks);
+    const state = withRouterNames(ofTasks, node, this.#routerChoice);
     await this.#options.dnsServer.apply({ ...state, ipv6Ports: this.#ingress.ipv6Ports(node) });
   }
 

@@ -11,10 +11,12 @@ import { RequestDrain } from "./request-drain.js";
 async function router(busyAddresses: () => Promise<string[]>, revisionOfB = 1) {
   const [clock, ended] = [new ManualClock(), new AbortController()];
   const confirmed: string[] = [];
+  const retained = new Set<TaskId>();
   let endpoints: Endpoint[] = [];
   const drain = new RequestDrain({
     networks: () => [{ endpoints }],
     caddies: () => [{ busyAddresses }],
+    retained: () => retained,
     clock,
     logger: testLogger,
   });
@@ -42,7 +44,7 @@ async function router(busyAddresses: () => Promise<string[]>, revisionOfB = 1) {
   };
   await serve("ab", 1);
   expect(confirmed.splice(0)).toEqual(["serving [ab], busy []"]);
-  return { clock, confirmed, serve };
+  return { clock, confirmed, retained, serve };
 }
 
 test("a task is reported as busy until its last request ends", async () => {
@@ -74,5 +76,16 @@ test("the last task of a replaced version stays for the assets of its pages", as
   await serve("b", 1_999);
   expect(confirmed).toEqual(["serving [b], busy [a]"]);
   await clock.advance(200);
+  expect(confirmed.at(-1)).toBe("serving [b], busy []");
+});
+
+test("an idle task is busy for as long as the router retains it", async () => {
+  const { clock, confirmed, retained, serve } = await router(() => Promise.resolve([]), 2);
+  retained.add("a" as TaskId);
+  await serve("b", 8_000);
+  retained.clear();
+  await clock.advance(1_000);
+  expect(confirmed).toEqual(["serving [b], busy [a]"]);
+  await clock.advance(1_200);
   expect(confirmed.at(-1)).toBe("serving [b], busy []");
 });

@@ -14,6 +14,8 @@ interface RequestDrainOptions {
   readonly networks: () => readonly Pick<OverlayNetwork, "endpoints">[];
   /** Returns all Caddies, including those that are stopping and still finish their requests. */
   readonly caddies: () => readonly Pick<Caddy, "busyAddresses">[];
+  /** The tasks that still get new requests, although they may serve no longer. */
+  readonly retained: () => ReadonlySet<TaskId>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -99,9 +101,10 @@ export class RequestDrain {
   }
 
   async #busyTasks(): Promise<TaskId[]> {
-    const { caddies, clock, logger } = this.#options;
+    const { caddies, clock, logger, retained } = this.#options;
     const left = this.#routed().filter(({ state }) => state !== "serving");
     if (left.length === 0) return [];
+    for (const taskId of retained()) this.#assetsUntilMs.set(taskId, clock.nowMs() + ASSETS_MS);
     const asked = caddies().map((caddy) =>
       caddy.busyAddresses().catch((error: unknown) => {
         // A Caddy that starts or has ended has no requests.

@@ -19,8 +19,10 @@ import type { OverlayNetwork } from "../../shared/model/node-networks.js";
 import type { RouterReport, RouteTable } from "../../shared/model/route-table.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
+import { NO_CHOICE, type RouterChoice } from "../network/dns/core/router-names.js";
 import type { Kernel } from "../network/kernel/kernel.js";
 import { Caddy, MOUNTED, SERVED } from "./caddy.js";
+import { retainedTasks } from "./core/retained-tasks.js";
 import { probeHost } from "./probe-host.js";
 import { RequestDrain } from "./request-drain.js";
 import { probeRoute } from "./route-probe.js";
@@ -38,8 +40,8 @@ export interface RouterOptions extends Pick<
   readonly kernel: Pick<Kernel, "run">;
   readonly networks: () => readonly OverlayNetwork[];
   readonly report: (report: RouterReport) => void;
-  /** Takes these tasks out of most answers of the router's DNS, and all others back in. */
-  readonly avoidTasks: (taskIds: ReadonlySet<TaskId>) => void;
+  /** Changes the answers of the router's DNS. Each choice replaces the one before. */
+  readonly chooseTasks: (choice: RouterChoice) => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -62,6 +64,7 @@ export class Router {
   readonly #changes = new Limiter(1);
   readonly #wakeup = new Wakeup();
   #table: RouteTable | undefined;
+  #choice = NO_CHOICE;
   #problem = "";
   #failures = 0;
   /** When the Caddies have to be given the table next (monotonic clock). */
@@ -70,14 +73,15 @@ export class Router {
   constructor(options: RouterOptions) {
     this.#options = options;
     const onTraffic = (): void => {
-      options.avoidTasks(this.traffic.counter.slowTasks.judge(options.networks()));
+      this.#choose({ slow: this.traffic.counter.slowTasks.judge(options.networks()) });
       this.#report();
     };
     this.traffic = new TrafficMeter({ ...options, onTraffic });
     this.#ports = new RouterPorts(options.kernel, options.clock, options.logger);
     this.#prefix = `skep.router.${options.nodeId}.`;
     const caddies = (): Caddy[] => [...this.#caddies.values(), ...this.#stopping.values()];
-    this.drain = new RequestDrain({ ...options, caddies });
+    const retained = (): ReadonlySet<TaskId> => this.#choice.retained;
+    this.drain = new RequestDrain({ ...options, caddies, retained });
     const folders = (): string[] => [...this.#caddies.keys()].map((id) => this.#folderOf(id));
     this.versions = new VersionFiles({ ...options, folders });
     this.health = new RouterHealth({
@@ -112,6 +116,7 @@ export class Router {
 
   setTable(table: RouteTable): void {
     this.#table = table;
+    this.#retainTasks();
     this.health.followTable(table);
     this.traffic.counter.countFor(table.routes);
     this.#serveAfter(0);
@@ -228,11 +233,24 @@ export class Router {
           const level = isBug(error) || caddy.table !== undefined ? "warn" : "debug";
           this.#options.logger[level]({ error }, "cannot configure the router");
         }
+      this.#retainTasks();
       this.#problem = problem;
       this.#failures = problem === "" ? 0 : this.#failures + 1;
       if (problem !== "") this.#serveAfter(backOffMs(RETRY, this.#failures));
       this.#report();
     }, NEVER);
+  }
+
+  #retainTasks(): void {
+    const loaded = [...this.#caddies.values()].flatMap(({ table }) => table?.routes ?? []);
+    const reload = { loaded, wanted: this.#table?.routes ?? [] };
+    const endpoints = this.#options.networks().flatMap((network) => network.endpoints);
+    this.#choose({ retained: retainedTasks(reload, endpoints, this.#choice.retained) });
+  }
+
+  #choose(change: Partial<RouterChoice>): void {
+    this.#choice = { ...this.#choice, ...change };
+    this.#options.chooseTasks(this.#choice);
   }
 
   #report(): void {

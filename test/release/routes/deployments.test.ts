@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { beforeAll, expect, test } from "vitest";
 
+import { ADMIN_SOCKET } from "../../../shared/model/router.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { ADDRESS_OF, HOSTS } from "../../e2e/cluster/test-cluster.js";
 import { developerOn } from "../../e2e/developer.js";
@@ -151,7 +152,22 @@ describeIf("deployments of a routed service", condaObstacle(CADDY), () => {
 
     test("no request fails when program and route move to another port", LONG, async () => {
       const release = { version: "5", startSeconds: 0, listen: "4000", routePort: 4000 };
-      expect(await answersDuring(() => deploy(release))).toEqual(["200 3", "200 5"]);
+      const renameSocket = (from: string, to: string) =>
+        cluster.lab.exec("host2", [
+          "sh",
+          "-ec",
+          `cd /dev/shm/skep.router.*/caddy; mv ${from} ${to}`,
+        ]);
+      // The router of host2 cannot reload until the old task is about to stop.
+      const reloadLate = async (): Promise<void> => {
+        await eventuallyPasses(async () =>
+          expect(await skep("service", "ps", "shop_web")).toMatch(/Shutdown +Running/),
+        );
+        await renameSocket("hidden", ADMIN_SOCKET);
+      };
+      await renameSocket(ADMIN_SOCKET, "hidden");
+      const answers = await answersDuring(() => Promise.all([deploy(release), reloadLate()]));
+      expect(answers).toEqual(["200 3", "200 5"]);
     });
 
     test("no request fails when the service is renamed, and that is undone", LONG, async () => {

@@ -99,6 +99,7 @@ export class SimWorker {
     const drain = new RequestDrain({
       networks: () => this.networks?.networks ?? [],
       caddies: () => (this.router ? [this.router] : []),
+      retained: () => new Set(),
       clock: process,
       logger,
     });

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../../shared/model/node-networks.js";
 import { NameIndex, OCCASIONAL_PERIOD } from "./dns-answers.js";
-import { withRouterNames } from "./router-names.js";
+import { NO_CHOICE, withRouterNames } from "./router-names.js";
 
 const task = (address: string, pool: string, state = "serving", revision = 1) => ({
   taskId: address,
@@ -16,7 +16,7 @@ const NO_NAMES = { listen: [], networks: [], clients: [] };
 
 function resolve(name: string, endpoints: object[], from = "127.0.0.1"): unknown {
   const node = { networks: [{ endpoints }] } as unknown as NodeNetworks;
-  const index = new NameIndex(withRouterNames(NO_NAMES, node, new Set()));
+  const index = new NameIndex(withRouterNames(NO_NAMES, node, NO_CHOICE));
   const answer = index.answer(from, { name, type: "A" }, 0);
   return answer.kind === "addresses" ? answer.addresses : answer.kind;
 }
@@ -40,7 +40,9 @@ test("other tasks stand in for missing canaries, and canaries for none", () => {
 test("a slow task is preferred only now and then, unless no other serves", () => {
   const answersWithSlow = (name: string, endpoints: object[]) => {
     const node = { networks: [{ endpoints }] } as unknown as NodeNetworks;
-    const index = new NameIndex(withRouterNames(NO_NAMES, node, new Set(["10.0.0.1" as TaskId])));
+    const index = new NameIndex(
+      withRouterNames(NO_NAMES, node, { ...NO_CHOICE, slow: new Set(["10.0.0.1" as TaskId]) }),
+    );
     return Array.from({ length: 2 * OCCASIONAL_PERIOD }, () =>
       index.answer("127.0.0.1", { name, type: "A" }, 0),
     ).filter((answer) => answer.kind === "addresses" && answer.addresses.includes("10.0.0.1"));

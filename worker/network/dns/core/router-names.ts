@@ -59,11 +59,21 @@ export function otherVersionName(address: string): string {
   return `other.${address}.${ZONE}`;
 }
 
+/** What this host's router knows of tasks beyond the network state. */
+export interface RouterChoice {
+  /** These tasks are left out of most answers. */
+  readonly slow: ReadonlySet<TaskId>;
+  /** These tasks get all requests of their services, because Caddy does not have the port of the others yet. */
+  readonly retained: ReadonlySet<TaskId>;
+}
+
+export const NO_CHOICE: RouterChoice = { slow: new Set(), retained: new Set() };
+
 /** While no canary serves, the requests for canaries go to the other tasks. */
 export function withRouterNames(
   state: DnsState,
   { networks }: NodeNetworks,
-  slowTasks: ReadonlySet<TaskId>,
+  { retained, slow: slowTasks }: RouterChoice,
 ): DnsState {
   const endpoints = networks.flatMap((network) => network.endpoints);
   const names = new Map<string, string[]>();
@@ -76,7 +86,7 @@ export function withRouterNames(
     if (fast.length > 0 && slow.length > 0) occasional.set(name, addressesOf(slow));
   };
   for (const [serviceId, tasks] of routedByService(endpoints)) {
-    const main = tasks.filter(isOfMainPool);
+    const main = preferRetained(tasks.filter(isOfMainPool), retained);
     const canaries = tasks.filter((task) => !isOfMainPool(task) && isServing(task));
     for (const version of servingVersions(main))
       prefer(versionName(serviceId, version.id), version.tasks);
@@ -112,6 +122,16 @@ export function versionSplits(
     if (split !== undefined) splits.set(serviceId, split);
   }
   return splits;
+}
+
+function preferRetained(
+  tasks: readonly RoutedEndpoint[],
+  retained: ReadonlySet<TaskId>,
+): readonly RoutedEndpoint[] {
+  const isRetained = ({ node, taskId }: Endpoint): boolean =>
+    retained.has(taskId) && node !== "down";
+  if (!tasks.some(isRetained)) return tasks;
+  return tasks.map((task) => ({ ...task, state: isRetained(task) ? "serving" : "silent" }));
 }
 
 function routedByService(endpoints: readonly Endpoint[]): Map<ServiceId, RoutedEndpoint[]> {
