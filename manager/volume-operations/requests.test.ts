@@ -64,6 +64,15 @@ test("it also warns if only the repository can have the chosen backup", async ()
   ]);
 });
 
+test("it then also warns that the rest of the group is on a node that is down", async () => {
+  const world = await OperationWorld.start({ a: { keep: "all" }, b: {} });
+  await world.run("backup");
+  await world.setState("n1", "down");
+  expect((await world.begin("restore", { snapshotId: "abcdef12" })).warnings).toEqual([
+    expect.stringMatching(/also need the volume b of node n1, which is down/),
+  ]);
+});
+
 test("the repository is disconnected, however many other volumes the hosts have", async () => {
   const world = await OperationWorld.start({ a: { keep: "all" } });
   await world.run("backup");

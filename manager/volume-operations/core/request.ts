@@ -33,9 +33,8 @@ import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./nodes/choo
 import type { VolumePlanningInput } from "./step.js";
 import {
   checkMayStop,
-  emptyStartWarnings,
   keptSources,
-  lostWarnings,
+  lostVolumes,
   unfinishedWarnings,
   withRestOfGroup,
 } from "./steps/sources.js";
@@ -102,7 +101,8 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
   if (leavesDataAlone(request)) return { volumes, nodeId, warnings: [] };
   if (backups === undefined) {
     const named = request.volumes.map((key) => ({ key }));
-    return { volumes, nodeId, warnings: emptyStartWarnings(view, intent, named) };
+    const warnings = lostVolumes(view, intent, named).map(({ warning }) => warning);
+    return { volumes, nodeId, warnings };
   }
   const sources = withRestOfGroup(view, intent, kept?.sources ?? backups);
   checkMayStop(view, intent, sources);
@@ -117,8 +117,7 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
       (key) =>
         `volume ${key} has no ${kept ? "kept copy" : "backup"} of that time, and keeps its present content`,
     ),
-    ...lostWarnings(view, intent, sources),
-    ...emptyStartWarnings(view, intent, sources),
+    ...lostVolumes(view, intent, sources).map(({ warning }) => warning),
   ];
   return { volumes, nodeId, warnings };
 }

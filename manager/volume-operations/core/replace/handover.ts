@@ -25,7 +25,7 @@ import {
 import { attempt, orderEffect, type Run, type Step } from "../step.js";
 import { dropCopy } from "../steps/clean-up.js";
 import { describeUnrenamed } from "../steps/parts.js";
-import { lostWarnings } from "../steps/sources.js";
+import { lostVolumes } from "../steps/sources.js";
 import { holdIdOf } from "../steps/stop.js";
 
 const RENAME_LIMIT_MS = 2 * MINUTE_MS;
@@ -45,8 +45,8 @@ export function planHandover(
   const { parts = [] } = operation;
   const step = untilConnected(run, nodeId) ?? firstStep(parts, (part) => untilRenamed(run, part));
   if (step !== undefined) return step;
-  const [lost] = lostWarnings(view, operation, parts);
-  if (lost !== undefined) return end(run, "completed", describeUnfinished(run, lost));
+  const lost = lostVolumes(view, operation, parts).find(({ isAwaited }) => isAwaited);
+  if (lost !== undefined) return end(run, "completed", describeUnfinished(run, lost.warning));
   const volumes = parts.map(({ key }) => volumeOf(view, key));
   const slots = slotsOf(view, volumes);
   const state = startState(view, slots, { nodeId, sequence });

@@ -129,49 +129,40 @@ export function unfinishedWarnings(view: StoreView, sources: readonly Source[]):
   return warnings;
 }
 
-/** Names the volumes of the group that get nothing, and that the services will wait for. */
-export function lostWarnings(
-  view: StoreView,
-  intent: Intent,
-  provided: readonly Pick<Source, "key">[],
-): string[] {
-  const warnings: string[] = [];
-  for (const key of intent.volumes) {
-    const volume = volumeOf(view, key);
-    const copy = currentCopy(volume);
-    if (!copy || !isDown(nodeOfCopy(view, copy)) || provided.some((source) => source.key === key))
-      continue;
-    const { hostname } = copy;
-    const demotion = view.node(copy.nodeId)?.manager
-      ? `, after \`skep node demote ${hostname}\``
-      : "";
-    const way = canRestore(volume)
-      ? `restore it with \`skep backup restore ${key}\``
-      : `it has no backup, and \`skep node rm --force ${hostname}\` lets it start empty${demotion}`;
-    warnings.push(
-      `the services also need the volume ${key} of node ${hostname}, which is down: ${way}`,
-    );
-  }
-  return warnings;
+interface LostVolume {
+  /** Whether the services will wait for the volume. Otherwise it starts empty. */
+  readonly isAwaited: boolean;
+  readonly warning: string;
 }
 
-/** Names the volumes of the group that get nothing, and for which the services will not wait. */
-export function emptyStartWarnings(
+/** Finds the volumes of the group that get nothing, and whose node is down or was removed. */
+export function lostVolumes(
   view: StoreView,
   intent: Intent,
   provided: readonly Pick<Source, "key">[],
-): string[] {
-  const warnings: string[] = [];
+): LostVolume[] {
+  const lost: LostVolume[] = [];
   for (const key of intent.volumes) {
     const volume = volumeOf(view, key);
     const copy = currentCopy(volume);
-    if (copy === undefined || nodeOfCopy(view, copy) !== undefined || canRestore(volume)) continue;
-    if (provided.some((source) => source.key === key)) continue;
-    warnings.push(
-      `the services also need the volume ${key}, whose node ${copy.hostname} was removed: no backup of it is known, and without one it starts empty`,
-    );
+    if (copy === undefined || provided.some((source) => source.key === key)) continue;
+    const { hostname } = copy;
+    const node = nodeOfCopy(view, copy);
+    if (isDown(node)) {
+      const demotion = view.node(copy.nodeId)?.manager
+        ? `, after \`skep node demote ${hostname}\``
+        : "";
+      const way = canRestore(volume)
+        ? `restore it with \`skep backup restore ${key}\``
+        : `it has no backup, and \`skep node rm --force ${hostname}\` lets it start empty${demotion}`;
+      const warning = `the services also need the volume ${key} of node ${hostname}, which is down: ${way}`;
+      lost.push({ isAwaited: true, warning });
+    } else if (node === undefined && !canRestore(volume)) {
+      const warning = `the services also need the volume ${key}, whose node ${hostname} was removed: no backup of it is known, and without one it starts empty`;
+      lost.push({ isAwaited: false, warning });
+    }
   }
-  return warnings;
+  return lost;
 }
 
 /** @throws FailedPreconditionError a move would stop tasks, and may not */
