@@ -4,8 +4,11 @@ import { confirm } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { humanDuration } from "../../output/human.js";
 
-export const LATER_HOSTS = `The restored cluster cannot wait for a host that joined after the backup. If data has moved to such a host,
-its service starts on the older copy, and stops for your choice once that host has joined again.
+/** Follows a sentence that says which hosts a cluster cannot wait for. */
+export const OLDER_COPY = `If data has moved to such a host,
+its service starts on the older copy, and stops for your choice once that host has joined again.`;
+
+export const LATER_HOSTS = `The restored cluster cannot wait for a host that joined after the backup. ${OLDER_COPY}
 To prevent that, use a newer backup, or keep skepd stopped on a host of the backup until the later hosts have joined again.`;
 
 /** A script is not asked, so the backup is not read twice for it. */

@@ -8,14 +8,14 @@ import { toggle, uint } from "../../flags/numbers.js";
 import { RANGE_FLAGS, withRanges } from "../../flags/trusted-ranges.js";
 import { omitUndefined } from "../../omit-undefined.js";
 import { AVAILABILITY_FLAG } from "./availability.js";
+import { OLDER_COPY } from "./confirm-restore.js";
 import { printJoinCommands } from "./join-instructions.js";
 import { SPEC_FLAGS, withSettings } from "./spec-flags.js";
 import { printUnlockKey, unlockInstructions } from "./unlock-instructions.js";
 
 const SUBNET_BITS = 24;
 
-const UNKNOWN_HOSTS = `The new cluster cannot wait for a host that joined while this manager was cut off. If data has moved to such a host,
-its service starts on the older copy, and stops for your choice once that host has joined again.`;
+const UNKNOWN_HOSTS = `The new cluster cannot wait for a host that joined while this manager was cut off. ${OLDER_COPY}`;
 
 const subnetsFlag: Flag<string[]> = {
   valueType: "ipNetSlice",
