@@ -6,7 +6,15 @@
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -37,7 +45,7 @@ const BUILD_INPUTS = [
 ];
 
 /** Written by `scripts/proto-types.mjs`. */
-export const PROTO_TYPES = join(ROOT, ".cache", "proto");
+const PROTO_TYPES = join(ROOT, ".cache", "proto");
 
 /** Has packages of its own, because they are as large as all others. Only the checks need them. */
 export const CDK_FOLDER = join("deploy", "aws", "cdk");
@@ -119,8 +127,18 @@ export function ensureProtoTypes() {
   const wanted = fingerprint([script, "package-lock.json", ...PROTO_FILES]);
   const stamp = join(PROTO_TYPES, ".built");
   if (existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) return;
-  run(process.execPath, [script], "the types of the protocol cannot be generated");
-  writeFileSync(stamp, wanted);
+  rmSync(PROTO_TYPES, { recursive: true, force: true });
+  // Two builds may run at once, so each has a folder of its own, and the first result stays.
+  const draft = `${PROTO_TYPES}.${process.pid}`;
+  try {
+    run(process.execPath, [script, draft], "the types of the protocol cannot be generated");
+    writeFileSync(join(draft, ".built"), wanted);
+    renameSync(draft, PROTO_TYPES);
+  } catch (error) {
+    if (!existsSync(stamp)) throw error;
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
 }
 
 /**

@@ -1,27 +1,29 @@
 /**
  * Generates the types of the messages and services in `proto/`, which the sources import as `#proto`.
  * `proto-loader-gen-types` writes a file for each, and an index lists them by their full names.
+ * The argument is the absolute path of a new folder for them.
  */
 import { execFileSync } from "node:child_process";
-import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import protobuf from "protobufjs";
 
 import { readProtoFiles } from "../shared/rpc/proto-files.mjs";
-import { PROTO_TYPES, ROOT } from "./bootstrap.mjs";
+import { ROOT } from "./bootstrap.mjs";
 
 const GENERATOR = join(ROOT, "node_modules/@grpc/proto-loader/build/bin/proto-loader-gen-types.js");
 /** As `shared/rpc/protos.ts` decodes. */
 const OPTIONS = ["--longs=Number", "--defaults", "--arrays", "--objects"];
 
+const [folder] = process.argv.slice(2);
+if (folder === undefined) throw new Error("name the folder for the types");
 const cwd = join(ROOT, "proto");
-const output = ["--importFileExtension=.js", `--outDir=${PROTO_TYPES}`];
-rmSync(PROTO_TYPES, { recursive: true, force: true });
+const output = ["--importFileExtension=.js", `--outDir=${folder}`];
 execFileSync(process.execPath, [GENERATOR, ...OPTIONS, ...output, ...readdirSync(cwd)], { cwd });
 // As declarations, they are not compiled into `dist/`.
-for (const name of readdirSync(PROTO_TYPES, { recursive: true, encoding: "utf8" })) {
-  const path = join(PROTO_TYPES, name);
+for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
+  const path = join(folder, name);
   if (name.endsWith(".ts")) renameSync(path, path.replace(/\.ts$/, ".d.ts"));
 }
 
@@ -29,7 +31,7 @@ const all = definitionsIn(protobuf.Root.fromJSON(readProtoFiles()).resolveAll())
 const messages = all.filter((one) => one instanceof protobuf.Type).map(messageEntry);
 const methods = all.flatMap((one) => (one instanceof protobuf.Service ? one.methodsArray : []));
 writeFileSync(
-  join(PROTO_TYPES, "index.d.ts"),
+  join(folder, "index.d.ts"),
   `export interface Messages {\n${messages.join("")}}\n` +
     `export interface Methods {\n${methods.map(methodEntry).join("")}}\n`,
 );
