@@ -14,6 +14,7 @@ import { findFile } from "../lookup/core/find-object.js";
 import { ignoredSettings } from "../networks/core/ignored-settings.js";
 import { createNetwork } from "../networks/create-network.js";
 import { planServiceCredential } from "../orchestration/orchestrator/core/updater/service-credential.js";
+import { notingCancelledMigration } from "../releases/cancelled-migrations.js";
 import { readUpload, readWanted, removeUpload } from "../releases/deployment-parts.js";
 import { type Deployer, leaseOf } from "../releases/deployments.js";
 import { stackOf } from "../routes/core/claimed-routes.js";
@@ -80,12 +81,19 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
       return [];
     case "remove-service": {
       const service = tx.view.service(action.id as ServiceId);
-      if (service !== undefined) tx.apply({ kind: "remove-service", serviceId: service.id });
+      if (service !== undefined)
+        notingCancelledMigration(tx, stack, service, () =>
+          tx.apply({ kind: "remove-service", serviceId: service.id }),
+        );
       const purpose = action.changesMode === true ? " to change its mode" : "";
       return [{ Text: `Removing service ${action.name}${purpose}` }];
     }
-    case "deploy-service":
-      return deployService(tx, actor, action.service);
+    case "deploy-service": {
+      const present = tx.view.serviceByName(action.service.name);
+      return notingCancelledMigration(tx, stack, present, () =>
+        deployService(tx, actor, action.service),
+      );
+    }
   }
 }
 

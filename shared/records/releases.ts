@@ -34,6 +34,8 @@ export const RELEASE_KINDS = {
     isAcknowledged: Type.Optional(Flag),
     /** The deployment ended while a service waited for this host. The changed services run, or will, without a watch. */
     unfinished: Type.Optional(Type.Object({ host: Text, services: TextList })),
+    /** These migrations of the release were removed or replaced before they had started. */
+    cancelledMigrations: Type.Optional(TextList),
     /** Why a rollback from this release needs a number, and until when. */
     guard: Type.Optional(Type.Object({ reason: Text, untilMs: Type.Optional(Type.Number()) })),
   }),

@@ -7,7 +7,7 @@ import { isJob, type Service } from "../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
-import { releasesOf } from "./read-releases.js";
+import { releaseRecords } from "./read-releases.js";
 
 /** The lifetime is `unknown` for a service that restarts on failure, as both servers and migrations commonly do. */
 type Lifetime = "once" | "repeated" | "unknown";
@@ -56,7 +56,7 @@ export function isUnstartedMigration(view: StoreView, service: Service, target: 
 
 /**
  * Names the migrations that were deployed after a release, also those that have failed or were removed since.
- * It leaves out a run that has not started.
+ * It leaves out a run that has not started, or was cancelled before.
  * @param present the services that the stack has now
  */
 export function migrationsSince(
@@ -64,9 +64,11 @@ export function migrationsSince(
   target: Release,
   present: readonly ReleasedService[],
 ): string[] {
-  const later = releasesOf(view, target.Stack).filter(({ Number }) => Number > target.Number);
+  const later = releaseRecords(view, target.Stack)
+    .map(({ facts }) => facts)
+    .filter(({ release }) => release.Number > target.Number);
   const awaited = later
-    .flatMap(({ Source }) => Source?.Services ?? [])
+    .flatMap(({ release }) => release.Source?.Services ?? [])
     .flatMap(({ DependsOn }) => DependsOn)
     .filter(({ Condition }) => Condition === "service_completed_successfully")
     .map(({ Name }) => Name);
@@ -76,7 +78,10 @@ export function migrationsSince(
     const service = view.serviceByName(Name);
     return service?.revision === Revision && isUnstartedMigration(view, service, target);
   };
-  const names = [...later.flatMap(({ Services }) => Services), ...present]
+  const released = later.flatMap(({ cancelledMigrations = [], release }) =>
+    release.Services.filter(({ Name }) => !cancelledMigrations.includes(Name)),
+  );
+  const names = [...released, ...present]
     .filter(({ Name, RunsOnce }) => RunsOnce === true || awaited.includes(Name))
     .filter((service) => !isInTarget(service) && !isUnstarted(service))
     .map(({ Name }) => Name);

@@ -1,0 +1,29 @@
+/** Notes a migration that never ran in the releases that have it. Its tasks, which show that, go with its removal. */
+import { type Service, serviceName } from "../../shared/model/service.js";
+import { updateRecord } from "../records/write-records.js";
+import type { Transaction } from "../store/store-access.js";
+import { waitsToMigrate } from "./core/migrations.js";
+import { releaseRecords } from "./core/read-releases.js";
+
+/** @param change may remove the service, or give it another revision */
+export function notingCancelledMigration<T>(
+  tx: Transaction,
+  stack: string,
+  service: Service | undefined,
+  change: () => T,
+): T {
+  if (service === undefined || !waitsToMigrate(tx.view, service, 0)) return change();
+  const result = change();
+  if (tx.view.service(service.id)?.revision === service.revision) return result;
+  const name = serviceName(service.frame);
+  for (const record of releaseRecords(tx.view, stack)) {
+    // An earlier service of this name had the same numbers of revisions.
+    if (record.createdAtMs < service.createdAtMs) continue;
+    const { cancelledMigrations = [], release } = record.facts;
+    if (
+      release.Services.some(({ Name, Revision }) => Name === name && Revision === service.revision)
+    )
+      updateRecord<"release">(tx, record, { cancelledMigrations: [...cancelledMigrations, name] });
+  }
+  return result;
+}
