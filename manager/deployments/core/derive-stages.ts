@@ -25,6 +25,7 @@ import type { Dependency, Dependent } from "../../../shared/rollout/core/depende
 import type { StoreView } from "../../store/core/view.js";
 import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
 import { imageCheckStages } from "./image-check.js";
+import { strandedServices } from "./lost-hosts.js";
 import { updatedBeforeClients } from "./passwords.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
 
@@ -90,7 +91,10 @@ export function stagesOfRollback(
   specs: readonly ServiceSpec[],
   plan: RollbackPlan,
 ): StagedPlan {
-  const all = plan.Services.map((step) => restoredService(view, step));
+  const stranded = strandedServices(view, plan);
+  const all = plan.Services.filter(({ Name }) => !stranded.has(Name)).map((step) =>
+    restoredService(view, step),
+  );
   const awaited = new Set([
     ...all.flatMap(dependencyNames),
     ...plan.RouteMoves.map(({ To }) => To),
@@ -113,7 +117,7 @@ export function stagesOfRollback(
       passwordRotations: (plan.Passwords ?? []).flatMap((step) => rotations("secret", step)),
     }),
     { kind: "roll-out", services: last.map((service) => ({ ...service, dependencies: [] })) },
-    ...checkStages(specs),
+    ...checkStages(specs.filter((spec) => !stranded.has(serviceName(spec)))),
   ];
   return { stages, moves: plan.RouteMoves, isDetached: false };
 }

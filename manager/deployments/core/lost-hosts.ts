@@ -1,4 +1,5 @@
 /** Finds what the loss of a host, or a restart of its engine, has done to a service. Times are on the wall clock. */
+import type { RollbackPlan } from "../../../shared/docker-api/release.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { Node } from "../../../shared/model/node.js";
 import { hasPrimaryCheck, primaryOf } from "../../../shared/model/primary.js";
@@ -6,6 +7,7 @@ import type { Service } from "../../../shared/model/service.js";
 import { isPlaced, isReady, type Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import { groupBySlot, type Slot } from "../../orchestration/orchestrator/core/slot.js";
+import { isUpdateInProgress } from "../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { StoreView } from "../../store/core/view.js";
 
 /** Finds a host that has taken a task from the service since the given time, or without which the service cannot serve. */
@@ -38,6 +40,25 @@ export function awaitedHost(view: StoreView, service: Service): Node | undefined
   return groupBySlot(view.tasksOfService(service.id))
     .flatMap((slot) => hostsAwaitedBy(view, slot))
     .find(isAbsent);
+}
+
+/**
+ * Finds the services that a rollback leaves unchanged, and that wait for an absent host. The rollback cannot help
+ * them, so it does not wait for them. It does wait for an update that is under way, or a route that moves.
+ * @returns the hosts by the names of the services
+ */
+export function strandedServices(
+  view: StoreView,
+  { RouteMoves, Services }: Pick<RollbackPlan, "RouteMoves" | "Services">,
+): ReadonlyMap<string, Node> {
+  const stranded = new Map<string, Node>();
+  for (const { Do, Name } of Services) {
+    const service = view.serviceByName(Name);
+    if (Do !== "keep" || service === undefined || isUpdateInProgress(service.update)) continue;
+    const host = awaitedHost(view, service);
+    if (host !== undefined && !RouteMoves.some(({ To }) => To === Name)) stranded.set(Name, host);
+  }
+  return stranded;
 }
 
 function hostsAwaitedBy(view: StoreView, { active, past }: Slot): (Node | undefined)[] {

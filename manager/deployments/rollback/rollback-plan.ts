@@ -20,6 +20,7 @@ import {
   type SpecChange,
 } from "../../../shared/model/hand-overs.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
+import { nodeHostname } from "../../../shared/model/node.js";
 import { passwordNames } from "../../../shared/model/primary.js";
 import { routeMoves } from "../../../shared/model/route-moves.js";
 import { isJob, type Service, serviceName } from "../../../shared/model/service.js";
@@ -43,6 +44,7 @@ import { modeOf } from "../../services/core/service-changes.js";
 import { anonymousVolumeWarnings } from "../../services/core/warnings/anonymous-volume-warnings.js";
 import type { StoreView } from "../../store/core/view.js";
 import { directoryWarnings } from "../../volumes/core/directories/directory-warnings.js";
+import { strandedServices } from "../core/lost-hosts.js";
 import { checkKeepsLogin } from "../plan/core/check-login.js";
 import {
   type DryRunInput,
@@ -132,6 +134,7 @@ export function* planRollback(input: RollbackInput): Steps<RollbackPlan> {
       ...handOverWarnings(change, removedNames(rollback)),
       ...lostRouteWarnings(withoutKeeps, keeps),
       ...waitingWarnings(attempt),
+      ...strandedWarnings(rollback, [...steps.values()]),
       ...volumeWarnings(view, attempt),
       ...fileWarnings(attempt, passwords),
       ...imageWarnings(target, attempt, steps),
@@ -277,6 +280,13 @@ function actionOf(
 function waitingWarnings({ services }: Attempt): string[] {
   return services.flatMap(({ effect, name }) =>
     (effect?.plan.Waiting ?? []).map(({ Reason }) => `tasks of ${name} would wait: ${Reason}`),
+  );
+}
+
+function strandedWarnings({ moves, view }: Rollback, steps: RollbackPlan["Services"]): string[] {
+  return [...strandedServices(view, { RouteMoves: moves, Services: steps })].map(
+    ([name, host]) =>
+      `${name} needs host ${nodeHostname(host)}, which is down: the rollback does not change that service, and does not wait for it`,
   );
 }
 
