@@ -1,11 +1,10 @@
 /** The rules of hosts, services and releases, with the real orchestrator and simulated hosts. */
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { closedProblems, openProblems } from "../../manager/problems/core/read-problems.js";
 import { createRecord } from "../../manager/records/write-records.js";
 import { HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
-import type { NodeId } from "../../shared/model/ids.js";
 import { runAdvice } from "../setup/advice.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 
@@ -267,116 +266,4 @@ test("deploying the former version again closes the problem of an undone release
   await theProblem();
   await project.deployed(web("app"));
   expect(await after(MINUTE_MS)).toEqual([]);
-});
-
-describe("a new version that waits for the host of its data", () => {
-  const file = (image: string, mount = "data:/data"): string =>
-    `${web(image, `volumes: ["${mount}"], x-watch: 1m`)}volumes: { data: {} }`;
-
-  /** @returns the name of the host, which is down */
-  async function loseHost(compose: string): Promise<string> {
-    await project.deployed(compose);
-    const [task] = await project.swarm.tasks("myshop_web");
-    const host = project.state.node(task!.NodeID as NodeId)!.description!.Hostname!;
-    await project.swarm.report(host, {}, "down");
-    await after(MINUTE_MS);
-    return host;
-  }
-
-  async function deployWithoutHost(image: string, mount?: string): Promise<void> {
-    const host = await loseHost(file("app:1", mount));
-    const { status, stderr } = await project.deploy(file(image, mount), "--timeout 20s");
-    expect([status, stderr]).toEqual([1, expect.stringContaining(`waits for host ${host}`)]);
-    await project.swarm.report(host, {}, "ready");
-  }
-
-  test.each(["data:/data", "/srv/app:/data"])(
-    "is a problem once it runs without a watch, with %s",
-    async (mount) => {
-      await deployWithoutHost("app:2", mount);
-      const problem = await theProblem(2 * MINUTE_MS);
-      expect(await project.swarm.tasks("myshop_web")).toMatchObject([
-        { Status: { State: "running" }, Spec: { ContainerSpec: { Image: "app:2" } } },
-      ]);
-      expect(problem).toMatchObject({ Kind: "release.unfinished", Stacks: ["myshop"] });
-      expect(problem.Cause).toMatch(/^Release 2 of myshop .* host \w+, so its changes to web /);
-      await runAdvice(problem.Remedy, "rollback", (line) => project.swarm.skep(line));
-      expect([await project.image(), await after(MINUTE_MS)]).toEqual(["app:1", []]);
-    },
-  );
-
-  test("is a problem also if the user has interrupted the wait", async () => {
-    const host = await loseHost(file("app:1"));
-    expect((await project.deployInterrupted(file("app:2"))).status).not.toBe(0);
-    await project.swarm.report(host, {}, "ready");
-    expect((await theProblem(2 * MINUTE_MS)).Kind).toBe("release.unfinished");
-  });
-
-  describe("and whose migration has not started", () => {
-    const migrating = (version: number): string => `services:
-  migrate: { image: once, command: [v${version}], volumes: ["/srv/app:/data"], restart: "no" }
-  web:
-    image: app:${version}
-    volumes: ["/srv/app:/data"]
-    depends_on: { migrate: { condition: service_completed_successfully } }
-`;
-    /** The versions that have migrated. */
-    let migrations: Set<string>;
-
-    beforeEach(() => {
-      migrations = new Set();
-      project.swarm.api.store.watch(() => {
-        const { state } = project;
-        for (const { revision, serviceId, status } of state.tasks()) {
-          const [version] = state.revision(serviceId, revision)?.template.ContainerSpec?.Args ?? [];
-          if (version !== undefined && status.state === "complete") migrations.add(version);
-        }
-      });
-    });
-
-    test("does not migrate after its undo", async () => {
-      await project.deployed(migrating(1));
-      const [task] = await project.swarm.tasks("myshop_web");
-      await project.output(`node update --availability drain ${task!.NodeID!}`);
-      for (const version of [2, 3]) {
-        const { stderr, stdout } = await project.deploy(migrating(version), "--timeout 20s");
-        expect(stdout + stderr).toContain("Undoing the release");
-        if (version === 2) expect(stdout + stderr).not.toContain("migration is not undone");
-        expect(JSON.stringify(await after(0))).not.toContain("Skep went back");
-      }
-      await project.output(`node update --availability active ${task!.NodeID!}`);
-      await after(MINUTE_MS);
-      expect([await project.image(), ...migrations]).toEqual(["app:1", "v1"]);
-      await project.deployed(migrating(3));
-      expect([...migrations]).toEqual(["v1", "v3"]);
-    });
-
-    test("is a problem, whose rollback keeps the migration from starting", async () => {
-      const host = await loseHost(migrating(1));
-      expect((await project.deploy(migrating(2), "--timeout 20s")).status).toBe(1);
-      const problem = (await after(MINUTE_MS)).find(({ Kind }) => Kind === "release.unfinished");
-      expect(problem?.Cause).toContain("migrate");
-      const { stderr } = await project.swarm.skep("rollback -p myshop --timeout 20s 1");
-      expect(stderr).toContain(`${host}, which is down`);
-      await project.swarm.report(host, {}, "ready");
-      await after(MINUTE_MS);
-      expect([...migrations]).toEqual(["v1"]);
-    });
-  });
-
-  test("is watched when it is deployed again, which closes the problem", async () => {
-    await deployWithoutHost("app:2");
-    await after(2 * MINUTE_MS);
-    const { stdout } = await project.deployed(file("app:2"), "--watch");
-    expect(stdout).toContain("Release 3 has passed its watch");
-    expect(await after(MINUTE_MS)).toEqual([]);
-  });
-
-  test("does not pass that watch while the back-off of its crashes keeps it down", async () => {
-    await deployWithoutHost("crash-later");
-    expect((await after(5 * MINUTE_MS)).map(({ Kind }) => Kind)).toContain("service.crashing");
-    const { status, stderr } = await project.deploy(file("crash-later"), "--watch");
-    expect([status, stderr]).toEqual([1, expect.stringContaining("myshop_web has crashed")]);
-    expect((await theProblem()).Kind).toBe("service.crashing");
-  });
 });

@@ -39,6 +39,7 @@ export function rollbackOrder(
     const name = serviceName(service.frame);
     if (keeps.includes(name)) continue;
     const lifetime = released.get(name);
+    // If a server of the target has this name, restoring it replaces the migration.
     if (isUnstartedMigration(view, service, target) && lifetime !== "repeated") {
       removed.push(service);
     } else if (runsOnce(view, service)) {

@@ -1,8 +1,12 @@
 /** Finds the stacks whose deployment has ended while a host was missing, so that no watch judges their new versions. */
 import type { Release } from "../../../../shared/docker-api/release.js";
+import { isScheduled } from "../../../../shared/model/schedule.js";
+import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { shortName } from "../../../../shared/model/stack.js";
+import { awaitedHost } from "../../../deployments/core/lost-hosts.js";
 import { listRecords } from "../../../records/core/read-records.js";
 import { undoTarget } from "../../../releases/core/history.js";
+import { waitsToMigrate } from "../../../releases/core/migrations.js";
 import { releaseRecords } from "../../../releases/core/read-releases.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Finding, RuleInput } from "../finding.js";
@@ -16,16 +20,24 @@ export function findUnfinishedReleases({ view }: RuleInput): Finding[] {
     const history = releaseRecords(view, stack)
       .map((record) => record.facts)
       .filter((entry) => entry.release.Number <= number || entry.release.Outcome !== "found");
-    const unjudged = unfinished.services.filter((name) => hasVersionOf(view, release, name));
+    const unjudged = unfinished.services
+      .map((name) => view.serviceByName(name))
+      .filter((service) => service !== undefined)
+      .filter((service) => hasVersionOf(release, service));
     if (history.at(-1)?.release.Number !== number || unjudged.length === 0) continue;
-    const names = unjudged.map((name) => shortName(stack, name)).join(", ");
+    const servers = unjudged.filter((service) => !isMigration(service));
+    const consequences = [
+      ...unjudged.filter(isMigration).map((service) => describeMigration(view, stack, service)),
+      ...(servers.length > 0 ? [`its changes to ${namesOf(stack, servers)} are not watched`] : []),
+    ];
+    const waiting = servers.filter((service) => awaitedHost(view, service) !== undefined);
     findings.push({
       kind: "release.unfinished",
       subject: { Type: "stack", Name: stack },
       stacks: [stack],
       severity: "warning",
-      cause: `Release ${number} of ${stack} ended while it waited for host ${unfinished.host}, so its changes to ${names} are not watched`,
-      remedy: remedyOf(unfinished.host, undoTarget(history)),
+      cause: `Release ${number} of ${stack} ended while it waited for host ${unfinished.host}, so ${consequences.join(", and ")}`,
+      remedy: remedyOf(unfinished.host, undoTarget(history), waiting),
       opensAfterMs: 0,
       closesAfterMs: 0,
     });
@@ -33,13 +45,32 @@ export function findUnfinishedReleases({ view }: RuleInput): Finding[] {
   return findings;
 }
 
-function hasVersionOf(view: StoreView, { Services }: Release, name: string): boolean {
-  const service = view.serviceByName(name);
-  return Services.some(({ Name, Revision }) => Name === name && Revision === service?.revision);
+function hasVersionOf({ Services }: Release, { frame, revision }: Service): boolean {
+  return Services.some(
+    ({ Name, Revision }) => Name === serviceName(frame) && Revision === revision,
+  );
 }
 
-function remedyOf(host: string, former: Release | undefined): string {
+function isMigration({ frame }: Service): boolean {
+  return isJob(frame) && !isScheduled(frame);
+}
+
+function describeMigration(view: StoreView, stack: string, service: Service): string {
+  const when = waitsToMigrate(view, service, 0)
+    ? "runs when that host returns"
+    : "has started later";
+  return `its migration ${namesOf(stack, [service])} ${when}, under the former version`;
+}
+
+function namesOf(stack: string, services: readonly Service[]): string {
+  return services.map(({ frame }) => shortName(stack, serviceName(frame))).join(", ");
+}
+
+/** @param waiting the changed services that cannot run without the host */
+function remedyOf(host: string, former: Release | undefined, waiting: readonly Service[]): string {
   const finish = `Once ${host} is back, repeat the deployment, which finishes the release and watches it.`;
   if (former === undefined) return finish;
-  return `${finish} If the former images can read the present data, you can undo it instead: \`skep rollback -p ${former.Stack} ${former.Number}\`.`;
+  const undo = `${finish} If the former images can read the present data, you can undo it instead: \`skep rollback -p ${former.Stack} ${former.Number}\`.`;
+  if (waiting.length === 0) return undo;
+  return `${undo} The rollback restores ${namesOf(former.Stack, waiting)} at once, but then waits for ${host}, and fails if that stays down.`;
 }
