@@ -73,6 +73,14 @@ test("it then also warns that the rest of the group is on a node that is down", 
   ]);
 });
 
+test("it does not warn of a volume that may get a backup of the same time", async () => {
+  const world = await OperationWorld.start({ a: { keep: "all" }, b: { keep: "all" } });
+  await world.run("backup");
+  await world.setState("n1", "down");
+  const request = { volumes: ["a"], snapshotId: "abcdef12" };
+  expect((await world.begin("restore", request)).warnings).toEqual([]);
+});
+
 test("the repository is disconnected, however many other volumes the hosts have", async () => {
   const world = await OperationWorld.start({ a: { keep: "all" } });
   await world.run("backup");

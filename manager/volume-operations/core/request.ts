@@ -27,7 +27,7 @@ import { mountOf } from "../../volumes/core/model/distributed.js";
 import { isVolumeKey } from "./backup-log/listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./backup-log/moments.js";
 import { checkRestoredCopy } from "./backups/restore-beside.js";
-import { checkNotOutdated, homeOf, volumeOf } from "./copies.js";
+import { canRestore, checkNotOutdated, homeOf, volumeOf } from "./copies.js";
 import { checkDistributed, distributedWarnings } from "./distributed/request.js";
 import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./nodes/choose-node.js";
 import type { VolumePlanningInput } from "./step.js";
@@ -100,8 +100,11 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
   const backups = kind === "restore" ? recordedBackups(view, intent) : [];
   if (leavesDataAlone(request)) return { volumes, nodeId, warnings: [] };
   if (backups === undefined) {
-    const named = request.volumes.map((key) => ({ key }));
-    const warnings = lostVolumes(view, intent, named).map(({ warning }) => warning);
+    // Only the repository knows which other volumes have a backup of that time.
+    const provided = volumes
+      .filter((key) => request.volumes.includes(key) || canRestore(volumeOf(view, key)))
+      .map((key) => ({ key }));
+    const warnings = lostVolumes(view, intent, provided).map(({ warning }) => warning);
     return { volumes, nodeId, warnings };
   }
   const sources = withRestOfGroup(view, intent, kept?.sources ?? backups);
