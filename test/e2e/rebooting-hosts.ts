@@ -46,6 +46,8 @@ export class RebootingHosts {
   readonly skep: CommandLine;
   /** The host boots once this has resolved. */
   whileOff: (host: string) => Promise<void> = () => Promise.resolve();
+  /** It carries out each reboot that a host is asked for. */
+  whenAsked = (host: string): Promise<void> => this.#reboot(host);
   /** Resolves once the last reboot has ended. */
   booted = Promise.resolve();
   /** The one that was stored last, whatever commands have made of it. */
@@ -66,10 +68,12 @@ export class RebootingHosts {
   private constructor(lab: Laboratory) {
     this.#lab = lab;
     this.#home = join(scratchFolder(lab.dir), "administrator");
-    this.skep = commandLine([process.execPath, SKEP], {
-      HOME: this.#home,
-      PATH: `${this.#home}:${SYSTEM_PATH}`,
-    });
+    this.skep = commandLine([process.execPath, SKEP], this.environment);
+  }
+
+  /** The variables with which a command line has the context of these hosts. */
+  get environment(): NodeJS.ProcessEnv {
+    return { HOME: this.#home, PATH: `${this.#home}:${SYSTEM_PATH}` };
   }
 
   /** The path of the administrator's `ssh`. */
@@ -105,7 +109,7 @@ export class RebootingHosts {
     await lab.exec(host, ["mkfifo", "/run/power"]);
     void lab.exec(host, ["cat", "/run/power"]).then(({ stdout }) => {
       rmSync(join(this.#home, `${host}.login`), { force: true });
-      if (stdout !== "") this.booted = this.#reboot(host);
+      if (stdout !== "") this.booted = this.whenAsked(host);
     });
     const confined = ["unshare", "--mount", "sh", "-ec", CONFINE, "sh", this.#home, host] as const;
     const login = lab.commandFor(host, [...confined, ...this.#sshd]);

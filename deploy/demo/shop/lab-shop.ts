@@ -15,10 +15,11 @@ import { importImage, SHOP_FOLDER } from "./archives.js";
 import { type Order, STORED_ITEMS, withOrders } from "./orders.js";
 
 const BUILDER = "host1";
-const EXAMPLE = { folder: SHOP_FOLDER, recipe: join(SHOP_FOLDER, "../../recipes/postgres") };
-const RECIPE_IMAGE = "postgres-recipe";
+export const RECIPE_FOLDER = join(SHOP_FOLDER, "../../recipes/postgres");
+const EXAMPLE = { folder: SHOP_FOLDER, recipe: RECIPE_FOLDER };
+export const RECIPE_IMAGE = "postgres-recipe";
 /** The hosts are offline, and what a run shows must not depend on the time of day. */
-const OVERRIDE = `
+export const OFFLINE_OVERRIDE = `
 services:
   web: { build: { network: none } }
   migrate: { build: { network: none } }
@@ -99,7 +100,7 @@ export class LabShop {
   /** @param variables for the Compose files, as `NAME=VALUE` */
   async deploy(...variables: readonly string[]): Promise<void> {
     const override = join(scratchFolder(this.lab.dir), "override.yaml");
-    writeFileSync(override, OVERRIDE);
+    writeFileSync(override, OFFLINE_OVERRIDE);
     const deploy = [
       ...this.program,
       "deploy",

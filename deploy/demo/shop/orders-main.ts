@@ -13,7 +13,8 @@ import { type Order, ORDERS_PER_SECOND, type ShopAddress } from "./orders.js";
 
 /** A customer waits longer than the shop waits for its database. */
 const LIMIT_MS = 20_000;
-const { addresses, name, rootPem } = JSON.parse(process.argv[2] ?? "") as ShopAddress;
+const shop = JSON.parse(process.argv[2] ?? "") as ShopAddress;
+const { addresses, name, path = "/orders", rootPem } = shop;
 const series = randomUUID();
 
 let count = 0;
@@ -25,12 +26,15 @@ function place(number: number): void {
   const sentAtMs = systemClock.wallMs();
   const signal = AbortSignal.timeout(LIMIT_MS);
   const options = { method: "POST", ca: rootPem, agent: false, lookup: rotated(number), signal };
-  let outcome = "";
-  request(`https://${name}/orders?item=${item}`, options)
-    .on("response", (response) => (outcome = String(response.resume().statusCode)))
+  let [outcome, answer] = ["", ""];
+  request(`https://${name}${path}?item=${item}`, options)
+    .on("response", (response) => {
+      outcome = String(response.statusCode);
+      response.setEncoding("utf8").on("data", (text: string) => (answer += text));
+    })
     .on("error", ({ code, message }: NodeJS.ErrnoException) => (outcome ||= code ?? message))
     .on("close", () => {
-      const order: Order = { item, sentAtMs, endedAtMs: systemClock.wallMs(), outcome };
+      const order: Order = { item, sentAtMs, endedAtMs: systemClock.wallMs(), outcome, answer };
       console.log(JSON.stringify(order));
     })
     .end();

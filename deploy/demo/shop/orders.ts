@@ -16,6 +16,8 @@ export interface ShopAddress {
   readonly addresses: readonly string[];
   /** What `skep route ca` prints. */
   readonly rootPem: string;
+  /** The default is `/orders`. */
+  readonly path?: string;
 }
 
 export interface Order {
@@ -25,6 +27,8 @@ export interface Order {
   readonly endedAtMs: number;
   /** The status of the response, or the code of an error. */
   readonly outcome: string;
+  /** The body of the response, as far as it has arrived. */
+  readonly answer?: string;
 }
 
 export interface OrdersVerdict {
