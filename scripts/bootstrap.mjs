@@ -23,7 +23,17 @@ import { manualPaths } from "./manual-files.mjs";
 export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 /** The folders that `tsconfig.build.json` compiles into `dist/`. */
-const BUILT_FOLDERS = ["shared", "manager", "worker", "node", "cli", "deploy", "bench", "test/sim"];
+const BUILT_FOLDERS = [
+  "shared",
+  "manager",
+  "worker",
+  "node",
+  "cli",
+  "deploy",
+  "bench",
+  "test/sim",
+  "test/soak",
+];
 /** Folders that are only compiled because others import them, or by the bundler. */
 const COMPILED_ALONG = ["test/browser", "test/samples", "dashboard"];
 const PROTO_FILES = readdirSync(join(ROOT, "proto")).map((name) => join("proto", name));

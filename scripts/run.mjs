@@ -1,6 +1,6 @@
 /**
- * `npm run bench`, `demo`, `fuzz`, `lab`, `mutate`, `package`, `sim`: installs packages and builds, then
- * runs the program.
+ * `npm run bench`, `demo`, `fuzz`, `lab`, `mutate`, `package`, `sim`, `soak`: installs packages and
+ * builds, then runs the program.
  *
  * The program gets the arguments, terminal and signals of this process, which exits with its exit
  * code.
@@ -21,6 +21,7 @@ const PROGRAMS = {
   mutate: "test/sim/mutations/main",
   package: "deploy/package/main",
   sim: "test/sim/main",
+  soak: "test/soak/main",
 };
 
 try {

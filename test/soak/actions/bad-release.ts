@@ -1,0 +1,36 @@
+/** The operator deploys a version with a defect that shows before the version gets a visitor. */
+import { readServer } from "../site/servers.js";
+import { deployWords, FILES, SHOP } from "../site/stacks.js";
+import type { StepKind } from "../step.js";
+import { attempt, withOutage } from "./attempt.js";
+import { deployGood } from "./good-release.js";
+
+export const badRelease: StepKind = (choices) => {
+  const [stack, defect] = choices.oneOf([
+    [SHOP, "crash"],
+    [SHOP, "server-errors"],
+    [SHOP, "failing-migration"],
+    [FILES, "crash"],
+  ]);
+  const version = `${choices.number}-${defect}`;
+  return {
+    title: `deploy version ${version} of ${stack.name}`,
+    usualS: 30,
+    async run(site) {
+      const fromMs = Date.now();
+      await withOutage(site, { refuses: stack.stopsFirst ? [stack.traffic] : [] }, async () => {
+        await attempt(site, {
+          words: deployWords(stack, defect),
+          variables: { VERSION: version },
+          mayFailWith: /./,
+          contradiction: () => "that version cannot work",
+        });
+        if ((await readServer(site, stack)).version !== version) return;
+        // A release that fails while a host is lost may stay, and the operator then corrects it.
+        if (!site.evidence.hadFaultSince(fromMs))
+          site.evidence.wrongResults.push(`version ${version} was not undone, without a fault`);
+        await deployGood(site, stack, `${choices.number}-corrected`);
+      });
+    },
+  };
+};

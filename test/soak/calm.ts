@@ -1,0 +1,54 @@
+/** The calm after a storm, in which a janitor runs the remedies that `skep status` prints. */
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import type { Problem } from "../../shared/docker-api/problem.js";
+import { withOutage } from "./actions/attempt.js";
+import { commandsIn } from "./remedies.js";
+import { nameOf } from "./site/observer.js";
+import { lineOf } from "./site/operator.js";
+import { holdsWithin, type Site } from "./site/site.js";
+import { FILES } from "./site/stacks.js";
+
+export const CALM_MS = 3 * MINUTE_MS;
+const ROUND_MS = 10 * SECOND_MS;
+/** A problem whose condition has returned several times closes this long after its end, at the latest. */
+const CLOSING_MS = 15 * MINUTE_MS;
+
+export async function runCalm(site: Site): Promise<void> {
+  const { evidence, observer } = site;
+  evidence.note("soak", "the calm begins");
+  const untilMs = Date.now() + CALM_MS;
+  const treated = new Set<string>();
+  while (Date.now() < untilMs) {
+    const problem = (await readProblems(site)).find(
+      ({ ID, Recovering }) => Recovering !== true && !treated.has(ID),
+    );
+    if (problem === undefined) await sleep(Math.min(ROUND_MS, untilMs - Date.now()));
+    else {
+      treated.add(problem.ID);
+      await treat(site, problem);
+    }
+  }
+  const isClosing = (): boolean =>
+    observer.problems.length > 0 &&
+    observer.problems.every(({ Recovering }) => Recovering === true);
+  await holdsWithin(CLOSING_MS, () => !isClosing());
+  evidence.note("soak", "the calm has ended");
+}
+
+async function readProblems({ operator }: Site): Promise<readonly Problem[]> {
+  const { stdout } = await operator.run({ words: ["status", "--format=json"], isQuiet: true });
+  return stdout === "" ? [] : (JSON.parse(stdout) as { Problems: Problem[] }).Problems;
+}
+
+async function treat(site: Site, problem: Problem): Promise<void> {
+  const { evidence, operator } = site;
+  evidence.note("operator", `the remedy of ${nameOf(problem)} is: ${problem.Remedy}`);
+  const refuses = problem.Stacks.includes(FILES.name) ? [FILES.traffic] : [];
+  for (const words of commandsIn(problem.Remedy)) {
+    const { code, stderr } = await withOutage(site, { refuses }, () => operator.run({ words }));
+    if (code !== 0)
+      evidence.failedRemedies.push(`\`${lineOf(words)}\` has failed: ${stderr.trim()}`);
+  }
+}

@@ -1,0 +1,28 @@
+/** The checks of a soak. They run in this order after the calm, when the visitors have stopped. */
+import type { Check } from "./checks/check.js";
+import { commands } from "./checks/commands.js";
+import { daemons } from "./checks/daemons.js";
+import { goodReleases } from "./checks/good-releases.js";
+import { healthy } from "./checks/healthy.js";
+import { lastingFaults } from "./checks/lasting-faults.js";
+import { leftovers } from "./checks/leftovers.js";
+import { newestBackup } from "./checks/newest-backup.js";
+import { oneRelease } from "./checks/one-release.js";
+import { oneWriter } from "./checks/one-writer.js";
+import { storedData } from "./checks/stored-data.js";
+import { visitors } from "./checks/visitors.js";
+
+/** These checks change nothing. */
+export const OBSERVING_CHECKS: readonly Check[] = [
+  healthy,
+  storedData,
+  oneWriter,
+  commands,
+  oneRelease,
+  goodReleases,
+  visitors,
+  lastingFaults,
+];
+
+/** These checks restore and remove the stacks, so they follow the collection of the logs. */
+export const FINAL_CHECKS: readonly Check[] = [newestBackup, leftovers, daemons];

@@ -1,0 +1,38 @@
+/** Removes the stacks, and compares the hosts with what they were before the first deployment. */
+import { volumeInventory } from "../../e2e/cluster/leftovers.js";
+import { RECOVERY_MS } from "../limits.js";
+import { readHostsContent } from "../site/hosts-content.js";
+import { findingsAfter, type Site } from "../site/site.js";
+import { STACKS } from "../site/stacks.js";
+import type { Check } from "./check.js";
+
+/** Idle connections come and go, such as those to the engine. */
+const SPARE_DESCRIPTORS = 15;
+
+export const leftovers: Check = {
+  name: "nothing is left over",
+  async run(site) {
+    await site.operator.output({ words: ["stack", "rm", ...STACKS.map(({ name }) => name)] });
+    return findingsAfter(RECOVERY_MS, () => leftoversOf(site));
+  },
+};
+
+async function leftoversOf({ emptyHosts, lab, managers }: Site): Promise<string[]> {
+  const services = await managers.read("GET /services");
+  if (services.length > 0) return services.map(({ Spec }) => `service ${Spec.Name ?? ""} is left`);
+  const { descriptors, inventory } = await readHostsContent(lab);
+  const copies = await managers.read("GET /skep/v1/volumes");
+  const listed = copies
+    .filter(({ Role }) => Role !== "scratch")
+    .map(({ Hostname, Name }) => `${Hostname}: volume ${Name}`);
+  const volumes = (await volumeInventory(lab)).filter((line) => line.includes("volume"));
+  const left = [
+    ...inventory.filter((line) => !emptyHosts.inventory.includes(line)),
+    ...volumes.filter((line) => !listed.includes(line)),
+  ].map((line) => `${line} is left`);
+  if (descriptors <= emptyHosts.descriptors + SPARE_DESCRIPTORS) return left;
+  return [
+    ...left,
+    `a skepd has ${descriptors} file descriptors, and had ${emptyHosts.descriptors}`,
+  ];
+}

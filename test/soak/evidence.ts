@@ -1,0 +1,99 @@
+/** What a soak has seen from outside. Steps and observers add to it, and the checks judge it. */
+import type { Order } from "../../deploy/demo/shop/orders.js";
+
+export const TRAFFIC = ["orders", "uploads"] as const;
+export type Traffic = (typeof TRAFFIC)[number];
+
+/** Both ends are Unix times. The end is infinite until it is known. */
+export interface Span {
+  readonly fromMs: number;
+  untilMs: number;
+}
+
+/** A time in which `some` visitors may be refused, or in which `all` may be. */
+export interface Excuse extends Span {
+  readonly traffic: Traffic;
+  readonly extent: "some" | "all";
+}
+
+/** A time in which a host may not do its part. `SOME_HOST` stands for a host that Skep chooses. */
+export interface Absence extends Span {
+  readonly cause: "fault" | "operator";
+  readonly host: string;
+}
+export const SOME_HOST = "some host";
+
+/** A fault that has lasted long enough to need a person. */
+export interface LastingFault extends Span {
+  readonly title: string;
+  /** The problem that it must open, as `KIND SUBJECT`. */
+  readonly problem: string;
+  readonly wasProblem: boolean;
+}
+
+/** The items that were stored at some moment of the span. */
+export interface Reading extends Span {
+  readonly traffic: Traffic;
+  readonly items: readonly string[];
+}
+
+/** A restore, which may discard what was written since its backup. */
+export interface Restore extends Span {
+  readonly traffic: Traffic;
+  readonly backupMs: number;
+}
+
+export interface Event {
+  readonly atMs: number;
+  readonly source: "fault" | "operator" | "command" | "cluster" | "problem" | "visitors" | "soak";
+  readonly text: string;
+}
+
+export class Evidence {
+  readonly events: Event[] = [];
+  readonly requests: Record<Traffic, readonly Order[]> = { orders: [], uploads: [] };
+  /** Each fault lasts until its hosts have recovered. */
+  readonly faults: Span[] = [];
+  readonly lastingFaults: LastingFault[] = [];
+  readonly absences: Absence[] = [];
+  readonly excuses: Excuse[] = [];
+  readonly readings: Reading[] = [];
+  readonly restores: Restore[] = [];
+  /** Commands whose exit status contradicts the facts, or which have failed without a cause. */
+  readonly wrongResults: string[] = [];
+  readonly endedDaemons: string[] = [];
+  /** Remedies that have failed as printed. */
+  readonly failedRemedies: string[] = [];
+  readonly #onEvent: (event: Event) => void;
+
+  constructor(onEvent: (event: Event) => void = () => undefined) {
+    this.#onEvent = onEvent;
+  }
+
+  note(source: Event["source"], text: string): void {
+    const event = { atMs: Date.now(), source, text };
+    this.events.push(event);
+    this.#onEvent(event);
+  }
+
+  excuse(traffic: readonly Traffic[], extent: Excuse["extent"], span: Span): void {
+    this.excuses.push(...traffic.map((kind) => ({ traffic: kind, extent, ...span })));
+  }
+
+  hadFaultSince(fromMs: number): boolean {
+    return this.faults.some(({ untilMs }) => untilMs >= fromMs);
+  }
+}
+
+export function overlap(a: Span, b: Span): boolean {
+  return a.fromMs <= b.untilMs && b.fromMs <= a.untilMs;
+}
+
+export function spanOf({ endedAtMs, sentAtMs }: Order): Span {
+  return { fromMs: sentAtMs, untilMs: endedAtMs };
+}
+
+/** What both applications answer to an acknowledged request. Only uploads name their writer. */
+export function answerOf({ answer = "" }: Order): { version?: string; writer?: string } {
+  return answer.trimEnd().endsWith("}") ? (JSON.parse(answer) as object) : {};
+}

@@ -1,0 +1,107 @@
+/** What all faults have in common: their host, their length, and what they excuse. */
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { SECOND_MS } from "../../../shared/core/time.js";
+import { type Span, TRAFFIC } from "../evidence.js";
+import { FAILOVER_MS, NOTICE_MS, RECOVERY_MS } from "../limits.js";
+import { HOSTS } from "../site/hosts.js";
+import { nameOf, ROLES } from "../site/observer.js";
+import { holdsWithin, type Site } from "../site/site.js";
+import type { Choices, Step } from "../step.js";
+
+export interface Fault {
+  readonly title: string;
+  /** The hosts that cannot do their part meanwhile. The default is the chosen one. */
+  absent?(host: string): readonly string[];
+  /**
+   * `failover`: visitors are refused only just after its start and its end. `some`: those who reach
+   * the wrong host are refused while it lasts. `all`: Skep promises nothing.
+   */
+  readonly refuses: "nobody" | "failover" | "some" | "all";
+  /** The problem that it opens if it lasts, as `KIND SUBJECT`. Without one, it never lasts. */
+  problem?(host: string): string;
+  /** @returns the function that ends it */
+  begin(site: Site, host: string): Promise<() => unknown>;
+}
+
+const USUAL_NOTICE_S = 40;
+const USUAL_RECOVERY_S = 15;
+
+export const nodeIsDown = (host: string): string => `node.down ${host}`;
+
+/** Chooses a host by its role, and a length. A fault that lasts ends as soon as it is a problem. */
+export function faultStep(choices: Choices, fault: Fault): Step {
+  const role = choices.oneOf([...ROLES, "any"]);
+  const anyHost = choices.oneOf(HOSTS);
+  const lasts = choices.between(1, 4) === 1 && fault.problem !== undefined;
+  const lengthS = choices.oneOf([choices.between(1, 5), choices.between(6, 25)]);
+  const place = role === "any" ? anyHost : `the host of the ${role}`;
+  const length = lasts ? "until it is a problem" : `for ${lengthS} s`;
+  return {
+    title: `${fault.title.replace("HOST", place)}, ${length}`,
+    usualS: (lasts ? USUAL_NOTICE_S : lengthS) + USUAL_RECOVERY_S,
+    run(site) {
+      const host = role === "any" ? anyHost : site.observer.hostOf[role];
+      return inject(site, fault, host, lasts ? "lasting" : lengthS * SECOND_MS);
+    },
+  };
+}
+
+async function inject(
+  site: Site,
+  fault: Fault,
+  host: string,
+  length: number | "lasting",
+): Promise<void> {
+  const { evidence, hosts, observer } = site;
+  const absent = fault.absent?.(host) ?? [host];
+  const title = fault.title.replace("HOST", host);
+  const span: Span = { fromMs: Date.now(), untilMs: Infinity };
+  evidence.faults.push(span);
+  await hosts.alone(absent, async () => {
+    const fromMs = Date.now();
+    const hadUploads = absent.includes(observer.hostOf.uploads);
+    evidence.note("fault", title);
+    const end = await fault.begin(site, host);
+    const begunMs = Date.now();
+    if (length === "lasting") await lastUntilProblem(site, title, fault.problem?.(host) ?? "");
+    else await sleep(length);
+    const endingMs = Date.now();
+    await end();
+    const untilMs = Date.now();
+    evidence.note("fault", `ended: ${title}`);
+
+    if (hadUploads || absent.includes(observer.hostOf.uploads))
+      evidence.excuse(["uploads"], "all", { fromMs, untilMs: untilMs + RECOVERY_MS });
+    if (fault.refuses === "failover") {
+      evidence.excuse(TRAFFIC, "some", { fromMs, untilMs: begunMs + FAILOVER_MS });
+      evidence.excuse(TRAFFIC, "some", { fromMs: endingMs, untilMs: untilMs + FAILOVER_MS });
+    } else if (fault.refuses !== "nobody") {
+      evidence.excuse(TRAFFIC, fault.refuses, { fromMs, untilMs: untilMs + FAILOVER_MS });
+    }
+  });
+  await awaitRecovery(site, absent);
+  span.untilMs = Date.now();
+  evidence.absences.push(
+    ...absent.map((name) => ({ cause: "fault" as const, host: name, ...span })),
+  );
+}
+
+async function lastUntilProblem(site: Site, title: string, problem: string): Promise<void> {
+  const fromMs = Date.now();
+  const wasProblem = await holdsWithin(NOTICE_MS, () =>
+    site.observer.problems.some((open) => nameOf(open) === problem && open.Recovering !== true),
+  );
+  site.evidence.lastingFaults.push({ title, problem, wasProblem, fromMs, untilMs: Date.now() });
+}
+
+/** Skep's figures are for one fault at a time, so the next fault waits for the recovery from this one. */
+async function awaitRecovery({ observer }: Site, hosts: readonly string[]): Promise<void> {
+  // Just after a short fault, the cluster has not noticed it yet.
+  const noticedMs = Date.now() + FAILOVER_MS;
+  await holdsWithin(
+    RECOVERY_MS,
+    () =>
+      observer.lookedMs > noticedMs && hosts.every((host) => observer.wholeHosts.includes(host)),
+  );
+}

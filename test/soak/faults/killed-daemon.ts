@@ -1,0 +1,17 @@
+/** `skepd` or the engine gets SIGKILL, and is started again later. */
+import type { DaemonName } from "../../../deploy/lab/daemons.js";
+import type { StepKind } from "../step.js";
+import { faultStep, nodeIsDown } from "./fault.js";
+
+export function killedDaemon(daemon: DaemonName): StepKind {
+  return (choices) =>
+    faultStep(choices, {
+      title: `${daemon} on HOST is killed`,
+      refuses: "failover",
+      problem: nodeIsDown,
+      async begin({ hosts }, host) {
+        await hosts.kill(host, daemon);
+        return () => hosts.start(host, daemon);
+      },
+    });
+}

@@ -1,0 +1,14 @@
+/** The times by which the soak judges. A slow or busy machine gets proportionally more. */
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import { patienceMs } from "../setup/patience.js";
+
+/** Skep's goal from the loss of any host until orders succeed again (`bench survive`). */
+export const FAILOVER_MS = patienceMs(6 * SECOND_MS);
+/** Its goal from a condition that needs a person until its problem (`bench trouble`). */
+export const NOTICE_MS = patienceMs(MINUTE_MS);
+/** Its goal from the first failure of a release that was ready until its undo (`bench release`). */
+export const UNDO_MS = patienceMs(MINUTE_MS);
+/** From the return of a host until what had to wait for it serves again. Skep has no goal for this. */
+export const RECOVERY_MS = patienceMs(45 * SECOND_MS);
+/** A command, an operation or an answer of the managers that takes longer is stuck. */
+export const STUCK_MS = patienceMs(5 * MINUTE_MS);

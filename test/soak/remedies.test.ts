@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+
+import { commandsIn } from "./remedies.js";
+
+test.each([
+  [
+    "Remove the cause, and run `skep backup run data` and then `skep backup verify data`.",
+    ["backup run data", "backup verify data"],
+  ],
+  [
+    "Find the cause with `skep service logs web`. If it is the last update, run `skep rollback 3`.",
+    ["service logs web", "rollback 3"],
+  ],
+  [
+    "Otherwise check `systemctl status skepd` there. If it is gone for good, run `skep node rm a`.",
+    [],
+  ],
+  ["Unless it leaks, raise its limit with `skep service update --limit-memory 1G web`.", []],
+  ["Run `skep backup setup --password-file FILE REPOSITORY`.", []],
+])("%s", (remedy, commands) => {
+  expect(commandsIn(remedy).map((words) => words.join(" "))).toEqual(commands);
+});

@@ -1,0 +1,25 @@
+/** Reads a remedy as a person would who knows the facts of the soak, and nothing else about Skep. */
+
+/** These conditions hold in every soak. The commands behind any other condition are not run. */
+const TRUE_CONDITIONS = [
+  "If it is the last update",
+  "If the former images can read the present data",
+];
+
+const CONDITIONAL = /^(If|Unless|To prevent)\b/;
+const PLACEHOLDER = /\b[A-Z]{3,}\b/;
+
+/** @returns the commands of `skep` to run, each as the words after that name */
+export function commandsIn(remedy: string): string[][] {
+  return remedy
+    .split(/(?<=\.) (?=[A-Z`])/)
+    .filter(applies)
+    .flatMap((sentence) => [...sentence.matchAll(/`skep ([^`]+)`/g)])
+    .map(([, line = ""]) => line)
+    .filter((line) => !PLACEHOLDER.test(line))
+    .map((line) => line.split(" "));
+}
+
+function applies(sentence: string): boolean {
+  return !CONDITIONAL.test(sentence) || TRUE_CONDITIONS.some((known) => sentence.startsWith(known));
+}

@@ -1,0 +1,94 @@
+/** One soak: it opens the site, runs the storm and the calm under visitors, and judges the result. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { Laboratory } from "../../deploy/lab/laboratory.js";
+import { abortable } from "../../shared/async/signals.js";
+import { StorageHost } from "../backups/storage-host.js";
+import { runCalm } from "./calm.js";
+import { FINAL_CHECKS, OBSERVING_CHECKS } from "./checks.js";
+import type { Check } from "./checks/check.js";
+import type { Evidence } from "./evidence.js";
+import { STUCK_MS } from "./limits.js";
+import { keepClusterState, keepEvidence, TRANSCRIPT_FILE } from "./logs.js";
+import type { PlannedStep } from "./plan.js";
+import { LAB_SETTINGS, openSite } from "./site/open-site.js";
+import { holdsWithin, LAPTOP, type Site } from "./site/site.js";
+import { type Stack, STACKS } from "./site/stacks.js";
+import { withVisitors } from "./site/visitors.js";
+import { runStorm } from "./storm.js";
+
+export interface Soak {
+  readonly steps: readonly PlannedStep[];
+  readonly stormMs: number;
+  readonly evidence: Evidence;
+  /** This folder gets the logs. */
+  readonly logs: string;
+  readonly signal: AbortSignal;
+}
+
+export interface Verdict {
+  readonly check: string;
+  readonly findings: readonly string[];
+}
+
+export async function runSoak(soak: Soak): Promise<Verdict[]> {
+  const { evidence, logs, signal } = soak;
+  const dir = mkdtempSync(join(tmpdir(), "skep-soak-lab-"));
+  try {
+    const log = (line: string): void => evidence.note("soak", line);
+    await using lab = await Laboratory.up({ dir, ...LAB_SETTINGS, log, signal });
+    await using storage = new StorageHost(lab, LAPTOP);
+    try {
+      const opened = openSite({ lab, storage }, evidence, join(logs, TRANSCRIPT_FILE));
+      return await abortable(
+        opened.then((site) => soakSite(site, soak)),
+        signal,
+      );
+    } finally {
+      keepEvidence(lab, evidence, logs);
+    }
+  } finally {
+    rmSync(dir, { recursive: true, force: true });
+  }
+}
+
+async function soakSite(site: Site, { logs, steps, stormMs }: Soak): Promise<Verdict[]> {
+  const watching = new AbortController();
+  void site.observer.watch(site.hosts, watching.signal);
+  try {
+    await withVisitors(site, async () => {
+      await Promise.all(STACKS.map((stack) => takeFirstBackup(site, stack)));
+      await runStorm(site, steps, stormMs);
+      await runCalm(site);
+    });
+  } finally {
+    watching.abort();
+  }
+  const verdicts = await judge(site, OBSERVING_CHECKS);
+  await keepClusterState(site, logs);
+  return [...verdicts, ...(await judge(site, FINAL_CHECKS))];
+}
+
+/** Skep verifies a first backup by itself, and the storm does not wait for that. */
+async function takeFirstBackup({ managers, operator }: Site, stack: Stack): Promise<void> {
+  const { volume, volumeKey: id } = stack;
+  const hasBackup = async (): Promise<boolean> =>
+    (await managers.read("GET /skep/v1/volumes/:id", { id })).LastBackup !== undefined;
+  if (await hasBackup()) return;
+  await operator.output({ words: ["backup", "run", "--detach", volume] });
+  if (!(await holdsWithin(STUCK_MS, hasBackup))) throw new Error(`${volume} has got no backup`);
+}
+
+async function judge(site: Site, checks: readonly Check[]): Promise<Verdict[]> {
+  const verdicts: Verdict[] = [];
+  for (const check of checks) {
+    try {
+      verdicts.push({ check: check.name, findings: await check.run(site) });
+    } catch (error) {
+      verdicts.push({ check: check.name, findings: [`the check has failed: ${String(error)}`] });
+    }
+  }
+  return verdicts;
+}

@@ -1,0 +1,23 @@
+/** Lists what the hosts have for tasks, to compare it with what they had before. */
+import { readdirSync } from "node:fs";
+
+import type { Laboratory } from "../../../deploy/lab/laboratory.js";
+import { hostInventory } from "../../e2e/cluster/leftovers.js";
+import { HOSTS } from "./hosts.js";
+import type { HostsContent } from "./site.js";
+
+const ADDRESSES_AND_MOUNTS = `
+  ip -o -4 address | awk '{ print "address", $4, "on", $2 }'
+  awk '{ print "mount", $2 }' /proc/self/mounts`;
+
+export async function readHostsContent(lab: Laboratory): Promise<HostsContent> {
+  const more = HOSTS.map(async (host) => {
+    const { stdout } = await lab.exec(host, ["sh", "-ec", ADDRESSES_AND_MOUNTS]);
+    return stdout.split("\n").map((line) => `${host}: ${line}`);
+  });
+  const lines = await Promise.all([hostInventory(lab), ...more]);
+  const descriptors = HOSTS.map(
+    (host) => readdirSync(`/proc/${String(lab.daemonsOf(host).pidOf("skepd"))}/fd`).length,
+  );
+  return { inventory: lines.flat(), descriptors: Math.max(...descriptors) };
+}

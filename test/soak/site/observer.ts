@@ -1,0 +1,100 @@
+/** Looks at the cluster again and again, and writes what has changed into the timeline. */
+import { pause } from "../../../shared/async/signals.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
+import type { Problem } from "../../../shared/docker-api/problem.js";
+import { systemClock } from "../../../shared/ports/system-clock.js";
+import type { Evidence } from "../evidence.js";
+import type { Hosts } from "./hosts.js";
+import type { Managers } from "./managers.js";
+import { FILES } from "./stacks.js";
+
+export const ROLES = ["leader", "primary", "uploads"] as const;
+export type Role = (typeof ROLES)[number];
+
+const INTERVAL_MS = 2 * SECOND_MS;
+
+export class Observer {
+  /** The last host that was seen to have the managers' leader, the database's primary, and the volume. */
+  readonly hostOf: Record<Role, string> = { leader: "", primary: "", uploads: "" };
+  /** Ready hosts on which every task that should run is ready. */
+  wholeHosts: readonly string[] = [];
+  /** No task on a ready host is still starting. */
+  isWhole = false;
+  /** When the look began that gave `wholeHosts`. */
+  lookedMs = 0;
+  problems: readonly Problem[] = [];
+  readonly #managers: Managers;
+  readonly #evidence: Evidence;
+  readonly #facts = new Map<string, string>();
+
+  constructor(managers: Managers, evidence: Evidence) {
+    this.#managers = managers;
+    this.#evidence = evidence;
+  }
+
+  async watch(hosts: Hosts, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      hosts.noteEndedDaemons();
+      await this.look().catch((error: unknown) => this.#evidence.note("cluster", String(error)));
+      await pause(systemClock, INTERVAL_MS, signal);
+    }
+  }
+
+  async look(): Promise<void> {
+    const lookedMs = Date.now();
+    const [nodes, tasks, volumes, { Open }] = await Promise.all([
+      this.#managers.read("GET /nodes"),
+      this.#managers.read("GET /tasks"),
+      this.#managers.read("GET /skep/v1/volumes"),
+      this.#managers.read("GET /skep/v1/problems"),
+    ]);
+    const names = new Map<string | undefined, string | undefined>(
+      nodes.map(({ Description, ID }) => [ID, Description.Hostname]),
+    );
+    const ready = nodes.filter(({ Status }) => Status.State === "ready").map(({ ID }) => ID);
+    const due = tasks.filter(
+      ({ DesiredState, NodeID = "" }) => DesiredState === "running" && ready.includes(NodeID),
+    );
+    const unready = due.filter(
+      ({ Status }) => Status.State !== "running" || Status.NotReady !== undefined,
+    );
+    const leader = nodes.find(({ ManagerStatus }) => ManagerStatus?.Leader === true);
+    const primary = due.find(({ Status }) => Status.Role === "primary");
+    const uploads = volumes.find(({ Key, Role }) => Key === FILES.volume && Role === "current");
+    this.#noteRole("leader", names.get(leader?.ID));
+    this.#noteRole("primary", names.get(primary?.NodeID));
+    this.#noteRole("uploads", uploads?.Hostname);
+    for (const { ID, Spec, Status } of nodes)
+      this.#noteFact(names.get(ID) ?? ID, `${Status.State}, ${Spec.Availability ?? ""}`);
+    this.wholeHosts = ready
+      .filter((id) => !unready.some(({ NodeID }) => NodeID === id))
+      .map((id) => names.get(id) ?? id);
+    this.isWhole = unready.length === 0;
+    this.lookedMs = lookedMs;
+    this.#noteProblems(Open);
+  }
+
+  #noteRole(role: Role, host: string | undefined): void {
+    if (host !== undefined) this.hostOf[role] = host;
+    this.#noteFact(role, host === undefined ? "none" : `on ${host}`);
+  }
+
+  #noteFact(subject: string, fact: string): void {
+    if (this.#facts.get(subject) !== fact) this.#evidence.note("cluster", `${subject}: ${fact}`);
+    this.#facts.set(subject, fact);
+  }
+
+  #noteProblems(open: readonly Problem[]): void {
+    const lacks = (list: readonly Problem[]) => (problem: Problem) =>
+      !list.some(({ ID }) => ID === problem.ID);
+    for (const problem of open.filter(lacks(this.problems)))
+      this.#evidence.note("problem", `${nameOf(problem)} has opened: ${problem.Cause}`);
+    for (const problem of this.problems.filter(lacks(open)))
+      this.#evidence.note("problem", `${nameOf(problem)} has closed`);
+    this.problems = open;
+  }
+}
+
+export function nameOf({ Kind, Subject }: Problem): string {
+  return `${Kind} ${Subject.Name}`;
+}

@@ -1,0 +1,4 @@
+# The server ends at its start.
+services:
+  web:
+    command: [node, missing.js]

@@ -1,0 +1,48 @@
+/** Stores each upload as a file that contains its item, and answers once the file is on the disk. */
+import { mkdir, open } from "node:fs/promises";
+import { createServer } from "node:http";
+import { hostname } from "node:os";
+
+const FOLDER = "/data/uploads";
+/** Requests that were sent before SIGTERM may still wait to be accepted. */
+const DRAIN_MS = 1_000;
+
+await mkdir(FOLDER, { recursive: true });
+await sync("/data");
+
+const server = createServer(({ method, url = "/" }, response) => {
+  const { pathname, searchParams } = new URL(url, "http://files");
+  const item = searchParams.get("item");
+  if (method !== "POST" || item === null) {
+    response.writeHead(pathname === "/health" ? 200 : 404).end();
+    return;
+  }
+  const answer = JSON.stringify({ version: process.env["VERSION"], writer: hostname() });
+  store(item).then(
+    () => response.writeHead(201).end(answer),
+    (/** @type {unknown} */ error) => {
+      console.error(String(error));
+      response.writeHead(500).end();
+    },
+  );
+}).listen(3000);
+
+process.on("SIGTERM", () => setTimeout(() => server.close(() => process.exit(0)), DRAIN_MS));
+
+/** @param {string} item */
+async function store(item) {
+  const file = await open(`${FOLDER}/${encodeURIComponent(item)}`, "w");
+  try {
+    await file.writeFile(`${item}\n`);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await sync(FOLDER);
+}
+
+/** @param {string} path */
+async function sync(path) {
+  const folder = await open(path);
+  await folder.sync().finally(() => folder.close());
+}
