@@ -133,7 +133,7 @@ describe("the plan", () => {
     await deploy(VOLUME);
     digit = "b";
     expect((await deploy(VOLUME, "deploy --plan")).stdout).toMatch(
-      /Cause: the registry has a new image for web:1\n.*pull_policy: missing/,
+      /Cause: the registry has a new image for web:1\n.*This lasts until .*\n.*pull_policy: missing/,
     );
     expect((await deploy(`${VOLUME}, pull_policy: missing`)).stdout).toContain(
       "nothing has changed",
