@@ -34,7 +34,17 @@ export const DATABASE_SUBJECTS = ["trial", "postgres", "shop"];
  * @type {Record<Tier, readonly string[]>}
  */
 export const LONG_SUBJECTS = {
-  release: ["networks", "set-up", "routes", "upgrades", "packages", "boot", "backups", "slow"],
+  release: [
+    "networks",
+    "set-up",
+    "routes",
+    "upgrades",
+    "boot",
+    "backups",
+    "aws",
+    "packages",
+    "slow",
+  ],
   nightly: ["backups", "routes", "mutants", "upgrades", "seeds", "engines", "lts"],
 };
 
