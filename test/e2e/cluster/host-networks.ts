@@ -131,7 +131,10 @@ function vipsOf(service: Service, view: ClusterView, { tables }: HostNetwork): F
       const elements = table.matchAll(new RegExp(` ${vip} [.] \\S+ : ([\\d.]+)`, "g"));
       const what = `the virtual IP of ${service.Spec.Name} in ${client.Name}`;
       const seen = [...elements].map(([, address = ""]) => address);
-      return [{ what, seen, network, tasks: tasksOf(service, view) }];
+      const tasks = tasksOf(service, view);
+      // With a primary check, the virtual IP leads only to the primary.
+      const primaries = tasks.filter(({ Status }) => Status.Role === "primary");
+      return [{ what, seen, network, tasks: primaries.length > 0 ? primaries : tasks }];
     }),
   );
 }
