@@ -9,6 +9,7 @@ import { leftovers } from "./checks/leftovers.js";
 import { newestBackup } from "./checks/newest-backup.js";
 import { oneRelease } from "./checks/one-release.js";
 import { oneWriter } from "./checks/one-writer.js";
+import { shortFaults } from "./checks/short-faults.js";
 import { storedData } from "./checks/stored-data.js";
 import { visitors } from "./checks/visitors.js";
 
@@ -22,6 +23,7 @@ export const OBSERVING_CHECKS: readonly Check[] = [
   goodReleases,
   visitors,
   lastingFaults,
+  shortFaults,
 ];
 
 /** These checks restore and remove the stacks, so they follow the collection of the logs. */

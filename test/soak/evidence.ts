@@ -1,5 +1,6 @@
 /** What a soak has seen from outside. Steps and observers add to it, and the checks judge it. */
 import type { Order } from "../../deploy/demo/shop/orders.js";
+import { FAILOVER_MS } from "./limits.js";
 
 export const TRAFFIC = ["orders", "uploads"] as const;
 export type Traffic = (typeof TRAFFIC)[number];
@@ -53,7 +54,7 @@ export class Evidence {
   readonly events: Event[] = [];
   readonly requests: Record<Traffic, readonly Order[]> = { orders: [], uploads: [] };
   /** Each fault lasts until its hosts have recovered. */
-  readonly faults: Span[] = [];
+  readonly faults: (Span & { readonly hosts: readonly string[] })[] = [];
   readonly lastingFaults: LastingFault[] = [];
   readonly absences: Absence[] = [];
   readonly excuses: Excuse[] = [];
@@ -61,6 +62,8 @@ export class Evidence {
   readonly restores: Restore[] = [];
   /** Commands whose exit status contradicts the facts, or which have failed without a cause. */
   readonly wrongResults: string[] = [];
+  /** Faults that were shorter than Skep tolerates, and yet made their node count as down. */
+  readonly overreactions: string[] = [];
   readonly endedDaemons: string[] = [];
   /** Remedies that have failed as printed. */
   readonly failedRemedies: string[] = [];
@@ -87,6 +90,10 @@ export class Evidence {
 
 export function overlap(a: Span, b: Span): boolean {
   return a.fromMs <= b.untilMs && b.fromMs <= a.untilMs;
+}
+
+export function withFailover({ fromMs, untilMs }: Span): Span {
+  return { fromMs, untilMs: untilMs + FAILOVER_MS };
 }
 
 export function spanOf({ endedAtMs, sentAtMs }: Order): Span {

@@ -47,6 +47,7 @@ export const STEP_KINDS: Readonly<Record<Lane, readonly StepKind[]>> = {
     goodRelease,
     goodRelease,
     badRelease,
+    badRelease,
     lateFailure,
     rollback,
     scale,

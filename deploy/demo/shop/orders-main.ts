@@ -14,11 +14,11 @@ import { type Order, ORDERS_PER_SECOND, type ShopAddress } from "./orders.js";
 /** A customer waits longer than the shop waits for its database. */
 const LIMIT_MS = 20_000;
 const shop = JSON.parse(process.argv[2] ?? "") as ShopAddress;
-const { addresses, name, path = "/orders", rootPem } = shop;
+const { addresses, name, path = "/orders", perSecond = ORDERS_PER_SECOND, rootPem } = shop;
 const series = randomUUID();
 
 let count = 0;
-const ticks = setInterval(() => place(++count), 1000 / ORDERS_PER_SECOND);
+const ticks = setInterval(() => place(++count), 1000 / perSecond);
 process.stdin.resume().on("end", () => clearInterval(ticks));
 
 function place(number: number): void {

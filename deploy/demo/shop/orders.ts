@@ -18,6 +18,8 @@ export interface ShopAddress {
   readonly rootPem: string;
   /** The default is `/orders`. */
   readonly path?: string;
+  /** The default is `ORDERS_PER_SECOND`. */
+  readonly perSecond?: number;
 }
 
 export interface Order {

@@ -20,6 +20,7 @@ export async function deployGood(site: Site, stack: Stack, version: string): Pro
     attempt(site, {
       words: deployWords(stack),
       variables: { VERSION: version },
+      operation: `deploy ${stack.name}`,
       async contradiction() {
         const server = await readServer(site, stack);
         if (server.version !== version) return `${stack.server} has version ${server.version}`;

@@ -14,6 +14,7 @@ export const moveVolume: StepKind = (choices) => {
       await withOutage(site, { refuses: ["uploads"] }, () =>
         attempt(site, {
           words: ["volume", "move", "--stop", `--to=${target}`, FILES.volume],
+          operation: `move ${FILES.volumeKey}`,
           async contradiction() {
             const { Copies } = await site.managers.read("GET /skep/v1/volumes/:id", {
               id: FILES.volumeKey,

@@ -14,6 +14,7 @@ export const restore: StepKind = (choices) => {
       await withOutage(site, { refuses: [stack.traffic] }, () =>
         attempt(site, {
           words,
+          operation: `restore ${stack.volumeKey}`,
           async contradiction() {
             const isStillThere =
               laterItem !== "" && (await readItems(site, stack))?.includes(laterItem);

@@ -24,6 +24,7 @@ export const rollback: StepKind = (choices) => {
       await withOutage(site, outage, () =>
         attempt(site, {
           words: ["rollback", "-p", stack.name, String(target.Number)],
+          operation: `rollback ${stack.name}`,
           async contradiction() {
             const server = await readServer(site, stack);
             if (server.image !== image) return `${stack.server} has version ${server.version}`;

@@ -1,12 +1,13 @@
 /** Compares the newest release of each stack with its services, and with the answers to visitors. */
-import { isAcknowledged, ORDERS_PER_SECOND } from "../../../deploy/demo/shop/orders.js";
+import { isAcknowledged } from "../../../deploy/demo/shop/orders.js";
 import { answerOf } from "../evidence.js";
 import { readServer } from "../site/servers.js";
 import type { Site } from "../site/site.js";
 import { hasDefect, type Stack, STACKS } from "../site/stacks.js";
+import { PER_SECOND } from "../site/visitors.js";
 import type { Check } from "./check.js";
 
-const LAST_ANSWERS = 5 * ORDERS_PER_SECOND;
+const LAST_ANSWERS = 10 * PER_SECOND;
 
 export const oneRelease: Check = {
   name: "every stack ends in one release",

@@ -10,7 +10,7 @@ import {
   TRAFFIC,
   type Traffic,
 } from "../evidence.js";
-import { FAILOVER_MS, RECOVERY_MS } from "../limits.js";
+import { FAILOVER_MS } from "../limits.js";
 import { burstsOf, clockOf, describeBurst, secondsOf } from "../timeline.js";
 import type { Check } from "./check.js";
 
@@ -52,7 +52,7 @@ function timesWithoutMajority(absences: readonly Absence[]): Span[] {
       .filter((b) => a.host !== b.host && overlap(a, b))
       .map((b) => ({
         fromMs: Math.max(a.fromMs, b.fromMs),
-        untilMs: Math.min(a.untilMs, b.untilMs) + RECOVERY_MS,
+        untilMs: Math.min(a.untilMs, b.untilMs) + FAILOVER_MS,
       })),
   );
 }

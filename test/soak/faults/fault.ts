@@ -2,12 +2,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
-import { type Span, TRAFFIC } from "../evidence.js";
+import { type Span, TRAFFIC, withFailover } from "../evidence.js";
 import { FAILOVER_MS, NOTICE_MS, RECOVERY_MS } from "../limits.js";
 import { HOSTS } from "../site/hosts.js";
 import { nameOf, ROLES } from "../site/observer.js";
 import { holdsWithin, type Site } from "../site/site.js";
 import type { Choices, Step } from "../step.js";
+import { clockOf, secondsOf } from "../timeline.js";
 
 export interface Fault {
   readonly title: string;
@@ -18,11 +19,16 @@ export interface Fault {
    * the wrong host are refused while it lasts. `all`: Skep promises nothing.
    */
   readonly refuses: "nobody" | "failover" | "some" | "all";
+  /** If it ends within this time, its node must not count as down, and so keeps its tasks. */
+  readonly toleratedS?: number;
   /** The problem that it opens if it lasts, as `KIND SUBJECT`. Without one, it never lasts. */
   problem?(host: string): string;
   /** @returns the function that ends it */
   begin(site: Site, host: string): Promise<() => unknown>;
 }
+
+/** A number is a time in milliseconds. */
+type Length = number | "lasting";
 
 const USUAL_NOTICE_S = 40;
 const USUAL_RECOVERY_S = 15;
@@ -47,44 +53,46 @@ export function faultStep(choices: Choices, fault: Fault): Step {
   };
 }
 
-async function inject(
-  site: Site,
-  fault: Fault,
-  host: string,
-  length: number | "lasting",
-): Promise<void> {
+async function inject(site: Site, fault: Fault, host: string, length: Length): Promise<void> {
   const { evidence, hosts, observer } = site;
   const absent = fault.absent?.(host) ?? [host];
   const title = fault.title.replace("HOST", host);
-  const span: Span = { fromMs: Date.now(), untilMs: Infinity };
+  const span = { hosts: absent, fromMs: Date.now(), untilMs: Infinity };
   evidence.faults.push(span);
-  await hosts.alone(absent, async () => {
-    const fromMs = Date.now();
-    const hadUploads = absent.includes(observer.hostOf.uploads);
+  const wasWhole = observer.wholeHosts.includes(host);
+  const hadUploads = absent.includes(observer.hostOf.uploads);
+
+  const [start, end] = await hosts.alone(absent, async () => {
+    const startMs = Date.now();
     evidence.note("fault", title);
-    const end = await fault.begin(site, host);
-    const begunMs = Date.now();
+    const finish = await fault.begin(site, host);
+    const begun: Span = { fromMs: startMs, untilMs: Date.now() };
     if (length === "lasting") await lastUntilProblem(site, title, fault.problem?.(host) ?? "");
     else await sleep(length);
-    const endingMs = Date.now();
-    await end();
-    const untilMs = Date.now();
+    const endMs = Date.now();
+    await finish();
     evidence.note("fault", `ended: ${title}`);
-
-    if (hadUploads || absent.includes(observer.hostOf.uploads))
-      evidence.excuse(["uploads"], "all", { fromMs, untilMs: untilMs + RECOVERY_MS });
-    if (fault.refuses === "failover") {
-      evidence.excuse(TRAFFIC, "some", { fromMs, untilMs: begunMs + FAILOVER_MS });
-      evidence.excuse(TRAFFIC, "some", { fromMs: endingMs, untilMs: untilMs + FAILOVER_MS });
-    } else if (fault.refuses !== "nobody") {
-      evidence.excuse(TRAFFIC, fault.refuses, { fromMs, untilMs: untilMs + FAILOVER_MS });
-    }
+    return [begun, { fromMs: endMs, untilMs: Date.now() }];
   });
+  const downMs = observer.downMs.get(host) ?? 0;
   await awaitRecovery(site, absent);
   span.untilMs = Date.now();
-  evidence.absences.push(
-    ...absent.map((name) => ({ cause: "fault" as const, host: name, ...span })),
-  );
+  for (const name of absent) evidence.absences.push({ ...span, cause: "fault", host: name });
+
+  const whole = { fromMs: start.fromMs, untilMs: end.untilMs };
+  if (fault.refuses === "failover")
+    for (const change of [start, end]) evidence.excuse(TRAFFIC, "some", withFailover(change));
+  else if (fault.refuses !== "nobody") evidence.excuse(TRAFFIC, fault.refuses, withFailover(whole));
+
+  const lengthMs = whole.untilMs - whole.fromMs;
+  if (lengthMs >= (fault.toleratedS ?? 0) * SECOND_MS) {
+    if (hadUploads || absent.includes(observer.hostOf.uploads))
+      evidence.excuse(["uploads"], "all", withFailover(span));
+  } else if (wasWhole && downMs > whole.fromMs) {
+    evidence.overreactions.push(
+      `${title} at ${clockOf(whole.fromMs)} for ${secondsOf(lengthMs)}, and its node was down`,
+    );
+  }
 }
 
 async function lastUntilProblem(site: Site, title: string, problem: string): Promise<void> {

@@ -9,6 +9,8 @@ export function pausedDaemon(daemon: DaemonName): StepKind {
     faultStep(choices, {
       title: `${daemon} on HOST is paused`,
       refuses: "failover",
+      // The engine limit is 10 s, and counts from the last answer.
+      toleratedS: daemon === "dockerd" ? 6 : 0,
       problem: nodeIsDown,
       begin({ lab }, host) {
         const pid = lab.daemonsOf(host).pidOf(daemon);

@@ -6,9 +6,10 @@ import { hostInventory } from "../../e2e/cluster/leftovers.js";
 import { HOSTS } from "./hosts.js";
 import type { HostsContent } from "./site.js";
 
+/** The engine keeps the mount of its default network namespace from its first use on. */
 const ADDRESSES_AND_MOUNTS = `
   ip -o -4 address | awk '{ print "address", $4, "on", $2 }'
-  awk '{ print "mount", $2 }' /proc/self/mounts`;
+  awk '$2 != "/run/docker/netns/default" { print "mount", $2 }' /proc/self/mounts`;
 
 export async function readHostsContent(lab: Laboratory): Promise<HostsContent> {
   const more = HOSTS.map(async (host) => {

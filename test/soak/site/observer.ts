@@ -22,6 +22,8 @@ export class Observer {
   isWhole = false;
   /** When the look began that gave `wholeHosts`. */
   lookedMs = 0;
+  /** When each host was last seen to be down. */
+  readonly downMs = new Map<string, number>();
   problems: readonly Problem[] = [];
   readonly #managers: Managers;
   readonly #evidence: Evidence;
@@ -64,8 +66,11 @@ export class Observer {
     this.#noteRole("leader", names.get(leader?.ID));
     this.#noteRole("primary", names.get(primary?.NodeID));
     this.#noteRole("uploads", uploads?.Hostname);
-    for (const { ID, Spec, Status } of nodes)
-      this.#noteFact(names.get(ID) ?? ID, `${Status.State}, ${Spec.Availability ?? ""}`);
+    for (const { ID, Spec, Status } of nodes) {
+      const host = names.get(ID) ?? ID;
+      this.#noteFact(host, `${Status.State}, ${Spec.Availability ?? ""}`);
+      if (Status.State === "down") this.downMs.set(host, lookedMs);
+    }
     this.wholeHosts = ready
       .filter((id) => !unready.some(({ NodeID }) => NodeID === id))
       .map((id) => names.get(id) ?? id);

@@ -8,6 +8,8 @@ import type { Stack } from "./stacks.js";
 
 /** restic takes a snapshot's time at its own start, which may be just after that of a dump. */
 const DUMP_LEAD_MS = 5 * SECOND_MS;
+/** `skep backup ls` shows this many characters of an id. */
+const SHORT_ID = 8;
 
 /** @returns undefined if the stack does not answer for a long time */
 export async function readItems(
@@ -48,6 +50,6 @@ export async function prepareRestore(site: Site, stack: Stack): Promise<Prepared
   const backupMs = Date.parse(LastBackup.Time) - DUMP_LEAD_MS;
   const span = { traffic, backupMs, fromMs: Date.now(), untilMs: Infinity };
   evidence.restores.push(span);
-  const words = ["backup", "restore", "--yes", "--id", LastBackup.ID, volume];
+  const words = ["backup", "restore", "--yes", "--id", LastBackup.ID.slice(0, SHORT_ID), volume];
   return { words, span, laterItem: later?.item };
 }

@@ -5,6 +5,9 @@ import { HOSTS } from "./hosts.js";
 import type { Site } from "./site.js";
 import { type Stack, STACKS } from "./stacks.js";
 
+/** Each request has a handshake of its own, and three hosts share this machine's processors. */
+export const PER_SECOND = 5;
+
 export async function withVisitors(site: Site, act: () => Promise<void>): Promise<void> {
   const { evidence, hosts, lab, operator } = site;
   const addresses = HOSTS.map((host) => lab.host(host).address);
@@ -21,7 +24,7 @@ export async function withVisitors(site: Site, act: () => Promise<void>): Promis
   async function visit([stack, ...others]: readonly Stack[]): Promise<void> {
     if (stack === undefined) return act();
     const { name, traffic } = stack;
-    const target = { name: `${name}.test`, path: `/${traffic}` };
+    const target = { name: `${name}.test`, path: `/${traffic}`, perSecond: PER_SECOND };
     const address: ShopAddress = { ...target, addresses, rootPem };
     await withOrders(
       address,
