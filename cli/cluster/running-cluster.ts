@@ -9,6 +9,7 @@ import type { Context, KnownHost } from "../daemon/contexts.js";
 import { printRouterWarnings } from "../operations/routes.js";
 import { unless } from "../optional-answer.js";
 import { hasEncryption } from "../stack/core/default-encryption.js";
+import { clusterNetworks } from "../stack/stack-objects.js";
 import { nodeOf } from "./core/plan-set-up.js";
 import { type ClusterState, type Fleet, get, type Host } from "./fleet.js";
 import type { Installer } from "./installer.js";
@@ -59,7 +60,9 @@ export async function hasEncryptedNetworks(
   fleet: Fleet,
   { managers }: FoundCluster,
 ): Promise<boolean> {
-  const networks = await fleet.onManager(managers, (client) => get(client, "GET /networks"));
+  const networks = await fleet.onManager(managers, (client) =>
+    get(client, "GET /networks", clusterNetworks()),
+  );
   return networks.some(hasEncryption);
 }
 

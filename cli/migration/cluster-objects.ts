@@ -16,7 +16,7 @@ import { reservedPrefixOf } from "../../shared/model/reserved-secrets.js";
 import { ROUTER_SERVICE } from "../../shared/model/router.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
-import { filterQuery } from "../flags/filter.js";
+import { clusterNetworks } from "../stack/stack-objects.js";
 import { withNamedReferences } from "./named-references.js";
 import { networkSettings } from "./network-settings.js";
 
@@ -41,9 +41,7 @@ export async function readCluster(client: Client): Promise<ClusterObjects> {
   const [info, services, networks, secrets, configs, nodes, tasks] = await Promise.all([
     client.request("GET /info"),
     client.request("GET /services"),
-    client.request("GET /networks", {
-      query: { filters: filterQuery({ scope: ["swarm"] }) },
-    }),
+    client.request("GET /networks", clusterNetworks()),
     client.request("GET /secrets"),
     client.request("GET /configs"),
     client.request("GET /nodes"),

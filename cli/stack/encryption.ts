@@ -2,6 +2,7 @@
 import type { NetworkCreateRequest } from "../../shared/docker-api/network.js";
 import type { Client } from "../daemon/client.js";
 import { type EncryptionPlan, hasEncryption, planEncryption } from "./core/default-encryption.js";
+import { clusterNetworks } from "./stack-objects.js";
 
 /**
  * @param declared the networks of the file
@@ -13,12 +14,11 @@ export async function encryptionOf(
   missing: readonly NetworkCreateRequest[],
 ): Promise<EncryptionPlan> {
   if (missing.length === 0 && !declared.some(hasEncryption)) return { networks: [], warnings: [] };
-  const [{ Swarm }, nodes, networks] = await Promise.all([
+  const [{ Swarm }, nodes, existing] = await Promise.all([
     client.request("GET /info"),
     client.request("GET /nodes"),
-    client.request("GET /networks"),
+    client.request("GET /networks", clusterNetworks()),
   ]);
-  const existing = networks.filter(({ Scope }) => Scope === "swarm");
   const clusterLabels = Swarm?.Cluster?.Spec.Labels;
   return planEncryption({ declared, missing, existing, nodes, clusterLabels });
 }

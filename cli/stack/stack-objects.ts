@@ -13,6 +13,17 @@ export function ofStack(stack: string): { readonly query: Query } {
   return { query: { filters: stackQuery(stack) } };
 }
 
+/**
+ * The options of a request that lists the cluster's networks, or those of one stack. Unlike a list
+ * with the host's own networks, it is answered while the host's engine is down.
+ */
+export function clusterNetworks(stack?: string): { readonly query: Query } {
+  const filters = { scope: ["swarm"] };
+  return {
+    query: { filters: stack === undefined ? filterQuery(filters) : stackQuery(stack, filters) },
+  };
+}
+
 /** The options of a request that lists the temporary services of the stack's one-off tasks. */
 export function oneOffsOf(stack: string): { readonly query: Query } {
   return { query: { filters: filterQuery({ label: [`${ONE_OFF_STACK_LABEL}=${stack}`] }) } };

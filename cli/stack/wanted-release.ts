@@ -24,7 +24,7 @@ import { NAMES_AS_IDS, resolveServices } from "./resolve-services.js";
 import type { StackNetworks } from "./specs/networks.js";
 import { scopedName } from "./specs/stack-names.js";
 import type { StackSpec } from "./specs/stack-spec.js";
-import { ofStack } from "./stack-objects.js";
+import { clusterNetworks } from "./stack-objects.js";
 
 export interface ReadStack {
   readonly stack: StackSpec;
@@ -112,7 +112,7 @@ export async function missingNetworks(
         : `network "${name}" is declared as external, but it is not in the right scope: "${network.Scope ?? ""}" instead of "swarm"`,
     );
   }
-  const existing = await client.request("GET /networks", ofStack(stack));
+  const existing = await client.request("GET /networks", clusterNetworks(stack));
   return created.filter((network) => !existing.some(({ Name: name }) => name === network.Name));
 }
 

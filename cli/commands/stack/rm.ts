@@ -8,7 +8,7 @@ import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
 import { liveTasks } from "../../stack/live-tasks.js";
 import { removeObjects } from "../../stack/remove-objects.js";
-import { ofStack, oneOffsOf } from "../../stack/stack-objects.js";
+import { clusterNetworks, ofStack, oneOffsOf } from "../../stack/stack-objects.js";
 
 export const removeCommand = defineCommand({
   name: "rm",
@@ -39,7 +39,7 @@ async function removeStack(
     client.request("GET /services", oneOffsOf(stack)),
     client.request("GET /secrets", ofStack(stack)),
     client.request("GET /configs", ofStack(stack)),
-    client.request("GET /networks", ofStack(stack)),
+    client.request("GET /networks", clusterNetworks(stack)),
   ]);
   const services = [...deployed, ...oneOffs];
   if (services.length + secrets.length + configs.length + networks.length === 0) {

@@ -136,13 +136,16 @@ function serveNetworkList(app: FastifyInstance, context: ApiContext): void {
     const filters = parseFilters(queryText(request, "filters"), NETWORK_FILTERS);
     checkNetworkFilters(filters);
     const ofCluster = await clusterNetworks(context, filters);
+    const hasEngine = context.engine.socketPath !== undefined;
+    // An engine adds no network of this scope, so a deployment need not fail while it is down.
+    if (hasEngine && filters.get("scope")?.every((scope) => scope === "swarm") === true)
+      return ofCluster;
     const { status, body } = await requestEngine(context.engine, {
       method: "GET",
       path: request.url,
     });
     if (status !== 200 || !Array.isArray(body)) return new RawResponse({ status, body });
     const all = body as readonly NetworkSummary[];
-    const hasEngine = context.engine.socketPath !== undefined;
     return [...(hasEngine ? engineNetworks(all) : predefinedNetworks(all, filters)), ...ofCluster];
   });
 }
