@@ -84,11 +84,19 @@ async function takeFirstBackup({ managers, operator }: Site, stack: Stack): Prom
 async function judge(site: Site, checks: readonly Check[]): Promise<Verdict[]> {
   const verdicts: Verdict[] = [];
   for (const check of checks) {
-    try {
-      verdicts.push({ check: check.name, findings: await check.run(site) });
-    } catch (error) {
-      verdicts.push({ check: check.name, findings: [`the check has failed: ${String(error)}`] });
-    }
+    const findings = await findingsOf(site, check);
+    const [first] = findings;
+    const result = first === undefined ? "passed" : `failed: ${first}`;
+    site.evidence.note("soak", `the check "${check.name}" has ${result}`);
+    verdicts.push({ check: check.name, findings });
   }
   return verdicts;
+}
+
+async function findingsOf(site: Site, check: Check): Promise<readonly string[]> {
+  try {
+    return await check.run(site);
+  } catch (error) {
+    return [`the check has failed: ${String(error)}`];
+  }
 }

@@ -34,7 +34,7 @@ export async function attempt(site: Site, command: Attempt): Promise<CommandResu
     result.code === null ||
     evidence.hadFaultSince(fromMs) ||
     command.mayFailWith?.test(result.stderr) === true;
-  const hasEnded = await holdsWithin(STUCK_MS, () => hasNoOperation(site));
+  const hasEnded = await holdsWithin(fromMs + STUCK_MS - Date.now(), () => hasNoOperation(site));
   if (!hasEnded) wrong("has left an operation that does not end");
   else if (BUSY.test(result.stderr)) return attempt(site, command);
   if (!isExcused) wrong(`has failed without a fault: ${result.stderr.trim()}`);

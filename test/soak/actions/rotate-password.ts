@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 
 import { SHOP } from "../site/stacks.js";
+import { readInTask } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
 import { attempt, withOutage } from "./attempt.js";
 
@@ -10,14 +11,14 @@ export const rotatePassword: StepKind = () => ({
   usualS: 60,
   async run(site) {
     const password = randomUUID();
-    const read = { words: ["exec", SHOP.server, "cat", "/run/secrets/db_password"], isQuiet: true };
+    const read = ["exec", `${SHOP.server}.1`, "cat", "/run/secrets/db_password"];
     await withOutage(site, { takesHost: true }, () =>
       attempt(site, {
         words: ["secret", "rotate", "shop_db_password", "-"],
         input: password,
         async contradiction() {
-          const { code, stdout } = await site.operator.run(read);
-          return code === 0 && stdout !== password ? "a server has another password" : undefined;
+          const found = await readInTask(site, read);
+          return found === password ? undefined : "a server does not have that password";
         },
       }),
     );

@@ -44,9 +44,9 @@ describe("stored data", () => {
     expect(lossesIn(reading(items(0)), evidence)).toHaveLength(1);
   });
 
-  test("does not let a later restore hide an earlier loss", () => {
+  test("does not let a restore hide a loss that was read just before it", () => {
     const evidence = withOrders(1_000);
-    evidence.restores.push({ traffic: "orders", backupMs: 50, fromMs: 700, untilMs: 800 });
+    evidence.restores.push({ traffic: "orders", backupMs: 50, fromMs: 600, untilMs: 800 });
     expect(lossesIn(reading(items(0, 100, 300)), evidence)).toHaveLength(1);
   });
 });

@@ -21,7 +21,7 @@ export const storedData: Check = {
 export function lossesIn(reading: Reading, { requests, restores }: Evidence): string[] {
   const { fromMs, items, traffic, untilMs } = reading;
   const earlierRestores = restores.filter(
-    (restore) => restore.traffic === traffic && restore.fromMs <= untilMs,
+    (restore) => restore.traffic === traffic && restore.fromMs < untilMs,
   );
   const wasDiscarded = ({ endedAtMs, sentAtMs }: Order): boolean =>
     earlierRestores.some((restore) => endedAtMs >= restore.backupMs && sentAtMs <= restore.untilMs);

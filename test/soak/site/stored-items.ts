@@ -2,7 +2,7 @@
 import { isAcknowledged } from "../../../deploy/demo/shop/orders.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Restore } from "../evidence.js";
-import { RECOVERY_MS } from "../limits.js";
+import { NOTICE_MS, RECOVERY_MS } from "../limits.js";
 import { holdsWithin, type Site } from "./site.js";
 import type { Stack } from "./stacks.js";
 
@@ -11,20 +11,32 @@ const DUMP_LEAD_MS = 5 * SECOND_MS;
 /** `skep backup ls` shows this many characters of an id. */
 const SHORT_ID = 8;
 
+/**
+ * Repeats a `skep exec` until it succeeds, because a fault may have the task's host just now.
+ * @returns its output, or undefined if it keeps failing
+ */
+export async function readInTask(
+  { operator }: Site,
+  words: readonly string[],
+): Promise<string | undefined> {
+  let output: string | undefined;
+  await holdsWithin(NOTICE_MS + RECOVERY_MS, async () => {
+    const { code, stdout } = await operator.run({ words, isQuiet: true });
+    if (code === 0) output = stdout;
+    return code === 0;
+  });
+  return output;
+}
+
 /** @returns undefined if the stack does not answer for a long time */
 export async function readItems(
-  { evidence, operator }: Site,
+  site: Site,
   { listItems, traffic }: Stack,
 ): Promise<readonly string[] | undefined> {
-  let items: readonly string[] | undefined;
-  await holdsWithin(RECOVERY_MS, async () => {
-    const fromMs = Date.now();
-    const { code, stdout } = await operator.run({ words: listItems, isQuiet: true });
-    if (code !== 0) return false;
-    items = stdout.split("\n");
-    evidence.readings.push({ traffic, items, fromMs, untilMs: Date.now() });
-    return true;
-  });
+  const fromMs = Date.now();
+  const items = (await readInTask(site, listItems))?.split("\n");
+  if (items !== undefined)
+    site.evidence.readings.push({ traffic, items, fromMs, untilMs: Date.now() });
   return items;
 }
 
