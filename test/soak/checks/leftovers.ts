@@ -1,7 +1,7 @@
 /** Removes the stacks, and compares the hosts with what they were before the first deployment. */
 import { volumeInventory } from "../../e2e/cluster/leftovers.js";
 import { RECOVERY_MS } from "../limits.js";
-import { readHostsContent } from "../site/hosts-content.js";
+import { readHostsContent, socketsOf } from "../site/hosts-content.js";
 import { findingsAfter, type Site } from "../site/site.js";
 import { STACKS } from "../site/stacks.js";
 import type { Check } from "./check.js";
@@ -30,9 +30,12 @@ async function leftoversOf({ emptyHosts, lab, managers }: Site): Promise<string[
     ...inventory.filter((line) => !emptyHosts.inventory.includes(line)),
     ...volumes.filter((line) => !listed.includes(line)),
   ].map((line) => `${line} is left`);
-  if (descriptors <= emptyHosts.descriptors + SPARE_DESCRIPTORS) return left;
-  return [
-    ...left,
-    `a skepd has ${descriptors} file descriptors, and had ${emptyHosts.descriptors}`,
-  ];
+  // The leader has the most, and any host may have become the leader.
+  const before = Math.max(...emptyHosts.descriptors.values());
+  for (const [host, count] of descriptors) {
+    if (count <= before + SPARE_DESCRIPTORS) continue;
+    const finding = `skepd on ${host} has ${count} file descriptors, and none had more than ${before}`;
+    left.push([`${finding}. Its sockets are:`, ...(await socketsOf(lab, host))].join("\n"));
+  }
+  return left;
 }

@@ -1,7 +1,9 @@
 /** Lists what the hosts have for tasks, to compare it with what they had before. */
 import { readdirSync } from "node:fs";
 
+import { commandInNetworkOf } from "../../../deploy/lab/host-command.js";
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
+import { runProgram } from "../../../deploy/lab/run-program.js";
 import { hostInventory } from "../../e2e/cluster/leftovers.js";
 import { HOSTS } from "./hosts.js";
 import type { HostsContent } from "./site.js";
@@ -18,7 +20,23 @@ export async function readHostsContent(lab: Laboratory): Promise<HostsContent> {
   });
   const lines = await Promise.all([hostInventory(lab), ...more]);
   const descriptors = HOSTS.map(
-    (host) => readdirSync(`/proc/${String(lab.daemonsOf(host).pidOf("skepd"))}/fd`).length,
+    (host) => [host, readdirSync(`/proc/${daemonOf(lab, host)}/fd`).length] as const,
   );
-  return { inventory: lines.flat(), descriptors: Math.max(...descriptors) };
+  return { inventory: lines.flat(), descriptors: new Map(descriptors) };
+}
+
+/** The sockets of a host's `skepd`, as `ss` lists them. */
+export async function socketsOf(lab: Laboratory, host: string): Promise<string[]> {
+  const pid = daemonOf(lab, host);
+  const listed = await runProgram(commandInNetworkOf(pid, ["ss", "-Hanp"]));
+  return listed
+    .split("\n")
+    .filter((line) => line.includes(`pid=${pid},`))
+    .map((line) => line.replace(/users:.*/, "").replaceAll(/ +/g, " "));
+}
+
+function daemonOf(lab: Laboratory, host: string): number {
+  const pid = lab.daemonsOf(host).pidOf("skepd");
+  if (pid === undefined) throw new Error(`skepd on ${host} is not running`);
+  return pid;
 }

@@ -26,8 +26,8 @@ export interface Site {
 export interface HostsContent {
   /** One line for each container, device, address, route, rule and mount. */
   readonly inventory: readonly string[];
-  /** The most file descriptors that any `skepd` has. */
-  readonly descriptors: number;
+  /** The number of file descriptors of each host's `skepd`. */
+  readonly descriptors: ReadonlyMap<string, number>;
 }
 
 /** @returns whether the condition held in time */
