@@ -267,3 +267,16 @@ test("deploying the former version again closes the problem of an undone release
   await project.deployed(web("app"));
   expect(await after(MINUTE_MS)).toEqual([]);
 });
+
+test("nobody is told to run the failed migration of a release that was taken back", async () => {
+  const file = (image: string) =>
+    web("app", "depends_on: { migrate: { condition: service_completed_successfully } }") +
+    `  migrate: { image: ${image}, restart: "no" }\n`;
+  await project.deployed(file("once"));
+  await project.deploy(file("crash"));
+  await expectRemedy(await theProblem(), "rollback");
+  expect(await after(HOUR_MS)).toEqual([]);
+
+  await project.output("service update --detach --force myshop_migrate");
+  expect(await theProblem()).toMatchObject({ Kind: "job.failing" });
+});

@@ -14,6 +14,7 @@ import {
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import { describePrimary } from "../../../orchestration/explain/core/describe-primary.js";
 import { hasFailed } from "../../../orchestration/explain/core/last-failure.js";
+import { isTakenBack } from "../../../releases/core/migrations.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { DAMPING_MS } from "../damping.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
@@ -57,6 +58,9 @@ function judgeService(input: ServiceRuleInput, service: Service): (Finding | und
     ];
   }
   if (isJob(service.frame)) {
+    // Running it again would migrate the data for a version that the stack no longer has.
+    if (isTakenBack(view, service) && faults.every(({ kind }) => kind === "not-restarted"))
+      return [];
     const faultsOfLastRun = faults.filter(({ task }) => task.revision === service.revision);
     return [failingJob(input, service, faultsOfLastRun)];
   }
