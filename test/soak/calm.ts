@@ -3,7 +3,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
-import { withOutage } from "./actions/attempt.js";
+import { runWhenFree } from "./actions/attempt.js";
+import { withOutage } from "./actions/planned-outage.js";
 import { commandsIn } from "./remedies.js";
 import { nameOf } from "./site/observer.js";
 import { lineOf } from "./site/operator.js";
@@ -43,11 +44,13 @@ async function readProblems({ operator }: Site): Promise<readonly Problem[]> {
 }
 
 async function treat(site: Site, problem: Problem): Promise<void> {
-  const { evidence, operator } = site;
+  const { evidence } = site;
   evidence.note("operator", `the remedy of ${nameOf(problem)} is: ${problem.Remedy}`);
   const refuses = problem.Stacks.includes(FILES.name) ? [FILES.traffic] : [];
   for (const words of commandsIn(problem.Remedy)) {
-    const { code, stderr } = await withOutage(site, { refuses }, () => operator.run({ words }));
+    const { code, stderr } = await withOutage(site, { refuses }, () =>
+      runWhenFree(site, { words }),
+    );
     if (code !== 0)
       evidence.failedRemedies.push(`\`${lineOf(words)}\` has failed: ${stderr.trim()}`);
   }

@@ -10,11 +10,13 @@ import { newestBackup } from "./checks/newest-backup.js";
 import { oneRelease } from "./checks/one-release.js";
 import { oneWriter } from "./checks/one-writer.js";
 import { shortFaults } from "./checks/short-faults.js";
+import { steps } from "./checks/steps.js";
 import { storedData } from "./checks/stored-data.js";
 import { visitors } from "./checks/visitors.js";
 
 /** These checks change nothing. */
 export const OBSERVING_CHECKS: readonly Check[] = [
+  steps,
   healthy,
   storedData,
   oneWriter,

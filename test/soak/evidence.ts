@@ -17,12 +17,11 @@ export interface Excuse extends Span {
   readonly extent: "some" | "all";
 }
 
-/** A time in which a host may not do its part. `SOME_HOST` stands for a host that Skep chooses. */
+/** A time in which a host may not do its part. */
 export interface Absence extends Span {
   readonly cause: "fault" | "operator";
   readonly host: string;
 }
-export const SOME_HOST = "some host";
 
 /** A fault that has lasted long enough to need a person. */
 export interface LastingFault extends Span {
@@ -64,6 +63,8 @@ export class Evidence {
   readonly wrongResults: string[] = [];
   /** Faults that were shorter than Skep tolerates, and yet made their node count as down. */
   readonly overreactions: string[] = [];
+  /** Errors that have ended a step. */
+  readonly failedSteps: string[] = [];
   readonly endedDaemons: string[] = [];
   /** Remedies that have failed as printed. */
   readonly failedRemedies: string[] = [];
@@ -83,8 +84,16 @@ export class Evidence {
     this.excuses.push(...traffic.map((kind) => ({ traffic: kind, extent, ...span })));
   }
 
-  hadFaultSince(fromMs: number): boolean {
-    return this.faults.some(({ untilMs }) => untilMs >= fromMs);
+  /** The time of the span in which a fault had a host. Faults never overlap each other. */
+  hostFaultMs(span: Span): number {
+    return this.faults
+      .filter((fault) => fault.hosts.length > 0 && overlap(fault, span))
+      .map(({ fromMs, untilMs }) => Math.min(untilMs, span.untilMs) - Math.max(fromMs, span.fromMs))
+      .reduce((sum, lengthMs) => sum + lengthMs, 0);
+  }
+
+  hadHostFaultSince(fromMs: number): boolean {
+    return this.hostFaultMs({ fromMs, untilMs: Date.now() }) > 0;
   }
 }
 

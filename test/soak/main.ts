@@ -79,8 +79,8 @@ function printFailure(failed: readonly Verdict[], evidence: Evidence, flags: Fla
     console.log(`\nSeed ${flags.seed} has failed the check "${check}":`);
     for (const finding of findings) console.log(`  ${finding.replaceAll("\n", "\n    ")}`);
   }
-  const replay = `npm run soak -- --seed ${flags.seed} --minutes ${flags.minutes}`;
-  console.log(`\n\`${replay} --without STEP,…\` replays it with fewer steps.`);
+  const replay = `npm run soak -- ${process.argv.slice(2).join(" ")}`;
+  console.log(`\n\`${replay}\` replays it, and \`--without\` or \`--only\` leaves steps out.`);
 }
 
 function interruption(): AbortSignal {

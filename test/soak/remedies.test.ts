@@ -9,8 +9,9 @@ test.each([
   ],
   [
     "Find the cause with `skep service logs web`. If it is the last update, run `skep rollback 3`.",
-    ["service logs web", "rollback 3"],
+    ["service logs web"],
   ],
+  ["If the former images can read the present data, undo it: `skep rollback 3`.", ["rollback 3"]],
   [
     "Otherwise check `systemctl status skepd` there. If it is gone for good, run `skep node rm a`.",
     [],

@@ -1,10 +1,10 @@
 /** Reads a remedy as a person would who knows the facts of the soak, and nothing else about Skep. */
 
-/** These conditions hold in every soak. The commands behind any other condition are not run. */
-const TRUE_CONDITIONS = [
-  "If it is the last update",
-  "If the former images can read the present data",
-];
+/**
+ * These conditions hold in every soak. The commands behind any other condition are not run. The
+ * last update is never to blame, because the operator corrects a bad release before the calm.
+ */
+const TRUE_CONDITIONS = ["If the former images can read the present data"];
 
 const CONDITIONAL = /^(If|Unless|To prevent)\b/;
 const PLACEHOLDER = /\b[A-Z]{3,}\b/;

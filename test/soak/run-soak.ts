@@ -77,7 +77,8 @@ async function takeFirstBackup({ managers, operator }: Site, stack: Stack): Prom
   const hasBackup = async (): Promise<boolean> =>
     (await managers.read("GET /skep/v1/volumes/:id", { id })).LastBackup !== undefined;
   if (await hasBackup()) return;
-  await operator.output({ words: ["backup", "run", "--detach", volume] });
+  // The command is refused if the scheduled backup has just begun.
+  await operator.run({ words: ["backup", "run", "--detach", volume] });
   if (!(await holdsWithin(STUCK_MS, hasBackup))) throw new Error(`${volume} has got no backup`);
 }
 

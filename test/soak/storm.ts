@@ -4,7 +4,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { LANES, type PlannedStep } from "./plan.js";
 import type { Site } from "./site/site.js";
 
-/** A step that cannot begin before the end of the storm is left out. */
 export async function runStorm(
   site: Site,
   steps: readonly PlannedStep[],
@@ -16,10 +15,17 @@ export async function runStorm(
   const lanes = LANES.map(async (lane) => {
     for (const step of steps.filter((planned) => planned.lane === lane)) {
       const elapsedMs = Date.now() - startedMs;
-      if (elapsedMs >= stormMs) return;
+      if (elapsedMs >= stormMs) {
+        evidence.note(lane, `step ${step.number} is left out, because the storm is over`);
+        continue;
+      }
       await sleep(Math.max(0, step.atMs - elapsedMs));
       evidence.note(lane, `step ${step.number}: ${step.title}`);
-      await step.run(site);
+      await step.run(site).catch((error: unknown) => {
+        const failure = `step ${step.number} has failed: ${String(error)}`;
+        evidence.note(lane, failure);
+        evidence.failedSteps.push(failure);
+      });
     }
   });
   await Promise.all(lanes);

@@ -14,6 +14,7 @@ export const backup: StepKind = (choices) => {
       const before = await newest();
       await attempt(site, {
         words: ["backup", "run", volume],
+        needsRepository: true,
         operation: `backup ${volumeKey}`,
         contradiction: async () =>
           (await newest()) === before ? "the volume has no new backup" : undefined,

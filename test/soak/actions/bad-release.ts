@@ -2,8 +2,9 @@
 import { readServer } from "../site/servers.js";
 import { deployWords, FILES, SHOP } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
 import { deployGood } from "./good-release.js";
+import { withOutage } from "./planned-outage.js";
 
 export const badRelease: StepKind = (choices) => {
   const [stack, defect] = choices.oneOf([
@@ -22,12 +23,12 @@ export const badRelease: StepKind = (choices) => {
         await attempt(site, {
           words: deployWords(stack, defect),
           variables: { VERSION: version },
-          mayFailWith: /./,
+          shouldFail: true,
           contradiction: () => "that version cannot work",
         });
         if ((await readServer(site, stack)).version !== version) return;
         // A release that fails while a host is lost may stay, and the operator then corrects it.
-        if (!site.evidence.hadFaultSince(fromMs))
+        if (!site.evidence.hadHostFaultSince(fromMs))
           site.evidence.wrongResults.push(`version ${version} was not undone, without a fault`);
         await deployGood(site, stack, `${choices.number}-corrected`);
       });

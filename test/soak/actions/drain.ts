@@ -2,8 +2,10 @@
 import { STUCK_MS } from "../limits.js";
 import { ROLES } from "../site/observer.js";
 import { holdsWithin, type Site } from "../site/site.js";
+import { hostOfUploads } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
+import { withOutage } from "./planned-outage.js";
 
 export const drain: StepKind = (choices) => {
   const role = choices.oneOf(ROLES);
@@ -15,10 +17,17 @@ export const drain: StepKind = (choices) => {
       const { hostOf } = site.observer;
       const host = hostOf[role];
       const refuses = host === hostOf.uploads ? (["uploads"] as const) : [];
-      await withOutage(site, { refuses, takesHost: host }, async () => {
+      const fromMs = Date.now();
+      await withOutage(site, { refuses, takesHosts: true }, async () => {
         await attempt(site, {
           words: ["node", "drain", flag, host],
-          contradiction: () => runningTaskOn(site, host),
+          async contradiction() {
+            if (flag === "--take-volumes" && (await hostOfUploads(site)) === host)
+              return "the uploads are still there";
+            // The managers have no fresh reports of a host that has a fault.
+            if (site.evidence.hadHostFaultSince(fromMs)) return undefined;
+            return runningTaskOn(site, host);
+          },
         });
         await activate(site, host);
       });
@@ -29,8 +38,7 @@ export const drain: StepKind = (choices) => {
 async function runningTaskOn({ managers }: Site, host: string): Promise<string | undefined> {
   const { ID } = await managers.read("GET /nodes/:id", { id: host });
   const task = (await managers.read("GET /tasks")).find(
-    ({ DesiredState, NodeID, Status }) =>
-      NodeID === ID && DesiredState === "running" && Status.State === "running",
+    ({ NodeID, Status }) => NodeID === ID && Status.State === "running",
   );
   return task && `task ${task.Name ?? task.ID} still runs there`;
 }

@@ -3,7 +3,8 @@ import { readServer } from "../site/servers.js";
 import type { Site } from "../site/site.js";
 import { deployWords, FILES, SHOP, type Stack } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
+import { withOutage } from "./planned-outage.js";
 
 export const goodRelease: StepKind = (choices) => {
   const stack = choices.oneOf([SHOP, SHOP, FILES]);

@@ -5,8 +5,9 @@ import { readServer } from "../site/servers.js";
 import { deployWords, SHOP } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
 import { secondsOf } from "../timeline.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
 import { deployGood } from "./good-release.js";
+import { withOutage } from "./planned-outage.js";
 
 const DEFECT = "failing-orders";
 
@@ -22,20 +23,22 @@ export const lateFailure: StepKind = ({ number }) => {
         await attempt(site, {
           words: [...deployWords(SHOP, DEFECT), "--watch"],
           variables: { VERSION: version },
-          mayFailWith: /./,
+          shouldFail: true,
           contradiction: () => "that version has failed every order",
         });
         // A watch has no verdict while a host is lost, and the operator then corrects the release.
         if ((await readServer(site, SHOP)).version === version)
           await deployGood(site, SHOP, `${number}-corrected`);
       });
-      if (evidence.hadFaultSince(fromMs)) return;
       const failedAtMs = evidence.requests.orders
         .filter((order) => order.sentAtMs > fromMs && !isAcknowledged(order))
         .map(({ sentAtMs }) => sentAtMs);
-      const failingMs = Math.max(...failedAtMs) - Math.min(...failedAtMs);
+      const span = { fromMs: Math.min(...failedAtMs), untilMs: Math.max(...failedAtMs) };
+      const failingMs = span.untilMs - span.fromMs - evidence.hostFaultMs(span);
       if (failingMs > UNDO_MS)
-        evidence.wrongResults.push(`version ${version} failed orders for ${secondsOf(failingMs)}`);
+        evidence.wrongResults.push(
+          `version ${version} has failed orders for ${secondsOf(failingMs)} in which no host had a fault`,
+        );
     },
   };
 };

@@ -1,8 +1,10 @@
 /** The operator moves the uploads to another host. */
 import { HOSTS } from "../site/hosts.js";
 import { FILES } from "../site/stacks.js";
+import { hostOfUploads } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
+import { withOutage } from "./planned-outage.js";
 
 export const moveVolume: StepKind = (choices) => {
   const which = choices.oneOf([0, 1]);
@@ -16,10 +18,7 @@ export const moveVolume: StepKind = (choices) => {
           words: ["volume", "move", "--stop", `--to=${target}`, FILES.volume],
           operation: `move ${FILES.volumeKey}`,
           async contradiction() {
-            const { Copies } = await site.managers.read("GET /skep/v1/volumes/:id", {
-              id: FILES.volumeKey,
-            });
-            const host = Copies.find(({ Role }) => Role === "current")?.Hostname ?? "no host";
+            const host = await hostOfUploads(site);
             return host === target ? undefined : `the volume is on ${host}`;
           },
         }),

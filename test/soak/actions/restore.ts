@@ -1,8 +1,9 @@
 /** The operator returns a stack's data to its newest backup. */
 import { STACKS } from "../site/stacks.js";
-import { prepareRestore, readItems } from "../site/stored-items.js";
+import { prepareRestore } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
+import { withOutage } from "./planned-outage.js";
 
 export const restore: StepKind = (choices) => {
   const stack = choices.oneOf(STACKS);
@@ -10,19 +11,13 @@ export const restore: StepKind = (choices) => {
     title: `restore ${stack.volume}`,
     usualS: 35,
     async run(site) {
-      const { laterItem = "", span, words } = await prepareRestore(site, stack);
-      await withOutage(site, { refuses: [stack.traffic] }, () =>
-        attempt(site, {
-          words,
-          operation: `restore ${stack.volumeKey}`,
-          async contradiction() {
-            const isStillThere =
-              laterItem !== "" && (await readItems(site, stack))?.includes(laterItem);
-            return isStillThere === true ? `the later item ${laterItem} is still there` : undefined;
-          },
-        }),
+      const { contradiction, span, words } = await prepareRestore(site, stack);
+      const operation = `restore ${stack.volumeKey}`;
+      const { stderr } = await withOutage(site, { refuses: [stack.traffic] }, () =>
+        attempt(site, { words, operation, needsRepository: true, contradiction }),
       );
-      span.untilMs = Date.now();
+      if (!stderr.includes("no data was changed"))
+        site.evidence.restores.push({ ...span, untilMs: Date.now() });
     },
   };
 };

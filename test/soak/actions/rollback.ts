@@ -2,7 +2,8 @@
 import { readServer } from "../site/servers.js";
 import { hasDefect, STACKS } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
+import { withOutage } from "./planned-outage.js";
 
 export const rollback: StepKind = (choices) => {
   const stack = choices.oneOf(STACKS);
@@ -20,7 +21,7 @@ export const rollback: StepKind = (choices) => {
       const target = working[stepsBack] ?? working.at(-1)!;
       const image = target.Services.find(({ Name }) => Name === stack.server)?.Image;
       // A former password of the database restarts its members.
-      const outage = stack.stopsFirst ? { refuses: [stack.traffic] } : { takesHost: true as const };
+      const outage = stack.stopsFirst ? { refuses: [stack.traffic] } : { takesHosts: true };
       await withOutage(site, outage, () =>
         attempt(site, {
           words: ["rollback", "-p", stack.name, String(target.Number)],

@@ -1,9 +1,11 @@
 /** The operator drains and reboots hosts, one after the other. */
 import { HOSTS } from "../site/hosts.js";
 import type { Site } from "../site/site.js";
+import { FILES } from "../site/stacks.js";
 import type { StepKind } from "../step.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
 import { activate } from "./drain.js";
+import { withOutage } from "./planned-outage.js";
 
 export const rollingReboot: StepKind = (choices) => {
   // A reboot of all hosts takes half of a storm, so it is the rare case.
@@ -11,8 +13,10 @@ export const rollingReboot: StepKind = (choices) => {
   return {
     title: `drain and reboot ${hosts.join(", ")}`,
     usualS: 45 * hosts.length,
-    run: (site) =>
-      withOutage(site, { refuses: ["uploads"], takesHost: true }, () => reboot(site, hosts)),
+    run(site) {
+      const refuses = hosts.includes(site.observer.hostOf.uploads) ? [FILES.traffic] : [];
+      return withOutage(site, { refuses, takesHosts: true }, () => reboot(site, hosts));
+    },
   };
 };
 

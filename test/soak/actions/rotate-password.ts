@@ -4,7 +4,8 @@ import { randomUUID } from "node:crypto";
 import { SHOP } from "../site/stacks.js";
 import { readInTask } from "../site/stored-items.js";
 import type { StepKind } from "../step.js";
-import { attempt, withOutage } from "./attempt.js";
+import { attempt } from "./attempt.js";
+import { withOutage } from "./planned-outage.js";
 
 export const rotatePassword: StepKind = () => ({
   title: "rotate the password of the database",
@@ -12,7 +13,7 @@ export const rotatePassword: StepKind = () => ({
   async run(site) {
     const password = randomUUID();
     const read = ["exec", `${SHOP.server}.1`, "cat", "/run/secrets/db_password"];
-    await withOutage(site, { takesHost: true }, () =>
+    await withOutage(site, { takesHosts: true }, () =>
       attempt(site, {
         words: ["secret", "rotate", "shop_db_password", "-"],
         input: password,

@@ -1,7 +1,7 @@
 // The checks that judge recorded requests: each must pass a sound record, and find a breach.
 import { describe, expect, test } from "vitest";
 
-import { Evidence, SOME_HOST } from "../evidence.js";
+import { Evidence } from "../evidence.js";
 import { FAILOVER_MS, RECOVERY_MS } from "../limits.js";
 import { unnoticedFaults } from "./lasting-faults.js";
 import { writersSideBySide } from "./one-writer.js";
@@ -94,12 +94,12 @@ describe("visitors", () => {
   });
 
   test.each([
-    ["host1", 2],
-    ["host2", 0],
-    [SOME_HOST, 0],
-  ])("a fault of host1 and planned work on %s give %i findings", (host, findings) => {
+    ["fault", "host1", 2],
+    ["fault", "host2", 0],
+    ["operator", "host2", 2],
+  ] as const)("%s on host1 and planned work on %s give %i findings", (cause, host, findings) => {
     const evidence = withOrders(END_MS, inOutage);
-    evidence.absences.push({ cause: "fault", host: "host1", ...outage });
+    evidence.absences.push({ cause, host: "host1", ...outage });
     evidence.absences.push({ cause: "operator", host, ...outage });
     expect(unexcusedOutages(evidence, "orders")).toHaveLength(findings);
   });

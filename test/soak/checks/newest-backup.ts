@@ -1,7 +1,8 @@
 /** Restores both volumes, and expects everything that was acknowledged before their backups. */
+import { runWhenFree } from "../actions/attempt.js";
 import type { Site } from "../site/site.js";
 import { type Stack, STACKS } from "../site/stacks.js";
-import { prepareRestore, readItems } from "../site/stored-items.js";
+import { prepareRestore } from "../site/stored-items.js";
 import type { Check } from "./check.js";
 import { lossesIn } from "./stored-data.js";
 
@@ -11,14 +12,13 @@ export const newestBackup: Check = {
 };
 
 async function restore(site: Site, stack: Stack): Promise<string[]> {
-  const { evidence, operator } = site;
-  const { words } = await prepareRestore(site, stack);
-  const { code, stderr } = await operator.run({ words });
+  const { evidence } = site;
+  const { contradiction, span, words } = await prepareRestore(site, stack);
+  const { code, stderr } = await runWhenFree(site, { words });
   if (code !== 0) return [`the restore of ${stack.volume} has failed: ${stderr.trim()}`];
-  if ((await readItems(site, stack)) === undefined)
-    return [`the restored ${stack.traffic} cannot be read`];
-  return lossesIn(
-    evidence.readings.findLast(({ traffic }) => traffic === stack.traffic)!,
-    evidence,
-  );
+  evidence.restores.push(span);
+  const fact = await contradiction();
+  if (fact !== undefined) return [`${stack.volume} was restored, but ${fact}`];
+  const restored = evidence.readings.findLast(({ traffic }) => traffic === stack.traffic)!;
+  return lossesIn(restored, evidence);
 }

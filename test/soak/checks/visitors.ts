@@ -44,12 +44,13 @@ export function unexcusedOutages(evidence: Evidence, traffic: Traffic): string[]
   ];
 }
 
-/** The managers and the database each need two of the three hosts. */
+/** The managers and the database each need two of the three hosts. Planned work alone must leave them that. */
 function timesWithoutMajority(absences: readonly Absence[]): Span[] {
   return absences.flatMap((a, index) =>
     absences
       .slice(index + 1)
       .filter((b) => a.host !== b.host && overlap(a, b))
+      .filter((b) => a.cause === "fault" || b.cause === "fault")
       .map((b) => ({
         fromMs: Math.max(a.fromMs, b.fromMs),
         untilMs: Math.min(a.untilMs, b.untilMs) + FAILOVER_MS,

@@ -18,9 +18,14 @@ export const leak: StepKind = (choices) => {
     async begin({ operator }, host) {
       const flags = ["--detach", "--no-resolve-image", "--stop-signal=SIGKILL", `--name=${name}`];
       const task = [`--constraint=node.hostname==${host}`, "skep/busybox:1", "sh", "-c", LEAK];
-      await operator.output({ words: ["service", "create", ...flags, ...task], isQuiet: true });
-      const remove = { words: ["service", "rm", name], isQuiet: true };
-      return () => holdsWithin(STUCK_MS, async () => (await operator.run(remove)).code === 0);
+      // A planned reboot may take a manager away just now, and with it the answer.
+      const insist = (words: readonly string[], done: RegExp): Promise<boolean> =>
+        holdsWithin(STUCK_MS, async () => {
+          const { code, stderr } = await operator.run({ words, isQuiet: true });
+          return code === 0 || done.test(stderr);
+        });
+      await insist(["service", "create", ...flags, ...task], /already exists/);
+      return () => insist(["service", "rm", name], /not found/);
     },
   });
 };

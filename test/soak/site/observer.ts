@@ -3,7 +3,7 @@ import { pause } from "../../../shared/async/signals.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Problem } from "../../../shared/docker-api/problem.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
-import type { Evidence } from "../evidence.js";
+import type { Absence, Evidence } from "../evidence.js";
 import type { Hosts } from "./hosts.js";
 import type { Managers } from "./managers.js";
 import { FILES } from "./stacks.js";
@@ -11,6 +11,8 @@ import { FILES } from "./stacks.js";
 export const ROLES = ["leader", "primary", "uploads"] as const;
 export type Role = (typeof ROLES)[number];
 
+const MEMBER = /^shop_db(-etcd)?\./;
+const MEMBERS_PER_HOST = 2;
 const INTERVAL_MS = 2 * SECOND_MS;
 
 export class Observer {
@@ -22,6 +24,8 @@ export class Observer {
   isWhole = false;
   /** When the look began that gave `wholeHosts`. */
   lookedMs = 0;
+  /** The times in which a host was drained, or lacked a ready member of the database or of its etcd. */
+  readonly membersAway: Omit<Absence, "cause">[] = [];
   /** When each host was last seen to be down. */
   readonly downMs = new Map<string, number>();
   problems: readonly Problem[] = [];
@@ -74,9 +78,22 @@ export class Observer {
     this.wholeHosts = ready
       .filter((id) => !unready.some(({ NodeID }) => NodeID === id))
       .map((id) => names.get(id) ?? id);
+    for (const { ID, Spec } of nodes) {
+      const members = due.filter(
+        (task) => task.NodeID === ID && MEMBER.test(task.Name ?? "") && !unready.includes(task),
+      );
+      if (Spec.Availability !== "active" || members.length < MEMBERS_PER_HOST)
+        this.#noteMemberAway(names.get(ID) ?? ID, lookedMs);
+    }
     this.isWhole = unready.length === 0;
     this.lookedMs = lookedMs;
     this.#noteProblems(Open);
+  }
+
+  /** The member may have left just after the look before, and may return just before the next one. */
+  #noteMemberAway(host: string, lookedMs: number): void {
+    const fromMs = this.lookedMs === 0 ? lookedMs : this.lookedMs;
+    this.membersAway.push({ host, fromMs, untilMs: Date.now() + INTERVAL_MS });
   }
 
   #noteRole(role: Role, host: string | undefined): void {

@@ -59,7 +59,9 @@ export async function openSite(
   const observer = new Observer(managers, evidence);
   await observer.look();
   const hosts = new Hosts(lab, logins, evidence);
-  return { lab, hosts, managers, observer, operator, evidence, emptyHosts };
+  const restic = (words: string): Promise<string> =>
+    storage.restic(repository[0]!, `restic --cacert=${storage.folder}/https/public.crt ${words}`);
+  return { lab, restic, hosts, managers, observer, operator, evidence, emptyHosts };
 }
 
 /** The laboratory reaches no registry, so each engine gets what it would pull. */

@@ -1,10 +1,10 @@
-/** Reads what a stack has stored, and returns it to its newest backup. */
+/** Reads what a stack has stored, and where, and prepares its return to the newest backup. */
 import { isAcknowledged } from "../../../deploy/demo/shop/orders.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import type { Restore } from "../evidence.js";
+import type { Reading, Restore } from "../evidence.js";
 import { NOTICE_MS, RECOVERY_MS } from "../limits.js";
 import { holdsWithin, type Site } from "./site.js";
-import type { Stack } from "./stacks.js";
+import { FILES, type Stack } from "./stacks.js";
 
 /** restic takes a snapshot's time at its own start, which may be just after that of a dump. */
 const DUMP_LEAD_MS = 5 * SECOND_MS;
@@ -28,40 +28,50 @@ export async function readInTask(
   return output;
 }
 
-/** @returns undefined if the stack does not answer for a long time */
-export async function readItems(
-  site: Site,
-  { listItems, traffic }: Stack,
-): Promise<readonly string[] | undefined> {
+/** @throws if the stack does not answer for a long time */
+export async function readItems(site: Site, { listItems, traffic }: Stack): Promise<Reading> {
   const fromMs = Date.now();
   const items = (await readInTask(site, listItems))?.split("\n");
-  if (items !== undefined)
-    site.evidence.readings.push({ traffic, items, fromMs, untilMs: Date.now() });
-  return items;
+  if (items === undefined) throw new Error(`the ${traffic} cannot be read`);
+  const reading = { traffic, items, fromMs, untilMs: Date.now() };
+  site.evidence.readings.push(reading);
+  return reading;
+}
+
+export async function hostOfUploads({ managers }: Site): Promise<string> {
+  const { Copies } = await managers.read("GET /skep/v1/volumes/:id", { id: FILES.volumeKey });
+  return Copies.find(({ Role }) => Role === "current")?.Hostname ?? "no host";
 }
 
 export interface PreparedRestore {
   readonly words: readonly string[];
-  /** The caller ends this span once the operation has ended. */
+  /** The caller adds it to the evidence, with the end of the operation. */
   readonly span: Restore;
-  /** This item is younger than the backup, so a restore removes it. */
-  readonly laterItem: string | undefined;
+  /** Reads the items again, and looks for one that is younger than the backup. */
+  readonly contradiction: () => Promise<string | undefined>;
 }
 
 /** Reads the items first, because a restore would hide that some were lost before. */
 export async function prepareRestore(site: Site, stack: Stack): Promise<PreparedRestore> {
-  const { evidence, managers } = site;
-  const { traffic, volume } = stack;
-  const { LastBackup } = await managers.read("GET /skep/v1/volumes/:id", { id: stack.volumeKey });
+  const { traffic, volume, volumeKey: id } = stack;
+  const { History, LastBackup, Running } = await site.managers.read("GET /skep/v1/volumes/:id", {
+    id,
+  });
   if (LastBackup === undefined) throw new Error(`${volume} has no backup`);
-  const listedMs = Date.now();
+  const lastEnd = Running === undefined ? History[0]?.EndedAt : undefined;
+  const storedMs = lastEnd === undefined ? Date.now() : Date.parse(lastEnd);
   await readItems(site, stack);
-  const later = evidence.requests[traffic].find(
-    (request) => request.sentAtMs > listedMs && isAcknowledged(request),
+  const later = site.evidence.requests[traffic].findLast(
+    (request) => request.sentAtMs > storedMs && isAcknowledged(request),
   );
   const backupMs = Date.parse(LastBackup.Time) - DUMP_LEAD_MS;
-  const span = { traffic, backupMs, fromMs: Date.now(), untilMs: Infinity };
-  evidence.restores.push(span);
-  const words = ["backup", "restore", "--yes", "--id", LastBackup.ID.slice(0, SHORT_ID), volume];
-  return { words, span, laterItem: later?.item };
+  return {
+    words: ["backup", "restore", "--yes", "--id", LastBackup.ID.slice(0, SHORT_ID), volume],
+    span: { traffic, backupMs, fromMs: Date.now(), untilMs: Infinity },
+    async contradiction() {
+      const { items } = await readItems(site, stack);
+      const isThere = later !== undefined && items.includes(later.item);
+      return isThere ? `the later item ${later.item} is still there` : undefined;
+    },
+  };
 }

@@ -9,3 +9,7 @@ services:
   db: { x-watch: 1m }
   db-etcd: { x-watch: 1m }
   cache: { x-watch: 1m }
+
+volumes:
+  db-member:
+    x-backup: { schedule: "1-59/3 * * * *" }
