@@ -91,3 +91,17 @@ test.each([400, 500])(
     expect(history).toEqual(["web", "api", "web"]);
   },
 );
+
+test("a rollback tries the route of an unchanged service that lacks only one of its hosts", async () => {
+  const probes = [OK];
+  const shop = await start(probes);
+  await shop.output("node update --availability active n2");
+  const file = (api: string) => `${web("web", `${ROUTE}, scale: 2`)}  api: { image: ${api} }`;
+  await shop.deployed(file("api1"));
+  await shop.deployed(file("api2"));
+  await shop.swarm.report("n2", {}, "disconnected");
+  probes[0] = FAILED;
+  const { status, stderr } = await shop.swarm.skep("rollback -p myshop");
+  expect([status, stderr]).toEqual([1, expect.stringContaining(FAILURE)]);
+  expect(stderr).toContain("myshop_web needs host n2");
+});

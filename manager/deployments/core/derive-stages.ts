@@ -25,7 +25,7 @@ import type { Dependency, Dependent } from "../../../shared/rollout/core/depende
 import type { StoreView } from "../../store/core/view.js";
 import { createsRevision, serviceInOtherMode } from "../plan/core/wanted-spec.js";
 import { imageCheckStages } from "./image-check.js";
-import { strandedServices } from "./lost-hosts.js";
+import { canServe, strandedServices } from "./lost-hosts.js";
 import { updatedBeforeClients } from "./passwords.js";
 import type { Action, Stage, StagedPlan, StagedService } from "./stage.js";
 
@@ -95,6 +95,11 @@ export function stagesOfRollback(
   const all = plan.Services.filter(({ Name }) => !stranded.has(Name)).map((step) =>
     restoredService(view, step),
   );
+  // The other replicas of a stranded service still show whether its routes work.
+  const isDown = (name: string): boolean => {
+    const service = stranded.has(name) ? view.serviceByName(name) : undefined;
+    return service !== undefined && !canServe(view, service);
+  };
   const awaited = new Set([
     ...all.flatMap(dependencyNames),
     ...plan.RouteMoves.map(({ To }) => To),
@@ -117,7 +122,7 @@ export function stagesOfRollback(
       passwordRotations: (plan.Passwords ?? []).flatMap((step) => rotations("secret", step)),
     }),
     { kind: "roll-out", services: last.map((service) => ({ ...service, dependencies: [] })) },
-    ...checkStages(specs.filter((spec) => !stranded.has(serviceName(spec)))),
+    ...checkStages(specs.filter((spec) => !isDown(serviceName(spec)))),
   ];
   return { stages, moves: plan.RouteMoves, isDetached: false };
 }
