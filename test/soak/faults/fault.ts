@@ -23,6 +23,8 @@ export interface Fault {
   readonly toleratedS?: number;
   /** The problem that it opens if it lasts, as `KIND SUBJECT`. Without one, it never lasts. */
   problem?(host: string): string;
+  /** Skep cannot know of it any sooner, so the time for its problem counts from then. */
+  readonly showsAfterS?: number;
   /** @returns the function that ends it */
   begin(site: Site, host: string): Promise<() => unknown>;
 }
@@ -45,7 +47,7 @@ export function faultStep(choices: Choices, fault: Fault): Step {
   const length = lasts ? "until it is a problem" : `for ${lengthS} s`;
   return {
     title: `${fault.title.replace("HOST", place)}, ${length}`,
-    usualS: (lasts ? USUAL_NOTICE_S : lengthS) + USUAL_RECOVERY_S,
+    usualS: (lasts ? (fault.showsAfterS ?? 0) + USUAL_NOTICE_S : lengthS) + USUAL_RECOVERY_S,
     run(site) {
       const host = role === "any" ? anyHost : site.observer.hostOf[role];
       return inject(site, fault, host, lasts ? "lasting" : lengthS * SECOND_MS);
@@ -67,7 +69,7 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
     evidence.note("fault", title);
     const finish = await fault.begin(site, host);
     const begun: Span = { fromMs: startMs, untilMs: Date.now() };
-    if (length === "lasting") await lastUntilProblem(site, title, fault.problem?.(host) ?? "");
+    if (length === "lasting") await lastUntilProblem(site, fault, host);
     else await sleep(length);
     const endMs = Date.now();
     await finish();
@@ -95,9 +97,11 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   }
 }
 
-async function lastUntilProblem(site: Site, title: string, problem: string): Promise<void> {
+async function lastUntilProblem(site: Site, fault: Fault, host: string): Promise<void> {
+  const title = fault.title.replace("HOST", host);
+  const problem = fault.problem?.(host) ?? "";
   const fromMs = Date.now();
-  const wasProblem = await holdsWithin(NOTICE_MS, () =>
+  const wasProblem = await holdsWithin((fault.showsAfterS ?? 0) * SECOND_MS + NOTICE_MS, () =>
     site.observer.problems.some((open) => nameOf(open) === problem && open.Recovering !== true),
   );
   site.evidence.lastingFaults.push({ title, problem, wasProblem, fromMs, untilMs: Date.now() });
