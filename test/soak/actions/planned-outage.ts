@@ -23,6 +23,6 @@ export async function withOutage<T>(
   const span = { fromMs, untilMs: Date.now() };
   evidence.excuse(refuses, "all", withFailover(span));
   for (const gap of observer.membersAway.filter((away) => takesHosts && overlap(away, span)))
-    evidence.absences.push({ ...gap, cause: "operator" });
+    evidence.absences.push({ ...gap, fromMs: Math.max(gap.fromMs, fromMs), cause: "operator" });
   return result;
 }

@@ -93,7 +93,10 @@ export class Observer {
   /** The member may have left just after the look before, and may return just before the next one. */
   #noteMemberAway(host: string, lookedMs: number): void {
     const fromMs = this.lookedMs === 0 ? lookedMs : this.lookedMs;
-    this.membersAway.push({ host, fromMs, untilMs: Date.now() + INTERVAL_MS });
+    const untilMs = Date.now() + INTERVAL_MS;
+    const ongoing = this.membersAway.find((away) => away.host === host && away.untilMs >= fromMs);
+    if (ongoing === undefined) this.membersAway.push({ host, fromMs, untilMs });
+    else ongoing.untilMs = untilMs;
   }
 
   #noteRole(role: Role, host: string | undefined): void {
