@@ -42,11 +42,10 @@ export function fitToFormat(change: Change, head: Head): Change {
     const { notReady: _inError, role: _unknown, ...status } = change.status;
     return { ...change, status };
   }
-  // The reboot of a host must not raise the format. Any deployment raises it, by storing its operation.
   if (
     change.kind === "observe-task" &&
     change.status.endedUnobserved &&
-    !hasFormat(head, UNOBSERVED_END_FORMAT)
+    !storesUnobservedEnds(head)
   ) {
     const { endedUnobserved: _countsAsFailure, ...status } = change.status;
     return { ...change, status };
@@ -54,6 +53,16 @@ export function fitToFormat(change: Change, head: Head): Change {
   const plain = withoutOptionalFields(change);
   if (plain === change) return change;
   return hasFormat(head, FORMAT) ? change : plain;
+}
+
+/**
+ * The reboot of a host alone must not raise the format. But a deployment needs the mark, or it blames
+ * its release. Its operation is a record, which has format 9, although it needs managers that read 10.
+ */
+function storesUnobservedEnds(head: Head): boolean {
+  if (hasFormat(head, UNOBSERVED_END_FORMAT)) return true;
+  const hasOperation = head.records().some(({ kind }) => kind === "operation");
+  return hasOperation && isReadableByManagers(head, UNOBSERVED_END_FORMAT);
 }
 
 function hasFormat(head: Head, format: number): boolean {
