@@ -39,13 +39,26 @@ async function expectRemedy({ ID, Remedy }: Problem, command: string): Promise<v
   expect(closedProblems(project.state)).toMatchObject([{ ID }]);
 }
 
-async function endTask(service: string, exitCode: number): Promise<void> {
+async function endTask(service: string, exitCode: number, details = {}): Promise<void> {
   const tasks = project.state.tasksOfService(project.state.serviceByName(service)!.id);
   await project.swarm.hosts.end(
     tasks.find(({ status }) => status.state === "running")!.id,
     exitCode,
+    details,
   );
 }
+
+test.each([
+  ["by itself", {}, ["service.crashing"]],
+  ["with its host", { endedUnobserved: true }, []],
+])("a task that ends three times %s", async (_, details, kinds) => {
+  await project.deployed(web("app", "x-watch: off"));
+  for (let count = 0; count < 3; count++) {
+    await after(2 * MINUTE_MS);
+    await endTask("myshop_web", 255, details);
+  }
+  expect((await after(MINUTE_MS)).map(({ Kind }) => Kind)).toEqual(kinds);
+});
 
 test("a crash loop is one problem for as long as it lasts, with its masked last lines", async () => {
   await create("--name worker --env PASSWORD=hunter2hunter2 app");

@@ -68,10 +68,10 @@ export class SimulatedHosts {
   }
 
   /** Simulates the exit of a running task's container. */
-  async end(taskId: TaskId, exitCode: number): Promise<void> {
+  async end(taskId: TaskId, exitCode: number, details: Partial<Report> = {}): Promise<void> {
     this.#cancelStep(taskId);
     this.#checked.delete(taskId);
-    await this.#report(taskId, ended(exitCode));
+    await this.#report(taskId, { ...ended(exitCode), ...details });
   }
 
   /** Sets the result of the health check from now on. */

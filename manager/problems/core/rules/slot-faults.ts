@@ -103,7 +103,8 @@ function judgeSlot(
   // An exit with 0 counts only while no task is ready: a queue worker may exit after each batch,
   // but then it runs most of the time.
   const hasCrashed = ended === undefined || hasFailed(ended) || (hasCompleted && !hasReadyTask);
-  if (hasCrashed && kind === "starting" && keepsRestarting(task, nowMs))
+  const endedWithHost = ended?.status.endedUnobserved === true;
+  if (hasCrashed && !endedWithHost && kind === "starting" && keepsRestarting(task, nowMs))
     return {
       kind: "crashing",
       task: ended ?? task,
