@@ -2,7 +2,7 @@
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import type { Node } from "../../../shared/docker-api/node-spec.js";
 import type { ServiceExplanation } from "../../../shared/docker-api/plan-and-explain.js";
-import { requestApi } from "../../setup/api-client.js";
+import { callApi, requestApi } from "../../setup/api-client.js";
 import { patienceMs } from "../../setup/patience.js";
 import { type ClusterView, readView } from "./cluster-view.js";
 import { networkDifferences, readHostNetwork } from "./host-networks.js";
@@ -114,12 +114,15 @@ async function engineDifferences(
   host: string,
 ): Promise<string[]> {
   type Container = { Id: string; Names: string[]; Status: string; Labels: Record<string, string> };
-  const all = await requestApi<Container[]>(lab.host(host).dockerSocket, {
-    path: "/containers/json",
-  });
-  const running = all.filter(({ Labels }) => "com.docker.swarm.task.id" in Labels);
+  const { dockerSocket } = lab.host(host);
+  const all = await requestApi<Container[]>(dockerSocket, { path: "/containers/json" });
+  const listed = all.filter(({ Labels }) => "com.docker.swarm.task.id" in Labels);
   const due = tasks.filter((task) => task.host === host && task.isServing);
   const ids = due.map(({ Status }) => Status.ContainerStatus?.ContainerID);
+  const running: Container[] = [];
+  for (const container of listed)
+    if (ids.includes(container.Id) || (await isRunning(dockerSocket, container.Id)))
+      running.push(container);
   return [
     ...running
       .filter(({ Id, Status }) => !ids.includes(Id) || /unhealthy|starting/.test(Status))
@@ -128,6 +131,12 @@ async function engineDifferences(
       .filter((_, index) => running.every(({ Id }) => Id !== ids[index]))
       .map(({ Name }) => `${host} does not run ${Name}`),
   ];
+}
+
+/** Docker goes on listing a container as running that has ended while its disk was full. */
+async function isRunning(socket: string, id: string): Promise<boolean> {
+  const { json } = await callApi(socket, { path: `/containers/${id}/json` });
+  return (json as { State?: { Running: boolean } } | undefined)?.State?.Running === true;
 }
 
 async function onEach<T>(items: readonly T[], find: (item: T) => Promise<string[]>) {
