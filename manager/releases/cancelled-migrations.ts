@@ -3,7 +3,7 @@ import { type Service, serviceName } from "../../shared/model/service.js";
 import { updateRecord } from "../records/write-records.js";
 import type { Transaction } from "../store/store-access.js";
 import { waitsToMigrate } from "./core/migrations.js";
-import { releaseRecords } from "./core/read-releases.js";
+import { hasVersionOf, releaseRecords } from "./core/read-releases.js";
 
 /** @param change may remove the service, or give it another revision */
 export function notingCancelledMigration<T>(
@@ -20,9 +20,7 @@ export function notingCancelledMigration<T>(
     // An earlier service of this name had the same numbers of revisions.
     if (record.createdAtMs < service.createdAtMs) continue;
     const { cancelledMigrations = [], release } = record.facts;
-    if (
-      release.Services.some(({ Name, Revision }) => Name === name && Revision === service.revision)
-    )
+    if (hasVersionOf(release, service))
       updateRecord<"release">(tx, record, { cancelledMigrations: [...cancelledMigrations, name] });
   }
   return result;

@@ -8,7 +8,7 @@ import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { isPlaced, type Task } from "../../../shared/model/task.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
 import type { StoreView } from "../../store/core/view.js";
-import { releaseRecords, releasesOf } from "./read-releases.js";
+import { hasVersionOf, releaseRecords, releasesOf } from "./read-releases.js";
 
 /** The lifetime is `unknown` for a service that restarts on failure, as both servers and migrations commonly do. */
 type Lifetime = "once" | "repeated" | "unknown";
@@ -40,9 +40,14 @@ export function hasCompleted(view: StoreView, { id }: Service): boolean {
   );
 }
 
+/** Whether the service is a job without a schedule, whatever it does. */
+export function isMigration({ frame }: Service): boolean {
+  return isJob(frame) && !isScheduled(frame);
+}
+
 /** Whether the job got a run at this time or later, and no task of that run has had a host yet. */
 export function waitsToMigrate(view: StoreView, service: Service, sinceMs: number): boolean {
-  if (!isJob(service.frame) || isScheduled(service.frame)) return false;
+  if (!isMigration(service)) return false;
   const tasks = view
     .tasksOfService(service.id)
     .filter(({ revision }) => revision === service.revision);
@@ -56,13 +61,12 @@ export function isUnstartedMigration(view: StoreView, service: Service, target: 
 }
 
 /** Whether the job's last run belongs to a release from which its stack has been rolled back. */
-export function isTakenBack(view: StoreView, { frame, revision }: Service): boolean {
-  const name = serviceName(frame);
-  const releases = releasesOf(view, frame.Labels?.[STACK_LABEL] ?? "");
+export function isTakenBack(view: StoreView, service: Service): boolean {
+  const releases = releasesOf(view, service.frame.Labels?.[STACK_LABEL] ?? "");
   const newest = releases.findLast(({ Outcome }) => Outcome !== "found");
   return (
-    newest?.Migrations?.includes(name) === true &&
-    newest.Services.some(({ Name, Revision }) => Name === name && Revision === revision)
+    newest?.Migrations?.includes(serviceName(service.frame)) === true &&
+    hasVersionOf(newest, service)
   );
 }
 

@@ -1,5 +1,6 @@
 /** Finds the stored releases of stacks. */
 import type { Release } from "../../../shared/docker-api/release.js";
+import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { listRecords } from "../../records/core/read-records.js";
 import type { StoreView } from "../../store/core/view.js";
@@ -22,4 +23,11 @@ export function releasesOf(view: StoreView, stack: string): Release[] {
 
 export function allReleases(view: StoreView): Release[] {
   return listRecords(view, "release").map(({ facts }) => facts.release);
+}
+
+/** Whether the release has the service's present revision. */
+export function hasVersionOf({ Services }: Release, { frame, revision }: Service): boolean {
+  return Services.some(
+    ({ Name, Revision }) => Name === serviceName(frame) && Revision === revision,
+  );
 }

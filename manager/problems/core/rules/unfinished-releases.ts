@@ -1,13 +1,12 @@
 /** Finds the stacks whose deployment has ended while a host was missing, so that no watch judges their new versions. */
 import type { Release } from "../../../../shared/docker-api/release.js";
-import { isScheduled } from "../../../../shared/model/schedule.js";
-import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { shortName } from "../../../../shared/model/stack.js";
 import { awaitedHost } from "../../../deployments/core/lost-hosts.js";
 import { listRecords } from "../../../records/core/read-records.js";
 import { undoTarget } from "../../../releases/core/history.js";
-import { waitsToMigrate } from "../../../releases/core/migrations.js";
-import { releaseRecords } from "../../../releases/core/read-releases.js";
+import { isMigration, waitsToMigrate } from "../../../releases/core/migrations.js";
+import { hasVersionOf, releaseRecords } from "../../../releases/core/read-releases.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Finding, RuleInput } from "../finding.js";
 
@@ -43,16 +42,6 @@ export function findUnfinishedReleases({ view }: RuleInput): Finding[] {
     });
   }
   return findings;
-}
-
-function hasVersionOf({ Services }: Release, { frame, revision }: Service): boolean {
-  return Services.some(
-    ({ Name, Revision }) => Name === serviceName(frame) && Revision === revision,
-  );
-}
-
-function isMigration({ frame }: Service): boolean {
-  return isJob(frame) && !isScheduled(frame);
 }
 
 function describeMigration(view: StoreView, stack: string, service: Service): string {
