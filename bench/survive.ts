@@ -83,7 +83,7 @@ function figuresOf(own: readonly OrdersVerdict[], peer: OrdersVerdict): Figure[]
       name: "outage_s",
       value: Math.max(...gaps),
       unit: "s",
-      target: 8,
+      target: 6,
       peers: [{ name: PEER, value: peer.worstGapMs / 1000 }],
       note: `the worst of ${gaps.map((gap) => gap.toFixed(1)).join(", ")}`,
     },
