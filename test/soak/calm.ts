@@ -38,9 +38,17 @@ export async function runCalm(site: Site): Promise<void> {
   evidence.note("soak", "the calm has ended");
 }
 
-async function readProblems({ operator }: Site): Promise<readonly Problem[]> {
-  const { stdout } = await operator.run({ words: ["status", "--format=json"], isQuiet: true });
-  return stdout === "" ? [] : (JSON.parse(stdout) as { Problems: Problem[] }).Problems;
+async function readProblems({ evidence, operator }: Site): Promise<readonly Problem[]> {
+  const { stderr, stdout } = await operator.run({
+    words: ["status", "--format=json"],
+    isQuiet: true,
+  });
+  const { Problems } = JSON.parse(stdout || "{}") as { Problems?: Problem[] };
+  if (Problems === undefined)
+    evidence.failedRemedies.push(
+      `\`skep status\` has printed no list of problems: ${stdout}${stderr}`,
+    );
+  return Problems ?? [];
 }
 
 async function treat(site: Site, problem: Problem): Promise<void> {

@@ -66,7 +66,7 @@ export class Evidence {
   /** Errors that have ended a step. */
   readonly failedSteps: string[] = [];
   readonly endedDaemons: string[] = [];
-  /** Remedies that have failed as printed. */
+  /** Commands of the janitor that have failed. */
   readonly failedRemedies: string[] = [];
   readonly #onEvent: (event: Event) => void;
 
