@@ -5,7 +5,7 @@ import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
 import { runWhenFree } from "./actions/attempt.js";
 import { withOutage } from "./actions/planned-outage.js";
-import { commandsIn } from "./remedies.js";
+import { commandsIn, onlyReads } from "./remedies.js";
 import { nameOf } from "./site/observer.js";
 import { lineOf } from "./site/operator.js";
 import { holdsWithin, type Site } from "./site/site.js";
@@ -54,8 +54,8 @@ async function readProblems({ evidence, operator }: Site): Promise<readonly Prob
 async function treat(site: Site, problem: Problem): Promise<void> {
   const { evidence } = site;
   evidence.note("operator", `the remedy of ${nameOf(problem)} is: ${problem.Remedy}`);
-  const refuses = problem.Stacks.includes(FILES.name) ? [FILES.traffic] : [];
   for (const words of commandsIn(problem.Remedy)) {
+    const refuses = problem.Stacks.includes(FILES.name) && !onlyReads(words) ? [FILES.traffic] : [];
     const { code, stderr } = await withOutage(site, { refuses }, () =>
       runWhenFree(site, { words }),
     );

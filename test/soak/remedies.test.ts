@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { commandsIn } from "./remedies.js";
+import { commandsIn, onlyReads } from "./remedies.js";
 
 test.each([
   [
@@ -20,4 +20,13 @@ test.each([
   ["Run `skep backup setup --password-file FILE REPOSITORY`.", []],
 ])("%s", (remedy, commands) => {
   expect(commandsIn(remedy).map((words) => words.join(" "))).toEqual(commands);
+});
+
+test.each([
+  ["service logs web", true],
+  ["history -p shop", true],
+  ["rollback 3", false],
+  ["service rm logs", false],
+])("`skep %s` only reads: %s", (line, expected) => {
+  expect(onlyReads(line.split(" "))).toBe(expected);
 });

@@ -8,6 +8,7 @@ const TRUE_CONDITIONS = ["If the former images can read the present data"];
 
 const CONDITIONAL = /^(If|Unless|To prevent)\b/;
 const PLACEHOLDER = /\b[A-Z]{3,}\b/;
+const READING_VERBS = ["df", "docs", "explain", "history", "inspect", "logs", "ls", "ps", "status"];
 
 /** @returns the commands of `skep` to run, each as the words after that name */
 export function commandsIn(remedy: string): string[][] {
@@ -18,6 +19,10 @@ export function commandsIn(remedy: string): string[][] {
     .map(([, line = ""]) => line)
     .filter((line) => !PLACEHOLDER.test(line))
     .map((line) => line.split(" "));
+}
+
+export function onlyReads(words: readonly string[]): boolean {
+  return words.slice(0, 2).some((word) => READING_VERBS.includes(word));
 }
 
 function applies(sentence: string): boolean {
