@@ -1,5 +1,6 @@
 /** Runs a command of the operator, and compares its exit status with what has happened. */
 import type { CommandResult } from "../../setup/command-line.js";
+import { overlap } from "../evidence.js";
 import { STUCK_MS } from "../limits.js";
 import { type Command, lineOf } from "../site/operator.js";
 import { holdsWithin, type Site } from "../site/site.js";
@@ -35,19 +36,27 @@ export async function attempt(site: Site, command: Attempt): Promise<CommandResu
     return result;
   }
 
-  const faults = evidence.faults.filter(({ untilMs }) => untilMs >= fromMs);
+  // A killed command has not failed, and a later fault can still hit its operation.
+  const failedMs = result.code === null ? undefined : Date.now();
   if (!(await operationsEnd(site, fromMs))) wrong("has left an operation that does not end");
-  const hasSucceeded = await hasOperationSucceeded(site, command, fromMs);
+  const faults = evidence.faults.filter((fault) =>
+    overlap(fault, { fromMs, untilMs: failedMs ?? Date.now() }),
+  );
+  const outcome = await outcomeOfOperation(site, command, fromMs);
+  const mayFail =
+    command.shouldFail === true ||
+    faults.some(({ hosts }) => hosts.length > 0 || command.needsRepository === true);
   const error = result.stderr.trim();
   if (result.code === null) {
-    if (hasSucceeded) await verify("was killed, and its operation has succeeded");
-  } else if (hasSucceeded) {
+    if (outcome === "succeeded") await verify("was killed, and its operation has succeeded");
+    if (outcome === "failed" && !mayFail)
+      wrong("was killed, and its operation has failed without a fault");
+  } else if (outcome === "succeeded") {
     // A command outlasts the loss of one manager, so only a larger fault may hide a success from it.
     if (faults.every(({ hosts }) => hosts.length <= 1))
       wrong(`has failed, although its operation has succeeded: ${error}`);
-  } else if (command.shouldFail !== true) {
-    if (!faults.some(({ hosts }) => hosts.length > 0 || command.needsRepository === true))
-      wrong(`has failed without a fault: ${error}`);
+  } else if (!mayFail) {
+    wrong(`has failed without a fault: ${error}`);
   }
   return result;
 }
@@ -67,14 +76,15 @@ function operationsEnd({ managers }: Site, fromMs: number): Promise<boolean> {
   );
 }
 
-async function hasOperationSucceeded(
+async function outcomeOfOperation(
   { managers }: Site,
   { operation }: Attempt,
   fromMs: number,
-): Promise<boolean> {
+): Promise<"none" | "succeeded" | "failed"> {
   const all = await managers.read("GET /skep/v1/operations", { query: { all: "1" } });
   const own = all
     .filter(({ Kind, Subject }) => `${Kind} ${Subject}` === operation)
     .filter(({ By, StartedAt }) => Date.parse(StartedAt) > fromMs && By.User !== "schedule");
-  return own.length > 0 && own.every(({ State }) => State === "succeeded");
+  if (own.length === 0) return "none";
+  return own.every(({ State }) => State === "succeeded") ? "succeeded" : "failed";
 }
