@@ -51,6 +51,8 @@ export interface Event {
 
 export class Evidence {
   readonly events: Event[] = [];
+  /** When each step began, from the beginning of the storm, by its number. */
+  readonly startsMs: Record<number, number> = {};
   readonly requests: Record<Traffic, readonly Order[]> = { orders: [], uploads: [] };
   /** Each fault lasts until its hosts have recovered. */
   readonly faults: (Span & { readonly hosts: readonly string[] })[] = [];

@@ -1,5 +1,5 @@
 /** Copies what explains a failure out of the laboratory, before that is removed. */
-import { copyFileSync, existsSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
@@ -10,6 +10,7 @@ import { STACKS } from "./site/stacks.js";
 import { timelineOf } from "./timeline.js";
 
 export const TRANSCRIPT_FILE = "commands.txt";
+const STARTS_FILE = "starts.json";
 
 export async function keepClusterState({ operator }: Site, folder: string): Promise<void> {
   const commands = {
@@ -39,4 +40,13 @@ export function keepEvidence(lab: Laboratory, evidence: Evidence, folder: string
     writeFileSync(join(folder, `${traffic}.jsonl`), lines.join(""));
   }
   writeFileSync(join(folder, "timeline.txt"), `${timelineOf(evidence).join("\n")}\n`);
+  writeFileSync(join(folder, STARTS_FILE), JSON.stringify(evidence.startsMs));
+}
+
+/** @returns undefined if the folder has no logs of a soak */
+export function readStarts(folder: string): Evidence["startsMs"] | undefined {
+  const path = join(folder, STARTS_FILE);
+  return existsSync(path)
+    ? (JSON.parse(readFileSync(path, "utf8")) as Evidence["startsMs"])
+    : undefined;
 }

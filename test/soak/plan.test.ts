@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { LANES, planStorm } from "./plan.js";
+import { LANES, planStorm, withStarts } from "./plan.js";
 import type { StepKind } from "./step.js";
 import { STEP_KINDS } from "./steps.js";
 
@@ -13,6 +13,14 @@ test("a seed gives the same steps again, also at the start of a longer storm", (
   const steps = shown(1, STORM_MS);
   expect(shown(1, 2 * STORM_MS).slice(0, steps.length)).toEqual(steps);
   expect(shown(2, STORM_MS)).not.toEqual(steps);
+});
+
+test("a replay has only the steps that began, at the times at which they did", () => {
+  const steps = withStarts(planStorm(1, STORM_MS, STEP_KINDS), { 1: 0, 3: 61_500 });
+  expect(steps).toMatchObject([
+    { number: 1, atMs: 0 },
+    { number: 3, atMs: 61_500 },
+  ]);
 });
 
 test("the seeds from 1 to 10 have each kind of step at least three times", () => {

@@ -38,6 +38,17 @@ export function planStorm(
   }
 }
 
+/** The steps that have begun in an earlier storm, at the times at which they did. */
+export function withStarts(
+  steps: readonly PlannedStep[],
+  startsMs: Readonly<Record<number, number>>,
+): PlannedStep[] {
+  return steps.flatMap((step) => {
+    const atMs = startsMs[step.number];
+    return atMs === undefined ? [] : [{ ...step, atMs }];
+  });
+}
+
 /** Each card has its turn before any has a second one. */
 function* deal<T>(cards: readonly T[], random: Random): Generator<T, never> {
   for (;;) {

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Laboratory } from "../../deploy/lab/laboratory.js";
 import { abortable } from "../../shared/async/signals.js";
 import { StorageHost } from "../backups/storage-host.js";
+import { skepdUnderSystemd } from "../e2e/skepd-under-systemd.js";
 import { runCalm } from "./calm.js";
 import { FINAL_CHECKS, OBSERVING_CHECKS } from "./checks.js";
 import type { Check } from "./checks/check.js";
@@ -38,10 +39,17 @@ export async function runSoak(soak: Soak): Promise<Verdict[]> {
   const dir = mkdtempSync(join(tmpdir(), "skep-soak-lab-"));
   try {
     const log = (line: string): void => evidence.note("soak", line);
-    await using lab = await Laboratory.up({ dir, ...LAB_SETTINGS, log, signal });
+    const skepd = skepdUnderSystemd(join(dir, "systemd"));
+    await using lab = await Laboratory.up({
+      dir: join(dir, "lab"),
+      ...LAB_SETTINGS,
+      skepd,
+      log,
+      signal,
+    });
     await using storage = new StorageHost(lab, LAPTOP);
     try {
-      const opened = openSite({ lab, storage }, evidence, join(logs, TRANSCRIPT_FILE));
+      const opened = openSite({ lab, storage, signal }, evidence, join(logs, TRANSCRIPT_FILE));
       return await abortable(
         opened.then((site) => soakSite(site, soak)),
         signal,

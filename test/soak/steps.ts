@@ -5,6 +5,7 @@ import { drain } from "./actions/drain.js";
 import { goodRelease } from "./actions/good-release.js";
 import { killedClient } from "./actions/killed-client.js";
 import { lateFailure } from "./actions/late-failure.js";
+import { mistakenDelete } from "./actions/mistaken-delete.js";
 import { moveVolume } from "./actions/move-volume.js";
 import { restore } from "./actions/restore.js";
 import { rollback } from "./actions/rollback.js";
@@ -55,6 +56,7 @@ export const STEP_KINDS: Readonly<Record<Lane, readonly StepKind[]>> = {
     moveVolume,
     backup,
     restore,
+    mistakenDelete,
     rotateRoot,
     rotatePassword,
     rotateBackupKey,

@@ -20,6 +20,7 @@ export async function runStorm(
         continue;
       }
       await sleep(Math.max(0, step.atMs - elapsedMs));
+      evidence.startsMs[step.number] = Date.now() - startedMs;
       evidence.note(lane, `step ${step.number}: ${step.title}`);
       await step.run(site).catch((error: unknown) => {
         const failure = `step ${step.number} has failed: ${String(error)}`;

@@ -1,14 +1,13 @@
 // The health URL of routers while hosts fail and leave. Each test goes on from the one before.
-import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { beforeAll, expect, test } from "vitest";
 
-import { SKEPD } from "../../../deploy/lab/built-programs.js";
 import { DEFAULT_ROUTER_IMAGE, HEALTH_PATH } from "../../../shared/model/router.js";
 import { useOwnLab } from "../../e2e/cluster/labs.js";
 import { eventually, eventuallyPasses } from "../../e2e/eventually.js";
+import { skepdUnderSystemd } from "../../e2e/skepd-under-systemd.js";
 import { RouteClient } from "../../routes/requests.js";
 import { CADDY, importRouterImage } from "../../routes/router-image.js";
 import { condaObstacle } from "../../setup/conda.mjs";
@@ -21,17 +20,6 @@ const ALL = [...MANAGERS, ...WORKERS];
 /** Several times what a router needs for a verdict. */
 const WATCH_MS = 6_000;
 const REFUSED = 0;
-
-/** @returns a `skepd` that takes its stop signal for a shutdown of the host */
-function skepdUnderSystemd(folder: string): string {
-  mkdirSync(folder);
-  writeFileSync(join(folder, "systemctl"), "#!/bin/sh\necho stopping\n", { mode: 0o755 });
-  const program = `process.env.INVOCATION_ID = "1";
-    process.env.PATH = "${folder}:" + process.env.PATH;
-    await import("${SKEPD}");`;
-  writeFileSync(join(folder, "main.mjs"), program);
-  return join(folder, "main.mjs");
-}
 
 describeIf("the health of routers", condaObstacle(CADDY), () => {
   describeWithLab("with firewalls that drop the probes of witnesses", () => {

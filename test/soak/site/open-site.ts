@@ -31,14 +31,21 @@ import { deployWords, OFFLINE_FILE, STACKS } from "./stacks.js";
 
 export const LAB_SETTINGS = { hosts: HOSTS.length + 1, data: "ext4", memory: 2_048 } as const;
 
+interface Surroundings {
+  readonly lab: Laboratory;
+  readonly storage: StorageHost;
+  /** It ends the running commands. */
+  readonly signal: AbortSignal;
+}
+
 /** @param transcript the file for the operator's commands */
 export async function openSite(
-  { lab, storage }: { readonly lab: Laboratory; readonly storage: StorageHost },
+  { lab, signal, storage }: Surroundings,
   evidence: Evidence,
   transcript: string,
 ): Promise<Site> {
   await lab.stop(LAPTOP, "skepd");
-  const wait = { clock: systemClock, signal: new AbortController().signal, timeoutMs: STUCK_MS };
+  const wait = { clock: systemClock, signal, timeoutMs: STUCK_MS };
   const members = HOSTS.map((host) => lab.host(host));
   await formCluster(members, members.length, wait);
   const [logins, repository] = await Promise.all([
@@ -48,7 +55,7 @@ export async function openSite(
   ]);
   const emptyHosts = await readHostsContent(lab);
 
-  const operator = new Operator(await setUpLaptop(lab, logins, transcript), evidence);
+  const operator = new Operator(await setUpLaptop(lab, logins, transcript), evidence, signal);
   await operator.output({ words: ["backup", "setup", ...repository] });
   await Promise.all(
     STACKS.map((stack) =>
@@ -61,7 +68,8 @@ export async function openSite(
   const hosts = new Hosts(lab, logins, evidence);
   const restic = (words: string): Promise<string> =>
     storage.restic(repository[0]!, `restic --cacert=${storage.folder}/https/public.crt ${words}`);
-  return { lab, restic, hosts, managers, observer, operator, evidence, emptyHosts };
+  const archive = repository.with(0, `${repository[0]!}/archive`);
+  return { lab, archive, restic, hosts, managers, observer, operator, evidence, emptyHosts };
 }
 
 /** The laboratory reaches no registry, so each engine gets what it would pull. */

@@ -2,6 +2,7 @@
 import { appendFileSync } from "node:fs";
 
 import type { Argv } from "../../../deploy/lab/host-command.js";
+import { onAbort } from "../../../shared/async/signals.js";
 import { commandLine, type CommandResult } from "../../setup/command-line.js";
 import type { Evidence } from "../evidence.js";
 import { STUCK_MS } from "../limits.js";
@@ -28,11 +29,13 @@ const SHOWN_LINES = 4;
 export class Operator {
   readonly #laptop: Laptop;
   readonly #evidence: Evidence;
+  readonly #signal: AbortSignal;
   #killsAfterMs: number | undefined;
 
-  constructor(laptop: Laptop, evidence: Evidence) {
+  constructor(laptop: Laptop, evidence: Evidence, signal: AbortSignal) {
     this.#laptop = laptop;
     this.#evidence = evidence;
+    this.#signal = signal;
   }
 
   killNextCommandAfter(delayMs: number): void {
@@ -41,6 +44,7 @@ export class Operator {
 
   /** The code of a killed command is null. */
   async run({ input = "", isQuiet = false, variables, words }: Command): Promise<CommandResult> {
+    this.#signal.throwIfAborted();
     const { environment, skep, transcript } = this.#laptop;
     const line = lineOf(words);
     const startedMs = Date.now();
@@ -54,7 +58,11 @@ export class Operator {
       if (killsAfterMs === undefined) this.#evidence.wrongResults.push(`\`${line}\` was stuck`);
       running.kill("SIGKILL");
     }, killsAfterMs ?? STUCK_MS);
-    const result = await running.finished.finally(() => clearTimeout(timer));
+    const unlisten = onAbort(this.#signal, () => running.kill("SIGKILL"));
+    const result = await running.finished.finally(() => {
+      clearTimeout(timer);
+      unlisten();
+    });
     const { code, stderr, stdout } = result;
     const end = `${code === null ? "killed" : `exit ${code}`} after ${secondsOf(Date.now() - startedMs)}`;
     const output = isQuiet ? stderr : stdout + stderr;

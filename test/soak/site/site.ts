@@ -19,6 +19,8 @@ export interface Site {
   readonly observer: Observer;
   readonly operator: Operator;
   readonly evidence: Evidence;
+  /** The address and the flags for `skep backup archive`. */
+  readonly archive: readonly string[];
   /** Runs plain restic on the repository, with the user's password. @returns its output */
   readonly restic: (words: string) => Promise<string>;
   /** What each host had before anything was deployed. */
