@@ -17,9 +17,6 @@ export interface Attempt extends Command {
   readonly needsRepository?: boolean;
 }
 
-/** A scheduled backup may be running. */
-const BUSY = /is running .*: wait for it/;
-
 /** Resolves once the cluster has ended the command's operation, also if the command was killed. */
 export async function attempt(site: Site, command: Attempt): Promise<CommandResult> {
   const { evidence } = site;
@@ -65,12 +62,17 @@ export async function attempt(site: Site, command: Attempt): Promise<CommandResu
 export async function runWhenFree(site: Site, command: Command): Promise<CommandResult> {
   for (;;) {
     const result = await site.operator.run(command);
-    if (!BUSY.test(result.stderr) || !(await operationsEnd(site, Date.now()))) return result;
+    if (!isBusy(result) || !(await operationsEnd(site, Date.now()))) return result;
   }
 }
 
+/** A scheduled backup may be running. */
+export function isBusy({ stderr }: CommandResult): boolean {
+  return /is running .*: wait for it/.test(stderr);
+}
+
 /** A watch only observes, so it does not count. */
-function operationsEnd({ managers }: Site, fromMs: number): Promise<boolean> {
+export function operationsEnd({ managers }: Site, fromMs: number): Promise<boolean> {
   return holdsWithin(fromMs + STUCK_MS - Date.now(), async () =>
     (await managers.read("GET /skep/v1/operations")).every(({ Kind }) => Kind === "watch"),
   );
