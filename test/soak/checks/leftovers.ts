@@ -1,7 +1,7 @@
 /** Removes the stacks, and compares the hosts with what they were before the first deployment. */
 import { volumeInventory } from "../../e2e/cluster/leftovers.js";
 import { RECOVERY_MS } from "../limits.js";
-import { readHostsContent, socketsOf } from "../site/hosts-content.js";
+import { describeOpenFiles, readHostsContent } from "../site/hosts-content.js";
 import { findingsAfter, type Site } from "../site/site.js";
 import { STACKS } from "../site/stacks.js";
 import type { Check } from "./check.js";
@@ -35,7 +35,7 @@ async function leftoversOf({ emptyHosts, lab, managers }: Site): Promise<string[
   for (const [host, count] of descriptors) {
     if (count <= before + SPARE_DESCRIPTORS) continue;
     const finding = `skepd on ${host} has ${count} file descriptors, and none had more than ${before}`;
-    left.push([`${finding}. Its sockets are:`, ...(await socketsOf(lab, host))].join("\n"));
+    left.push([`${finding}. They are:`, ...(await describeOpenFiles(lab, host))].join("\n"));
   }
   return left;
 }

@@ -1,5 +1,6 @@
 /** Lists what the hosts have for tasks, to compare it with what they had before. */
-import { readdirSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
+import { join } from "node:path";
 
 import { commandInNetworkOf } from "../../../deploy/lab/host-command.js";
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
@@ -19,20 +20,37 @@ export async function readHostsContent(lab: Laboratory): Promise<HostsContent> {
     return stdout.split("\n").map((line) => `${host}: ${line}`);
   });
   const lines = await Promise.all([hostInventory(lab), ...more]);
-  const descriptors = HOSTS.map(
-    (host) => [host, readdirSync(`/proc/${daemonOf(lab, host)}/fd`).length] as const,
-  );
+  const descriptors = HOSTS.map((host) => [host, openFilesOf(daemonOf(lab, host)).length] as const);
   return { inventory: lines.flat(), descriptors: new Map(descriptors) };
 }
 
-/** The sockets of a host's `skepd`, as `ss` lists them. */
-export async function socketsOf(lab: Laboratory, host: string): Promise<string[]> {
+/** What each file descriptor of a process has open, such as a path or `socket:[123]`. */
+function openFilesOf(pid: number): string[] {
+  const folder = `/proc/${pid}/fd`;
+  const targets = readdirSync(folder).flatMap((descriptor) => {
+    try {
+      return [readlinkSync(join(folder, descriptor))];
+    } catch (error) {
+      // The process has closed it meanwhile.
+      if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+      throw error;
+    }
+  });
+  // Once connections have queued, `skepd` keeps 63 copies of its listening socket (`tcp-listener.ts`).
+  return targets.filter(
+    (target, index) => !target.startsWith("socket:") || targets.indexOf(target) === index,
+  );
+}
+
+/** The files of a host's `skepd`, and its sockets as `ss` lists them. */
+export async function describeOpenFiles(lab: Laboratory, host: string): Promise<string[]> {
   const pid = daemonOf(lab, host);
   const listed = await runProgram(commandInNetworkOf(pid, ["ss", "-Hanp"]));
-  return listed
+  const sockets = listed
     .split("\n")
     .filter((line) => line.includes(`pid=${pid},`))
     .map((line) => line.replace(/users:.*/, "").replaceAll(/ +/g, " "));
+  return [...openFilesOf(pid).filter((target) => !target.startsWith("socket:")), ...sockets];
 }
 
 function daemonOf(lab: Laboratory, host: string): number {
