@@ -1,9 +1,10 @@
 // The real planners carry out the backups, and each remedy runs as it is printed.
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { seededRandom } from "../../../../shared/ports/random.js";
-import { OperationWorld, type Policies } from "../../../../test/backups/operation-world.js";
+import { N1, N2, OperationWorld, type Policies } from "../../../../test/backups/operation-world.js";
+import { emptyDisks, start } from "../../../../test/backups/replicated-world.js";
 import { runAdvice } from "../../../../test/setup/advice.js";
 import { RepositoryError } from "../../../backups/core/repository-error.js";
 import { putRepository, readRepository } from "../../../backups/repository.js";
@@ -180,4 +181,42 @@ test("a verification without a verdict is tried once more before it is a problem
   await world.pass(3 * RETRY);
   expect(keys()).toEqual(["backup.unverified/a"]);
   await expectRemedy("backup verify");
+});
+
+describe("replicated data whose content is in doubt", () => {
+  const GROUP = { volumes: ["a@replicated"] };
+
+  beforeEach(async () => {
+    world = await start({ replicated: "true", dump: "dump", load: "load", schedule: "@yearly" });
+    await world.run("backup", GROUP);
+  });
+
+  test("is a problem once a restore has failed midway, and not while it runs", async () => {
+    let during: unknown;
+    world.ports.during("overwrite", () => {
+      during = findings();
+      return new Promise(() => void world.elect());
+    });
+    await world.run("restore", GROUP);
+    await world.pass(10);
+    expect(during).toEqual([]);
+    expect(findings()).toMatchObject([
+      {
+        kind: "backup.failing",
+        cause: "Volume a@replicated gets no backups, because its last restore is unfinished",
+        remedy: expect.stringContaining("`skep backup restore a@replicated`") as string,
+      },
+    ]);
+    await world.run("restore", GROUP);
+    expect(findings()).toEqual([]);
+  });
+
+  test("is a problem if all members have started empty, before the next backup is due", async () => {
+    await emptyDisks(world, N1, N2);
+    expect(findings()).toMatchObject([
+      { cause: expect.stringContaining("it may have started empty") as string },
+    ]);
+    await world.run("backup", GROUP);
+    expect(findings()).toEqual([]);
+  });
 });

@@ -15,7 +15,7 @@ import type { EndedOperation } from "../../../../shared/records/volume-operation
 import type { StoreView } from "../../../store/core/view.js";
 import { isLasting, lastFailure } from "../../../volume-operations/core/backup-log/failures.js";
 import { volumeOf } from "../../../volume-operations/core/copies.js";
-import { uncertainContentReason } from "../../../volume-operations/core/distributed/content.js";
+import { doubtAbout } from "../../../volume-operations/core/distributed/content.js";
 import { isOverdue, policyInEffect } from "../../../volume-operations/core/schedules/schedule.js";
 import {
   allVolumes,
@@ -36,6 +36,8 @@ const REPOSITORY = { Type: "cluster", Name: "repository" };
 const NAMED_MAX = 5;
 /** A schedule notices a jump of the clock within a minute, and then begins the missed backup. */
 const SCHEDULE_DELAY_MS = 2 * MINUTE_MS;
+/** Members that have restored their database from its archive seem empty until that archive has been read. */
+const IDENTIFICATION_MS = 5 * MINUTE_MS;
 
 /** Something that is backed up: a volume with a policy, or the cluster's state. */
 interface Source extends OwnedPolicy {
@@ -54,13 +56,13 @@ export function findBackupProblems({ nowMs, view }: RuleInput): Finding[] {
   if (settings === undefined) return [missingRepository(sources)];
   const failures = sources.flatMap(lastingFailures);
   const failing = new Set(failures.filter(isBackup).map(({ source }) => source));
-  const overdue = sources.filter(
-    (source) => !failing.has(source) && isOverdue(source.log, source.policy, nowMs),
-  );
   return [
     ...brokenRepository(settings.repository, failures),
     ...failures.map((failure) => failedOperation(view, failure, failures)),
-    ...overdue.map((source) => overdueBackup(view, source, nowMs)),
+    ...sources
+      .filter((source) => !failing.has(source))
+      .map((source) => doubtfulContent(view, source) ?? overdueBackup(view, source, nowMs))
+      .filter((finding) => finding !== undefined),
   ];
 }
 
@@ -152,14 +154,34 @@ function remedyOf(view: StoreView, failure: Failure): string {
   if (failure.reason === "check") return `Remove the cause, and run ${run} and then ${verify}.`;
   if (!isBackup(failure)) return `Remove the cause, and run ${verify}.`;
   const data = findDistributed(view, key);
-  // A user's backup accepts the present content, which may be empty.
-  if (data !== undefined && uncertainContentReason(view, data) !== undefined)
-    return `If data is missing, restore it first with \`skep backup restore ${key}\`. Then run ${run}.`;
+  if (data !== undefined && doubtAbout(view, data) !== undefined) return remedyOfDoubt(key);
   return `Remove the cause, and run ${run}.`;
 }
 
-function overdueBackup(view: StoreView, source: Source, nowMs: number): Finding {
+/** A user's backup accepts the present content, which may be empty. */
+function remedyOfDoubt(key: string): string {
+  return `If data is missing, restore it first with \`skep backup restore ${key}\`. Then run \`skep backup run ${key}\`.`;
+}
+
+/** The next scheduled backup would fail for this reason, but that may be a day away. */
+function doubtfulContent(view: StoreView, source: Source): Finding | undefined {
+  const { key } = source;
+  const data = findDistributed(view, key);
+  if (data === undefined || operationOf(view, key) !== undefined) return undefined;
+  const doubt = doubtAbout(view, data);
+  if (doubt === undefined) return undefined;
+  return {
+    kind: "backup.failing",
+    ...commonFields(source),
+    cause: `Volume ${key} gets no backups, because ${doubt}`,
+    remedy: remedyOfDoubt(key),
+    ...(data.volume.content?.isUnfinished !== true && { opensAfterMs: IDENTIFICATION_MS }),
+  };
+}
+
+function overdueBackup(view: StoreView, source: Source, nowMs: number): Finding | undefined {
   const { key, log, policy } = source;
+  if (!isOverdue(log, policy, nowMs)) return undefined;
   const running = operationOf(view, key);
   const run = `\`skep backup run ${key}\``;
   const lastGood =

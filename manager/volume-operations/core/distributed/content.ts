@@ -69,13 +69,19 @@ export function presentContent(
 }
 
 /** Why a user must choose between the present content and the backups; undefined if the content continues them. */
-export function uncertainContentReason(view: StoreView, data: DistributedData): string | undefined {
-  const { content, key } = data.volume;
-  const choice = `restore it with \`skep backup restore ${key}\`, or accept its content with \`skep backup run ${key}\``;
-  if (content?.isUnfinished === true) return `its last restore is unfinished: ${choice}`;
+export function doubtAbout(view: StoreView, data: DistributedData): string | undefined {
+  if (data.volume.content?.isUnfinished === true) return "its last restore is unfinished";
   if (!lastBackup(data) || presentHolders(view, data).length === 0 || isContinued(view, data))
     return undefined;
-  return `it may have started empty since its last backup: ${choice}`;
+  return "it may have started empty since its last backup";
+}
+
+/** The doubt, with the commands that end it. */
+export function uncertainContentReason(view: StoreView, data: DistributedData): string | undefined {
+  const { key } = data.volume;
+  const doubt = doubtAbout(view, data);
+  const choice = `restore it with \`skep backup restore ${key}\`, or accept its content with \`skep backup run ${key}\``;
+  return doubt === undefined ? undefined : `${doubt}: ${choice}`;
 }
 
 /** Whether `uncertainContentReason` cannot tell yet: a member can be ready before its node has reported its volume. */
