@@ -19,7 +19,8 @@ const CLOSING_MS = 15 * MINUTE_MS;
 export async function runCalm(site: Site): Promise<void> {
   const { evidence, observer } = site;
   evidence.note("soak", "the calm begins");
-  const untilMs = Date.now() + CALM_MS;
+  evidence.calmBeganMs = Date.now();
+  const untilMs = evidence.calmBeganMs + CALM_MS;
   const treated = new Set<string>();
   while (Date.now() < untilMs) {
     const problem = (await readProblems(site)).find(

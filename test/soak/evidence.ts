@@ -53,6 +53,7 @@ export class Evidence {
   readonly events: Event[] = [];
   /** When each step began, from the beginning of the storm, by its number. */
   readonly startsMs: Record<number, number> = {};
+  calmBeganMs = Infinity;
   readonly requests: Record<Traffic, readonly Order[]> = { orders: [], uploads: [] };
   /** Each fault lasts until its hosts have recovered. */
   readonly faults: (Span & { readonly hosts: readonly string[] })[] = [];

@@ -1,6 +1,8 @@
 /** Restores both volumes, and expects everything that was acknowledged before their backups. */
 import { runWhenFree } from "../actions/attempt.js";
-import type { Site } from "../site/site.js";
+import { CALM_MS } from "../calm.js";
+import { RECOVERY_MS } from "../limits.js";
+import { holdsWithin, type Site } from "../site/site.js";
 import { type Stack, STACKS } from "../site/stacks.js";
 import { prepareRestore } from "../site/stored-items.js";
 import type { Check } from "./check.js";
@@ -13,6 +15,7 @@ export const newestBackup: Check = {
 
 async function restore(site: Site, stack: Stack): Promise<string[]> {
   const { evidence } = site;
+  if (!(await getsBackupInCalm(site, stack))) return [`${stack.volume} got no backup in the calm`];
   const { contradiction, span, words } = await prepareRestore(site, stack);
   const { code, stderr } = await runWhenFree(site, { words });
   if (code !== 0) return [`the restore of ${stack.volume} has failed: ${stderr.trim()}`];
@@ -21,4 +24,12 @@ async function restore(site: Site, stack: Stack): Promise<string[]> {
   if (fact !== undefined) return [`${stack.volume} was restored, but ${fact}`];
   const restored = evidence.readings.findLast(({ traffic }) => traffic === stack.traffic)!;
   return lossesIn(restored, evidence);
+}
+
+/** The schedule has one backup in each span of that length. The first may fail by the last fault. */
+function getsBackupInCalm({ evidence, managers }: Site, stack: Stack): Promise<boolean> {
+  return holdsWithin(CALM_MS + RECOVERY_MS, async () => {
+    const { LastBackup } = await managers.read("GET /skep/v1/volumes/:id", { id: stack.volumeKey });
+    return LastBackup !== undefined && Date.parse(LastBackup.Time) >= evidence.calmBeganMs;
+  });
 }

@@ -5,9 +5,13 @@ import { join } from "node:path";
 import { commandInNetworkOf } from "../../../deploy/lab/host-command.js";
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
 import { runProgram } from "../../../deploy/lab/run-program.js";
+import { childrenOf, processes } from "../../../deploy/provision/processes.mjs";
+import { SHELLS_MAX } from "../../../worker/network/kernel/program-runner.js";
 import { hostInventory } from "../../e2e/cluster/leftovers.js";
 import { HOSTS } from "./hosts.js";
 import type { HostsContent } from "./site.js";
+
+const PIPES_OF_SHELL = 3;
 
 /** The engine keeps the mount of its default network namespace from its first use on. */
 const ADDRESSES_AND_MOUNTS = `
@@ -20,8 +24,14 @@ export async function readHostsContent(lab: Laboratory): Promise<HostsContent> {
     return stdout.split("\n").map((line) => `${host}: ${line}`);
   });
   const lines = await Promise.all([hostInventory(lab), ...more]);
-  const descriptors = HOSTS.map((host) => [host, openFilesOf(daemonOf(lab, host)).length] as const);
+  const descriptors = HOSTS.map((host) => [host, countDescriptors(daemonOf(lab, host))] as const);
   return { inventory: lines.flat(), descriptors: new Map(descriptors) };
+}
+
+/** `skepd` keeps a shell open for each program that it has run at once, up to a limit (`program-runner.ts`). */
+function countDescriptors(pid: number): number {
+  const shells = processes(childrenOf(pid)).filter(({ argv }) => argv[0] === "sh");
+  return openFilesOf(pid).length - PIPES_OF_SHELL * Math.min(shells.length, SHELLS_MAX);
 }
 
 /** What each file descriptor of a process has open, such as a path or `socket:[123]`. */

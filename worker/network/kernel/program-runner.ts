@@ -2,7 +2,7 @@
 import { type ProgramOutcome, ShellSession } from "./shell-session.js";
 
 /** This many programs may run at a time: most of their time they wait for the kernel. */
-const SHELLS_MAX = 16;
+export const SHELLS_MAX = 16;
 /** These programs take milliseconds; the limit keeps a hanging one from blocking the rest. */
 const PROGRAM_LIMIT_MS = 20_000;
 
