@@ -8,6 +8,7 @@ import {
 } from "../../../shared/docker-api/plan-and-explain.js";
 import { checkShape } from "../../../shared/docker-api/validate.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
+import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { sampleTask } from "../../../test/samples/objects.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 
@@ -54,6 +55,21 @@ test("plans an update", async () => {
   expect(json).toMatchObject({ ID, Name: "web", PresentRevision: 1, Revision: 2 });
   expect((await api.post(path, Spec)).json).toMatchObject({ Revision: 1, Unchanged: true });
   expect(api.store.stateHash()).toBe(before);
+});
+
+// In floating point, 4000.3 + 5000 - 4000.3 is less than 5000.
+test("the waits of a plan do not depend on the fraction of the present millisecond", async () => {
+  const clock = new ManualClock();
+  await using own = await ApiFixture.start({ clock });
+  await clock.advance(4_000.3);
+  await own.create("web");
+  const [node] = own.store.committed.nodes();
+  const { ID, Spec, Version } = await own.inspect("/services/web");
+  const task = sampleTask({ id: "old", service: ID, node: node!.id, slot: 1 });
+  await own.store.update((tx) => tx.apply({ kind: "create-task", task }));
+  const changed = { ...Spec, TaskTemplate: { ContainerSpec: { Image: "skep/busybox:2" } } };
+  const { json } = await own.post(`/skep/v1/services/${ID}/plan?version=${Version.Index}`, changed);
+  expect(json).toMatchObject({ Steps: [{ After: 0 }, { After: 5e9 }] });
 });
 
 test.each([

@@ -17,7 +17,8 @@ export function dryRunInput(
 ): ExplainContext {
   return {
     copyState: () => store.fork(),
-    time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },
+    // With a fraction, a wait of 5 s can fall short by a rounding error, and the plan would show 5.1 s.
+    time: { nowMs: Math.ceil(clock.nowMs()), atMs: clock.wallMs() },
     observations,
   };
 }
