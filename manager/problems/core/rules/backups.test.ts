@@ -195,7 +195,7 @@ describe("replicated data whose content is in doubt", () => {
     let during: unknown;
     world.ports.during("overwrite", () => {
       during = findings();
-      return new Promise(() => void world.elect());
+      return new Promise(() => world.elect());
     });
     await world.run("restore", GROUP);
     await world.pass(10);
