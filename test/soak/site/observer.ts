@@ -58,8 +58,10 @@ export class Observer {
       nodes.map(({ Description, ID }) => [ID, Description.Hostname]),
     );
     const ready = nodes.filter(({ Status }) => Status.State === "ready").map(({ ID }) => ID);
+    // A successor that waits for its restart delay has the desired state `ready`.
     const due = tasks.filter(
-      ({ DesiredState, NodeID = "" }) => DesiredState === "running" && ready.includes(NodeID),
+      ({ DesiredState = "", NodeID = "" }) =>
+        ["ready", "running"].includes(DesiredState) && ready.includes(NodeID),
     );
     const unready = due.filter(
       ({ Status }) => Status.State !== "running" || Status.NotReady !== undefined,
