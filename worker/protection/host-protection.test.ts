@@ -122,6 +122,29 @@ test.each([
   expect(killed).toEqual(victims);
 });
 
+test.each([
+  { name: "a leak", pauseS: 0, labels: {}, victims: [1, 1, 2, 3] },
+  { name: "a leak that has rested", pauseS: 60, labels: {}, victims: [1, 1] },
+  { name: "a database", pauseS: 0, labels: { "skep.volumes.replicated": "true" }, victims: [1, 1] },
+])("a second thrashing kills $victims of $name", async ({ labels, pauseS, victims }) => {
+  assign("leak", { serviceLabels: labels });
+  run("leak", 1);
+  write(`${GROUP}/leak/cgroup.procs`, "1\n2\n3\n");
+  for (const pid of [1, 2, 3]) write(`proc/${pid}/status`, "VmRSS: 65536 kB\n");
+  use({ leak: 570 });
+  let faults = 0;
+  const thrash = async (): Promise<void> => {
+    for (let second = 0; second < 3; second++) {
+      write(`${GROUP}/memory.stat`, `pgmajfault ${(faults += 500)}`);
+      await after(1_000);
+    }
+  };
+  await thrash();
+  await after(pauseS * 1_000);
+  await thrash();
+  expect(killed).toEqual(victims);
+});
+
 test("kills a container from before the upgrade only when the host runs out", async () => {
   run("old", 1, "system.slice/docker-old.scope");
   write("sys/fs/cgroup/system.slice/docker-old.scope/memory.current", 650 * MIB);

@@ -29,6 +29,8 @@ const NEVER_KILL_SCORE = -1_000;
 const RANKING_STEP = 0.01;
 /** A killed process needs a moment to release its memory. */
 const KILL_PAUSE_MS = 1_000;
+/** A service that needs another kill within this time replaces the processes that it loses. */
+const RELAPSE_MS = 30_000;
 
 export class MemoryWatch {
   readonly #kernel: KernelFiles;
@@ -37,7 +39,7 @@ export class MemoryWatch {
   readonly #thrashing = new ThrashingDetector();
   #rankedAtBytes = 0;
   #nextSampleMs = 0;
-  #nextKillMs = 0;
+  #lastKill: { readonly owner: string | undefined; readonly atMs: number } | undefined;
 
   constructor(kernel: KernelFiles, containers: WatchedContainers, logger: Logger) {
     this.#kernel = kernel;
@@ -59,11 +61,21 @@ export class MemoryWatch {
       this.#mark(this.#toMark(group, reading));
     }
     const isThrashing = this.#thrashing.observe(reading, nowMs);
-    if (nowMs >= this.#nextKillMs && (isThrashing || this.#endangersHost(group, reading))) {
-      this.#nextKillMs = nowMs + KILL_PAUSE_MS;
-      this.#kill(this.#culprits(group), marginBytes(reading));
-    }
+    const mayKill = nowMs >= (this.#lastKill?.atMs ?? -Infinity) + KILL_PAUSE_MS;
+    if (mayKill && (isThrashing || this.#endangersHost(group, reading)))
+      this.#freeMemory(group, reading, nowMs);
     return nextReadingMs(reading);
+  }
+
+  /** A leak of many small processes refills the margin at once, and only the end of its tasks stops it. */
+  #freeMemory(group: string, reading: MemoryReading, nowMs: number): void {
+    const culprits = this.#culprits(group);
+    const owner = culprits[0] && ownerOf(culprits[0]);
+    const last = this.#lastKill;
+    const isRelapse = last !== undefined && last.owner === owner && nowMs - last.atMs < RELAPSE_MS;
+    this.#lastKill = { owner, atMs: nowMs };
+    const endsTasks = isRelapse && culprits.every(isDispensable);
+    this.#kill(culprits, endsTasks ? Infinity : marginBytes(reading));
   }
 
   /** Containers from before an upgrade are outside the group, but count against its limit here. */
@@ -102,7 +114,7 @@ export class MemoryWatch {
     if (!isScarce(reading)) return [];
     const culprits = this.#culprits(group);
     if (isExhausted(reading)) return culprits;
-    return culprits.filter(({ template }) => template === undefined || !isEssential(template));
+    return culprits.filter(isDispensable);
   }
 
   #culprits(group: string): WatchedContainer[] {
@@ -156,6 +168,10 @@ export class MemoryWatch {
     const service = culprits[0]?.template?.serviceName;
     this.#logger.warn({ service, freedBytes }, "killed processes, because memory is exhausted");
   }
+}
+
+function isDispensable({ template }: WatchedContainer): boolean {
+  return template === undefined || !isEssential(template);
 }
 
 function ownerOf({ cgroup, template }: WatchedContainer): string {
