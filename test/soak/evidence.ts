@@ -87,21 +87,22 @@ export class Evidence {
     this.excuses.push(...traffic.map((kind) => ({ traffic: kind, extent, ...span })));
   }
 
-  /** The time of the span in which a fault had a host. Faults never overlap each other. */
-  hostFaultMs(span: Span): number {
-    return this.faults
-      .filter((fault) => fault.hosts.length > 0 && overlap(fault, span))
-      .map(({ fromMs, untilMs }) => Math.min(untilMs, span.untilMs) - Math.max(fromMs, span.fromMs))
-      .reduce((sum, lengthMs) => sum + lengthMs, 0);
-  }
-
   hadHostFaultSince(fromMs: number): boolean {
-    return this.hostFaultMs({ fromMs, untilMs: Date.now() }) > 0;
+    return this.faults.some(({ hosts, untilMs }) => hosts.length > 0 && untilMs > fromMs);
   }
 }
 
 export function overlap(a: Span, b: Span): boolean {
   return a.fromMs <= b.untilMs && b.fromMs <= a.untilMs;
+}
+
+export function without(spans: readonly Span[], removed: Span): Span[] {
+  return spans
+    .flatMap(({ fromMs, untilMs }) => [
+      { fromMs, untilMs: Math.min(untilMs, removed.fromMs) },
+      { fromMs: Math.max(fromMs, removed.untilMs), untilMs },
+    ])
+    .filter(({ fromMs, untilMs }) => fromMs < untilMs);
 }
 
 export function withFailover({ fromMs, untilMs }: Span): Span {

@@ -9,6 +9,7 @@ import {
   spanOf,
   TRAFFIC,
   type Traffic,
+  without,
 } from "../evidence.js";
 import { FAILOVER_MS } from "../limits.js";
 import { burstsOf, clockOf, describeBurst, secondsOf } from "../timeline.js";
@@ -63,13 +64,4 @@ function timesWithoutSuccess(requests: readonly Order[]): Span[] {
   const succeeded = requests.filter(isAcknowledged).map(({ endedAtMs }) => endedAtMs);
   const times = [...sent.slice(0, 1), ...succeeded, ...sent.slice(-1)].toSorted((a, b) => a - b);
   return times.slice(1).map((untilMs, index) => ({ fromMs: times[index]!, untilMs }));
-}
-
-function without(spans: readonly Span[], removed: Span): Span[] {
-  return spans
-    .flatMap(({ fromMs, untilMs }) => [
-      { fromMs, untilMs: Math.min(untilMs, removed.fromMs) },
-      { fromMs: Math.max(fromMs, removed.untilMs), untilMs },
-    ])
-    .filter(({ fromMs, untilMs }) => fromMs < untilMs);
 }
