@@ -47,7 +47,10 @@ test("a program that does not compile is not run, and the compiler's error is pr
 });
 
 test.each([
-  ["nosuch", 'no program "nosuch": expected one of bench, demo, fuzz, lab, mutate, package, sim, soak\n'],
+  [
+    "nosuch",
+    'no program "nosuch": expected one of bench, demo, fuzz, lab, mutate, package, sim, soak\n',
+  ],
   ["demo", '"demo" is not available: deploy/demo/main.ts does not exist\n'],
 ])("%s: the error is one line", (name, line) => {
   const { status, stderr } = temporaryCheckout().run("node", "scripts/run.mjs", name);

@@ -60,7 +60,7 @@ export class Observer {
     const ready = nodes.filter(({ Status }) => Status.State === "ready").map(({ ID }) => ID);
     // A successor that waits for its restart delay has the desired state `ready`.
     const due = tasks.filter(
-      ({ DesiredState = "", NodeID = "" }) =>
+      ({ DesiredState, NodeID = "" }) =>
         ["ready", "running"].includes(DesiredState) && ready.includes(NodeID),
     );
     const unready = due.filter(
