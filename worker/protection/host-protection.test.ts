@@ -145,6 +145,22 @@ test.each([
   expect(killed).toEqual(victims);
 });
 
+test.each([
+  { name: "kills a fast leak beside a database at once", neighbour: "db", pauseS: 0, victims: [2] },
+  { name: "waits with a slow leak for thrashing", neighbour: "db", pauseS: 10, victims: [] },
+  { name: "waits for thrashing beside other services", neighbour: "web", pauseS: 0, victims: [] },
+])("$name", async ({ neighbour, pauseS, victims }) => {
+  assign("db", { serviceLabels: { "skep.volumes.replicated": "true" } });
+  run(neighbour, 1);
+  run("leak", 2);
+  use({ [neighbour]: 100, leak: 440 });
+  await after(100 + pauseS * 1_000);
+  expect(killed).toEqual([]);
+  use({ [neighbour]: 100, leak: 470 });
+  await after(100);
+  expect(killed).toEqual(victims);
+});
+
 test("kills a container from before the upgrade only when the host runs out", async () => {
   run("old", 1, "system.slice/docker-old.scope");
   write("sys/fs/cgroup/system.slice/docker-old.scope/memory.current", 650 * MIB);

@@ -10,6 +10,7 @@ import { findCulprit, hasSettled, type MemoryUser } from "./core/culprit.js";
 import { isWithin } from "./core/group-location.js";
 import {
   isExhausted,
+  isLeakingFast,
   isScarce,
   marginBytes,
   type MemoryReading,
@@ -39,6 +40,8 @@ export class MemoryWatch {
   readonly #thrashing = new ThrashingDetector();
   #rankedAtBytes = 0;
   #nextSampleMs = 0;
+  /** The last reading at which memory was not exhausted. */
+  #hadRoomMs = -Infinity;
   #lastKill: { readonly owner: string | undefined; readonly atMs: number } | undefined;
 
   constructor(kernel: KernelFiles, containers: WatchedContainers, logger: Logger) {
@@ -51,6 +54,7 @@ export class MemoryWatch {
   check(group: string, limits: HostSize, nowMs: number): number {
     const reading = this.#read(group, limits);
     if (isExhausted(reading)) this.#containers.noteExhaustion();
+    else this.#hadRoomMs = nowMs;
     const isSampleDue = nowMs >= this.#nextSampleMs;
     if (isSampleDue) this.#nextSampleMs = nowMs + SAMPLE_PERIOD_MS;
     // A task that cannot grow any further has not settled.
@@ -62,8 +66,9 @@ export class MemoryWatch {
     }
     const isThrashing = this.#thrashing.observe(reading, nowMs);
     const mayKill = nowMs >= (this.#lastKill?.atMs ?? -Infinity) + KILL_PAUSE_MS;
-    if (mayKill && (isThrashing || this.#endangersHost(group, reading)))
-      this.#freeMemory(group, reading, nowMs);
+    const isUrgent = (): boolean =>
+      this.#endangersHost(group, reading) || this.#endangersEssentials(group, reading, nowMs);
+    if (mayKill && (isThrashing || isUrgent())) this.#freeMemory(group, reading, nowMs);
     return nextReadingMs(reading);
   }
 
@@ -95,6 +100,12 @@ export class MemoryWatch {
   #endangersHost(group: string, reading: MemoryReading): boolean {
     if (reading.usedBytes <= reading.limitBytes) return false;
     return this.#kernel.availableBytes(group) < marginBytes(reading);
+  }
+
+  /** A database gives up its primary after a few seconds of thrashing, and the router answers nobody. */
+  #endangersEssentials(group: string, reading: MemoryReading, nowMs: number): boolean {
+    if (!isLeakingFast(reading, nowMs - this.#hadRoomMs)) return false;
+    return this.#culprits(group).every(isDispensable) && !this.#containers.all.every(isDispensable);
   }
 
   #sampleStartUps(): void {

@@ -19,6 +19,8 @@ const THRASHING_FAULTS_PER_S = 100;
  * Thrashing must last this long, because a program that starts also reads many pages for a moment.
  */
 const THRASHING_MS = 3_000;
+/** A leak that takes half of the margin within this time leaves no time to wait for thrashing. */
+const FAST_LEAK_MS = SAMPLE_PERIOD_MS;
 
 export interface MemoryReading {
   /** The memory of all tasks, without the page cache that the kernel can drop. */
@@ -37,6 +39,16 @@ export function isScarce({ limitBytes, usedBytes }: MemoryReading): boolean {
 
 export function isExhausted(reading: MemoryReading): boolean {
   return reading.limitBytes - reading.usedBytes < marginBytes(reading);
+}
+
+/** @param exhaustedForMs the time since the last reading at which memory was not exhausted */
+export function isLeakingFast(reading: MemoryReading, exhaustedForMs: number): boolean {
+  const freeBytes = reading.limitBytes - reading.usedBytes;
+  return isFull(reading) && freeBytes < marginBytes(reading) / 2 && exhaustedForMs <= FAST_LEAK_MS;
+}
+
+function isFull(reading: MemoryReading): boolean {
+  return isExhausted(reading) && reading.freeSwapBytes < marginBytes(reading);
 }
 
 export function marginBytes({ limitBytes }: MemoryReading): number {
@@ -63,8 +75,7 @@ export class ThrashingDetector {
     this.#last = { atMs: nowMs, majorFaults: reading.majorFaults };
     if (last === undefined) return false;
     const faultsPerS = ((reading.majorFaults - last.majorFaults) * SECOND_MS) / (nowMs - last.atMs);
-    const isFull = isExhausted(reading) && reading.freeSwapBytes < marginBytes(reading);
-    const isThrashing = isFull && faultsPerS >= THRASHING_FAULTS_PER_S;
+    const isThrashing = isFull(reading) && faultsPerS >= THRASHING_FAULTS_PER_S;
     this.#thrashedMs = isThrashing ? this.#thrashedMs + SECOND_MS : 0;
     if (this.#thrashedMs < THRASHING_MS) return false;
     this.#thrashedMs = 0;
