@@ -95,7 +95,7 @@ export const PAUSED_UPDATE: Trouble = {
     );
     await site.run("skep service update --detach --env-add BROKEN=1 search");
     await trial.notice(await site.markedAtMs("refused"));
-    await site.run(trial.advised("skep service"));
+    await site.run(trial.advised("skep service rollback"));
   },
 };
 

@@ -209,6 +209,19 @@ test("an update that has paused is only a warning while the former tasks serve",
   await expectRemedy(problem, "service rollback");
 });
 
+test("an update that a passing cause has paused is continued", async () => {
+  await create("--name web --replicas 2 --update-monitor 30s app");
+  await after(MINUTE_MS);
+  await project.output("service update --detach --env-add A=1 web");
+  await after(10_000);
+  const { id, revision } = project.state.serviceByName("web")!;
+  const updated = project.state.tasksOfService(id).find((task) => task.revision === revision)!;
+  await project.swarm.hosts.end(updated.id, 1);
+  const problem = await theProblem(5 * MINUTE_MS);
+  expect(problem.Kind).toBe("service.update");
+  await expectRemedy(problem, "service update");
+});
+
 test("a lost host does not explain a task that would not fit on it", async () => {
   await create("--name huge --reserve-memory 9000G app");
   await project.swarm.report("n1", {}, "down");

@@ -4,7 +4,10 @@
  * These conditions hold in every soak. The commands behind any other condition are not run. The
  * last update is never to blame, because the operator corrects a bad release before the calm.
  */
-const TRUE_CONDITIONS = ["If the former images can read the present data"];
+const TRUE_CONDITIONS = [
+  "If the former images can read the present data",
+  "If the cause was outside the service and has ended",
+];
 
 const CONDITIONAL = /^(If|Unless|To prevent)\b/;
 const PLACEHOLDER = /\b[A-Z]{3,}\b/;

@@ -102,12 +102,15 @@ function pausedUpdate(view: StoreView, service: Service): Finding | undefined {
   const next = canReturn
     ? `Deploy a fix, or go back with \`${rollbackCommand(view, service)}\`.`
     : "Then deploy a fix.";
+  const resumption = isRouter(frame)
+    ? ""
+    : ` If the cause was outside the service and has ended, continue with \`skep service update ${name}\`.`;
   return {
     kind: "service.update",
     ...serviceSubject(service),
     severity: "warning",
     cause: `Service ${name} waits for a decision: ${update.message}`,
-    remedy: `\`skep service explain ${name}\` shows the failure. ${next}`,
+    remedy: `\`skep service explain ${name}\` shows the failure. ${next}${resumption}`,
     causedBy: [...taskCauses(name), ...releaseCauses(service)],
   };
 }
