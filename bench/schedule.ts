@@ -2,6 +2,7 @@
  * Scheduling speed with the cluster sizes of SwarmKit's scheduler benchmark: from the start of the
  * scheduler to the last assignment committed in the store, with an in-memory log as in SwarmKit's.
  */
+import { runLoops } from "../manager/loops/control-loop.js";
 import { Scheduler } from "../manager/orchestration/scheduler/scheduler.js";
 import type { Change } from "../manager/store/core/change.js";
 import { createMemoryStore } from "../manager/store/memory-store.js";
@@ -79,10 +80,11 @@ async function scheduleOnce(shape: Shape, kind: Kind): Promise<number> {
   const { store } = createMemoryStore({ clock: systemClock });
   await fill(store, shape, kind);
   const stop = new AbortController();
-  const scheduler = new Scheduler({ store, clock: systemClock, logger: silentLogger });
+  const context = { store, clock: systemClock, logger: silentLogger };
+  const scheduler = new Scheduler(context);
   const startMs = performance.now();
   const allAssigned = untilAssigned(store, shape.tasks);
-  const running = scheduler.run({ signal: stop.signal });
+  const running = runLoops([scheduler], context, stop.signal);
   await allAssigned;
   const tookMs = performance.now() - startMs;
   stop.abort();

@@ -30,6 +30,7 @@ import type { HttpAnswer, HttpRequest } from "./forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
 import { RequestForwarder } from "./forward/request-forwarder.js";
 import { ImageStore } from "./images/image-store.js";
+import { leaderContext } from "./leader-context.js";
 import { LeaderLoops } from "./loops/leader-loops.js";
 import { runInTurns } from "./loops/run-in-turns.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
@@ -44,7 +45,6 @@ import {
 } from "./orchestration/orchestrator/core/leader-observations.js";
 import { parseCertificates } from "./routes/certificates/route-certificates.js";
 import type { RouterObservations } from "./routes/route-publisher.js";
-import { RouteMonitor } from "./routes/traffic/route-monitor.js";
 import { serveCalls } from "./serve-calls.js";
 import { ServiceLoops } from "./service-loops.js";
 import type { Store } from "./store/store.js";
@@ -380,19 +380,18 @@ export class Manager implements ApiManager {
   #createLoops(consensus: Consensus): LeaderLoops {
     const options = this.#options;
     const { store } = consensus;
-    const { clock, logger, onFatal } = options;
+    const { clock, logger, measurements, onFatal } = options;
     const notifier = new Notifier(this.events, { ...options, store });
     return new LeaderLoops({
-      loops: () =>
-        loopsOfLeader(options, consensus, this, [
-          this.#dispatcher,
-          ...this.#serviceLoops.createForTerm(),
-          notifier,
-          new RouteMonitor({ ...options, store, routers: () => this.routers }),
-        ]),
+      loops: () => [
+        this.#dispatcher,
+        ...this.#serviceLoops.createForTerm(),
+        notifier,
+        ...loopsOfLeader(leaderContext(options, consensus, this)),
+      ],
       prepare: (signal) =>
         runInTurns(parseCertificates(store.committed, clock.wallMs()), clock, signal),
-      logger,
+      context: { store, clock, logger, measurements },
       onFailed: onFatal,
     });
   }

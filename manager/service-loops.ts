@@ -2,23 +2,17 @@
  * The leader's loops that run and scale services. The dispatcher, the API and the metrics use what these
  * loops keep in memory, so this class holds those of the current term, or of the last one.
  */
-import type { Clock } from "../shared/ports/clock.js";
-import type { Logger } from "../shared/ports/logger.js";
 import type { Random } from "../shared/ports/random.js";
 import { Autoscaler } from "./autoscaling/autoscaler.js";
 import { LoadReader } from "./autoscaling/load-reader.js";
-import type { LeaderLoop } from "./loops/leader-loops.js";
+import type { LeaderLoop, LoopContext } from "./loops/loop.js";
 import type { Tunnels } from "./node-access/tunnels/tunnels.js";
 import { RecentlyReleased } from "./orchestration/allocator/core/recently-released.js";
 import { TaskLoops } from "./orchestration/task-loops.js";
-import type { StoreAccess } from "./store/store-access.js";
 
-interface ServiceLoopsOptions {
-  readonly store: StoreAccess;
+interface ServiceLoopsOptions extends LoopContext {
   readonly tunnels: Pick<Tunnels, "open">;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
 }
 
 export class ServiceLoops {

@@ -1,7 +1,8 @@
 /** The commands, the routes and the leader's loop together, with a real receiver. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { MonitorCaller } from "../manager/outside-monitor/monitor-caller.js";
+import { runLoops } from "../manager/loops/control-loop.js";
+import { monitorCaller } from "../manager/outside-monitor/monitor-caller.js";
 import { createRecord } from "../manager/records/write-records.js";
 import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
 import type { Problem } from "../shared/docker-api/problem.js";
@@ -50,8 +51,8 @@ function elect(): void {
   const confirmQuorum = () =>
     hasQuorum ? Promise.resolve() : Promise.reject(new NoLeaderError("no quorum"));
   const term = new AbortController();
-  const caller = new MonitorCaller({ store: api.store, confirmQuorum, clock, logger: testLogger });
-  const ended = caller.run(term);
+  const context = { store: api.store, confirmQuorum, clock, logger: testLogger };
+  const ended = runLoops([monitorCaller(context)], context, term.signal);
   depose = () => {
     term.abort();
     return ended;

@@ -13,14 +13,11 @@ import {
 } from "../../shared/model/autoscaling.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { type Service, serviceName } from "../../shared/model/service.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import type { Logger } from "../../shared/ports/logger.js";
-import { ControlLoop } from "../loops/control-loop.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { KeyedLoop, LoopContext } from "../loops/loop.js";
+import { WorkQueue } from "../loops/work-queue.js";
 import { createRecord } from "../records/write-records.js";
-import type { ChangeOf } from "../store/core/change.js";
+import type { ChangeOf, StoreEvent } from "../store/core/change.js";
 import type { State } from "../store/core/state.js";
-import type { StoreAccess } from "../store/store-access.js";
 import { findRoom } from "./core/find-room.js";
 import { meanLoad, measuringPeriodMs, SAMPLES_IN_A_ROW } from "./core/load-window.js";
 import { measureLoad, type Measurement, type NodeAnswers, nodesToAsk } from "./core/measurement.js";
@@ -30,11 +27,8 @@ import { countSlots, type ServingTask, servingTasks } from "./core/serving-tasks
 import { type LoadOf, type ObservedLoad, withPoint } from "./core/show-autoscaling.js";
 import type { LoadSource } from "./load-reader.js";
 
-export interface AutoscalerOptions {
-  readonly store: StoreAccess;
+export interface AutoscalerOptions extends LoopContext {
   readonly load: LoadSource;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 interface MeasuredService {
@@ -59,46 +53,33 @@ interface FollowedService {
 /** A service waits for its nodes and its command meanwhile, and must not hold up the others. */
 const SERVICES_AT_ONCE = 64;
 
-export class Autoscaler implements LeaderLoop {
+export class Autoscaler implements KeyedLoop<ServiceId> {
   readonly name = "autoscaler";
+  readonly concurrency = SERVICES_AT_ONCE;
+  readonly queue: WorkQueue<ServiceId>;
   readonly #options: AutoscalerOptions;
-  readonly #loop: ControlLoop<ServiceId>;
   readonly #followed = new Map<ServiceId, FollowedService>();
   /** Each decision sees the write of the one before, so that two services do not count on the same room. */
   readonly #decisions = new Limiter(1);
 
   constructor(options: AutoscalerOptions) {
     this.#options = options;
-    this.#loop = new ControlLoop({
-      ...options,
-      name: this.name,
-      concurrency: SERVICES_AT_ONCE,
-      reconcile: (serviceId, signal) => this.#reconcile(serviceId, signal),
-    });
+    this.queue = new WorkQueue(options.clock);
   }
 
   readonly loadOf: LoadOf = (serviceId) => this.#followed.get(serviceId)?.observed;
 
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { store } = this.#options;
-    const watch = store.watch(({ events }) => {
-      for (const { after, before, type } of events)
-        if (type === "service" && after !== undefined && after.version !== before?.version)
-          this.#consider(after);
-    });
-    try {
-      for (const service of store.committed.services()) this.#consider(service);
-      await this.#loop.run({ signal });
-    } finally {
-      watch.close();
-    }
+  start(): void {
+    for (const service of this.#options.store.committed.services()) this.#consider(service);
   }
 
-  #consider({ frame, id, scaling }: Service): void {
-    if (isAutoscaled(frame) || scaling?.limit !== undefined) this.#loop.enqueue(id);
+  observe(events: readonly StoreEvent[]): void {
+    for (const { after, before, type } of events)
+      if (type === "service" && after !== undefined && after.version !== before?.version)
+        this.#consider(after);
   }
 
-  async #reconcile(serviceId: ServiceId, signal: AbortSignal): Promise<void> {
+  async pass(serviceId: ServiceId, signal: AbortSignal): Promise<void> {
     const { store } = this.#options;
     const asked = store.committed.service(serviceId);
     const settings = asked && autoscaleSettings(asked.frame);
@@ -106,10 +87,14 @@ export class Autoscaler implements LeaderLoop {
       await this.#forget(serviceId);
       return;
     }
-    this.#loop.enqueueAfter(serviceId, measuringPeriodMs(settings));
+    this.queue.enqueueAfter(serviceId, measuringPeriodMs(settings));
     const tasks = servingTasks(store.committed, asked);
     const measurement = await this.#measure(asked, settings, tasks, signal);
     await this.#decisions.run(() => this.#decide({ asked, settings, tasks, measurement }), signal);
+  }
+
+  #consider({ frame, id, scaling }: Service): void {
+    if (isAutoscaled(frame) || scaling?.limit !== undefined) this.queue.enqueue(id);
   }
 
   async #decide({ asked, measurement, settings, tasks }: MeasuredService): Promise<void> {
@@ -135,7 +120,7 @@ export class Autoscaler implements LeaderLoop {
     });
     followed.memory = plan.memory;
     followed.streak = followLimit(followed.streak, plan.limit, time.nowMs);
-    followed.observed = observe(followed.observed, plan, measurement, time.atMs);
+    followed.observed = observedLoad(followed.observed, plan, measurement, time.atMs);
     const change = scalingChange(service, plan, followed.streak, time.atMs);
     if (change !== undefined) await this.#write(service, change, plan);
   }
@@ -230,7 +215,7 @@ export class Autoscaler implements LeaderLoop {
   }
 }
 
-function observe(
+function observedLoad(
   before: ObservedLoad | undefined,
   { memory, reason, replicas }: ScalingPlan,
   measurement: Measurement,

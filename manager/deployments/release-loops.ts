@@ -1,19 +1,16 @@
 /** The leader's loops for the releases of stacks. */
 import { newId } from "../../shared/model/ids.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { LeaderLoop, LoopContext } from "../loops/loop.js";
 import { OperationKeeper } from "../operations/operation-keeper.js";
-import { LeaseKeeper } from "../releases/lease-keeper.js";
+import { leaseKeeper } from "../releases/lease-keeper.js";
 import { watchLoops } from "../releases/watch/watch.js";
-import type { StoreAccess } from "../store/store-access.js";
 import { explainFailure } from "./ask-nodes.js";
 import { type DeploymentOptions, Deployments } from "./deployments.js";
 import { failWatchedRelease, retryRelease } from "./undo-release.js";
 
-export function releaseLoops(
-  options: DeploymentOptions & { readonly store: StoreAccess },
-): LeaderLoop[] {
+export function releaseLoops(options: DeploymentOptions & LoopContext): LeaderLoop[] {
   return [
-    new LeaseKeeper(options),
+    leaseKeeper(options),
     new OperationKeeper(new Deployments(options), options),
     ...watchLoops({
       ...options,

@@ -5,10 +5,10 @@ import { InvalidArgumentError, NotFoundError } from "../../shared/errors/cluster
 import { newId } from "../../shared/model/ids.js";
 import { type Node, nodeHostname } from "../../shared/model/node.js";
 import type { Random } from "../../shared/ports/random.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { LeaderLoop, LoopContext } from "../loops/loop.js";
 import { changedOperations, runningOperations } from "../operations/core/read-operations.js";
 import { fail } from "../operations/core/step.js";
-import { OperationKeeper, type OperationKeeperOptions } from "../operations/operation-keeper.js";
+import { OperationKeeper } from "../operations/operation-keeper.js";
 import type { CheckWrites, OperationKind } from "../operations/operation-kind.js";
 import { beginOperation, finishStep, updateOperation } from "../operations/operation-records.js";
 import { recordChange } from "../records/core/read-records.js";
@@ -89,7 +89,7 @@ export function beginHandover(
 }
 
 export function drainKeeper(
-  options: OperationKeeperOptions & { readonly random: Random; readonly checkWrites: CheckWrites },
+  options: LoopContext & { readonly random: Random; readonly checkWrites: CheckWrites },
 ): LeaderLoop {
   const kind: OperationKind<DrainWrites> = {
     name: "drains",

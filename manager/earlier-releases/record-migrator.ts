@@ -4,54 +4,28 @@
  * certificate is ordered and no notification is sent again. The next leader moves what is left.
  */
 import type { SecretId } from "../../shared/model/ids.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import type { Logger } from "../../shared/ports/logger.js";
 import { recordProblem } from "../../shared/records/record.js";
-import { ControlLoop } from "../loops/control-loop.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { Loop, LoopContext } from "../loops/loop.js";
 import type { Change } from "../store/core/change.js";
 import { isReadableByManagers, RECORDS_FORMAT } from "../store/core/manager-formats.js";
 import type { StoreView } from "../store/core/view.js";
-import type { StoreAccess } from "../store/store-access.js";
 import { recordsInSecrets } from "./core/records-in-secrets.js";
 
 /** The store searches all services for each secret that is removed, and chains take some kilobytes. */
 const RECORDS_PER_COMMAND = 20;
 
-export interface RecordMigratorOptions {
-  readonly store: StoreAccess;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
-
-export class RecordMigrator implements LeaderLoop {
-  readonly name = "record migrator";
-  readonly #options: RecordMigratorOptions;
-
-  constructor(options: RecordMigratorOptions) {
-    this.#options = options;
-  }
-
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { clock, logger, store } = this.#options;
-    const reconcile = (): Promise<void> =>
-      store.update((tx) => {
+export function recordMigrator({ store }: LoopContext): Loop {
+  const hasWork = (): boolean => recordsInSecrets(store.committed).size > 0;
+  return {
+    name: "record migrator",
+    wakesOn: ({ type }) => (type === "node" || type === "secret") && hasWork(),
+    async pass() {
+      if (!hasWork()) return;
+      await store.update((tx) => {
         for (const change of planMigration(tx.view)) tx.apply(change);
       });
-    const loop = new ControlLoop<"all">({ name: this.name, clock, logger, reconcile });
-    const enqueue = (): void => {
-      if (recordsInSecrets(store.committed).size > 0) loop.enqueue("all");
-    };
-    const watch = store.watch(({ events }) => {
-      if (events.some(({ type }) => type === "node" || type === "secret")) enqueue();
-    });
-    try {
-      enqueue();
-      await loop.run({ signal });
-    } finally {
-      watch.close();
-    }
-  }
+    },
+  };
 }
 
 /** The changes of the next command. A secret whose label is no valid record stays as it is. */

@@ -1,24 +1,14 @@
 /**
- * The keyed work queue of every reconciler. An event only enqueues a key; the reconciler then reads
- * everything about that key. A key enqueued twice is reconciled once, a missed event costs time and
- * not correctness, and failures are retried with exponential backoff. One key is never reconciled
- * concurrently.
+ * The runner of all loops. It watches the store for them, runs and times their passes, repeats a failed
+ * pass with exponential back-off, and leaves no watch or timer behind when the term ends.
  */
+import { runConcurrently } from "../../shared/async/run-concurrently.js";
 import { onAbort, pause } from "../../shared/async/signals.js";
-import { Wakeup } from "../../shared/async/wakeup.js";
 import { backOffMs } from "../../shared/core/back-off.js";
-import type { Clock, Timer } from "../../shared/ports/clock.js";
-import type { Logger } from "../../shared/ports/logger.js";
-
-export interface ControlLoopOptions<Key extends string> {
-  readonly name: string;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Number of keys reconciled concurrently; default 1. */
-  readonly concurrency?: number;
-  /** Must be idempotent: running it again without a change does nothing. */
-  readonly reconcile: (key: Key, signal: AbortSignal) => Promise<void>;
-}
+import { SECOND_MS } from "../../shared/core/time.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import type { KeyedLoop, LeaderLoop, Loop, RunnerContext } from "./loop.js";
+import { WorkQueue } from "./work-queue.js";
 
 /**
  * The delays between retries. A lasting fault must not flood the log, but its end must be noticed
@@ -27,114 +17,132 @@ export interface ControlLoopOptions<Key extends string> {
 const RETRY = { firstMs: 50, limitMs: 5_000 };
 
 /**
- * A reconciler without changes never waits for anything, so a thousand of them in a row would block
- * the event loop. After so much work, other events get their turn.
+ * A pass without changes never waits for anything, so a thousand of them in a row would block the
+ * event loop. After so much work, other events get their turn.
  */
 const WORK_PER_TURN_MS = 20;
 
-export class ControlLoop<Key extends string> {
-  readonly #options: ControlLoopOptions<Key>;
-  readonly #ready = new Set<Key>();
-  readonly #later = new Map<Key, { readonly dueMs: number; readonly timer: Timer }>();
-  readonly #failures = new Map<Key, number>();
-  readonly #active = new Set<Key>();
-  readonly #wakeup = new Wakeup();
-  /** How long the reconcilers have blocked the event loop since the last pause. */
+/**
+ * Starts the loops in their order, and resolves once the term has ended and no pass is active.
+ * @throws a loop has failed outside a pass, which is a bug. All other loops have ended by then.
+ */
+export function runLoops(
+  loops: readonly LeaderLoop[],
+  context: RunnerContext,
+  term: AbortSignal,
+): Promise<void> {
+  const run = (loop: LeaderLoop, signal: AbortSignal): Promise<void> =>
+    runLoop(loop, context, signal).catch((cause: unknown) => {
+      if (!term.aborted) throw new Error(`the ${loop.name} failed`, { cause });
+    });
+  return runConcurrently(
+    term,
+    loops.map((loop) => (signal) => run(loop, signal)),
+  );
+}
+
+function runLoop(loop: LeaderLoop, context: RunnerContext, signal: AbortSignal): Promise<void> {
+  if ("run" in loop) return loop.run({ signal });
+  const keyed = "queue" in loop ? loop : withOneKey(loop, context.clock);
+  return new ControlLoop(keyed, context).run(signal);
+}
+
+function withOneKey(loop: Loop, clock: Clock): KeyedLoop<"all"> {
+  const { name, periodMs } = loop;
+  const queue = new WorkQueue<"all">(clock);
+  const repeat = (): void => queue.enqueue("all");
+  const repeatAfter = (delayMs: number): void => queue.enqueueAfter("all", delayMs);
+  return {
+    name,
+    queue,
+    start() {
+      if (periodMs === undefined) repeat();
+      else repeatAfter(periodMs);
+    },
+    observe(events) {
+      if (loop.wakesOn !== undefined && events.some((event) => loop.wakesOn?.(event))) repeat();
+    },
+    pass(_key, signal) {
+      if (periodMs !== undefined) repeatAfter(periodMs);
+      return loop.pass({ signal, repeat, repeatAfter });
+    },
+  };
+}
+
+class ControlLoop {
+  readonly #loop: KeyedLoop;
+  readonly #context: RunnerContext;
+  readonly #durations: { observe(seconds: number): void } | undefined;
+  readonly #failures = new Map<string, number>();
+  /** How long the passes have blocked the event loop since the last pause. */
   #workedMs = 0;
   #pause: Promise<void> | undefined;
 
-  constructor(options: ControlLoopOptions<Key>) {
-    this.#options = options;
+  constructor(loop: KeyedLoop, context: RunnerContext) {
+    this.#loop = loop;
+    this.#context = context;
+    this.#durations = context.measurements?.loopPasses.labels({ loop: loop.name });
   }
 
-  enqueue(key: Key): void {
-    this.#ready.add(key);
-    this.#wakeup.wakeOne();
-  }
-
-  /** Enqueues `key` after `delayMs`; the earlier of two delays for one key counts. */
-  enqueueAfter(key: Key, delayMs: number): void {
-    const dueMs = this.#options.clock.nowMs() + delayMs;
-    const waiting = this.#later.get(key);
-    if (waiting !== undefined && waiting.dueMs <= dueMs) return;
-    waiting?.timer.cancel();
-    const timer = this.#options.clock.after(delayMs, () => {
-      this.#later.delete(key);
-      this.enqueue(key);
-    });
-    this.#later.set(key, { dueMs, timer });
-  }
-
-  /** Keys waiting to be reconciled now. */
-  get depth(): number {
-    return this.#ready.size;
-  }
-
-  /** Runs until aborted, then resolves: no reconciler of this loop is active after that. */
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+  async run(signal: AbortSignal): Promise<void> {
+    const loop = this.#loop;
+    const { concurrency = 1, queue } = loop;
+    const watch = this.#context.store.watch(({ events }) => loop.observe?.(events));
     // One listener for all workers costs less than one for each wait.
-    const unlisten = onAbort(signal, () => this.#wakeup.wake());
-    const { concurrency = 1 } = this.#options;
+    const unlisten = onAbort(signal, () => queue.endWaits());
     try {
+      loop.start?.();
       await Promise.all(Array.from({ length: concurrency }, () => this.#work(signal)));
     } finally {
       unlisten();
-      for (const { timer } of this.#later.values()) timer.cancel();
-      this.#later.clear();
+      watch.close();
+      queue.cancelTimers();
+      await loop.stop?.();
     }
   }
 
   async #work(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#context;
+    const { queue } = this.#loop;
     while (!signal.aborted) {
       if (this.#workedMs >= WORK_PER_TURN_MS) {
         await (this.#pause ??= this.#pauseAll(signal));
         continue;
       }
-      const key = this.#takeNext();
+      const key = queue.take();
       if (key === undefined) {
-        await this.#wakeup.wait();
+        await queue.wait();
         continue;
       }
-      this.#active.add(key);
-      const beganMs = this.#options.clock.nowMs();
-      const reconciled = this.#reconcile(key, signal);
-      this.#workedMs += this.#options.clock.nowMs() - beganMs;
-      await reconciled;
-      this.#active.delete(key);
-      // Enqueued again in the meantime: another worker may take it now.
-      if (this.#ready.has(key)) this.#wakeup.wakeOne();
+      const beganMs = clock.nowMs();
+      const passed = this.#pass(key, signal);
+      this.#workedMs += clock.nowMs() - beganMs;
+      await passed;
+      this.#durations?.observe((clock.nowMs() - beganMs) / SECOND_MS);
+      queue.release(key);
     }
   }
 
   async #pauseAll(signal: AbortSignal): Promise<void> {
-    await pause(this.#options.clock, 0, signal);
+    await pause(this.#context.clock, 0, signal);
     this.#workedMs = 0;
     this.#pause = undefined;
   }
 
-  #takeNext(): Key | undefined {
-    for (const key of this.#ready) {
-      if (this.#active.has(key)) continue;
-      this.#ready.delete(key);
-      return key;
-    }
-    return undefined;
-  }
-
-  async #reconcile(key: Key, signal: AbortSignal): Promise<void> {
+  async #pass(key: string, signal: AbortSignal): Promise<void> {
     try {
-      await this.#options.reconcile(key, signal);
+      await this.#loop.pass(key, signal);
       this.#failures.delete(key);
     } catch (error) {
       if (signal.aborted) return;
       const failures = (this.#failures.get(key) ?? 0) + 1;
       this.#failures.set(key, failures);
       const delayMs = backOffMs(RETRY, failures);
-      this.#options.logger.warn(
-        { loop: this.#options.name, key, error, failures, delayMs },
+      this.#context.logger.warn(
+        { loop: this.#loop.name, key, error, failures, delayMs },
         "reconcile failed; retrying",
       );
-      this.enqueueAfter(key, delayMs);
+      this.#loop.queue.enqueueAfter(key, delayMs);
     }
   }
 }

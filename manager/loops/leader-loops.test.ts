@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { whenAborted } from "../../shared/async/signals.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
+import { createMemoryStore } from "../store/memory-store.js";
 import { LeaderLoops } from "./leader-loops.js";
 
 test("the loops start once their term is prepared, and not if it ends meanwhile", async () => {
@@ -19,7 +20,7 @@ test("the loops start once their term is prepared, and not if it ends meanwhile"
         },
       },
     ],
-    logger: testLogger,
+    context: { store: createMemoryStore({ clock }).store, clock, logger: testLogger },
     onFailed: (error) => seen.push(error),
   });
   for (const term of [1, 2]) {

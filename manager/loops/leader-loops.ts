@@ -3,20 +3,14 @@
  * leads. Each term gets new loops, and those of the previous term have all ended before, so that a
  * deposed leader no longer acts.
  */
-import { runConcurrently } from "../../shared/async/run-concurrently.js";
-import type { Logger } from "../../shared/ports/logger.js";
 import type { Leadership } from "../raft/replicated-log.js";
-
-export interface LeaderLoop {
-  readonly name: string;
-  /** Runs until aborted, and resolves once all of its work has ended. */
-  run(options: { readonly signal: AbortSignal }): Promise<void>;
-}
+import { runLoops } from "./control-loop.js";
+import type { LeaderLoop, RunnerContext } from "./loop.js";
 
 export class LeaderLoops {
   readonly #loops: () => readonly LeaderLoop[];
   readonly #prepare: ((signal: AbortSignal) => Promise<void>) | undefined;
-  readonly #logger: Logger;
+  readonly #context: RunnerContext;
   readonly #onFailed: (error: unknown) => void;
   #leadershipLost: AbortController | undefined;
   /** The loops of the current term, or of the last one until they have ended. */
@@ -30,12 +24,12 @@ export class LeaderLoops {
   constructor(options: {
     readonly loops: () => readonly LeaderLoop[];
     readonly prepare?: (signal: AbortSignal) => Promise<void>;
-    readonly logger: Logger;
+    readonly context: RunnerContext;
     readonly onFailed: (error: unknown) => void;
   }) {
     this.#loops = options.loops;
     this.#prepare = options.prepare;
-    this.#logger = options.logger;
+    this.#context = options.context;
     this.#onFailed = options.onFailed;
   }
 
@@ -62,24 +56,13 @@ export class LeaderLoops {
   }
 
   async #runTerm(term: number, leadershipLost: AbortSignal): Promise<void> {
+    const { logger } = this.#context;
     await this.#prepare?.(leadershipLost).catch((error: unknown) => {
-      if (!leadershipLost.aborted) this.#logger.error({ error }, "cannot prepare the term");
+      if (!leadershipLost.aborted) logger.error({ error }, "cannot prepare the term");
     });
     if (leadershipLost.aborted) return;
-    this.#logger.info({ term }, "leading: starting the leader's loops");
-    await runWhileLeader(this.#loops(), leadershipLost);
-    this.#logger.info({ term }, "no longer leading: the leader's loops have ended");
+    logger.info({ term }, "leading: starting the leader's loops");
+    await runLoops(this.#loops(), this.#context, leadershipLost);
+    logger.info({ term }, "no longer leading: the leader's loops have ended");
   }
-}
-
-/** A loop that fails stops all others. @throws the first failure, once every loop has ended */
-function runWhileLeader(loops: readonly LeaderLoop[], leadershipLost: AbortSignal): Promise<void> {
-  const run = (loop: LeaderLoop, signal: AbortSignal): Promise<void> =>
-    loop.run({ signal }).catch((cause: unknown) => {
-      if (!leadershipLost.aborted) throw new Error(`the ${loop.name} failed`, { cause });
-    });
-  return runConcurrently(
-    leadershipLost,
-    loops.map((loop) => (signal) => run(loop, signal)),
-  );
 }

@@ -1,7 +1,7 @@
 /** Runs a sender for each webhook while this manager leads, so that none waits for another. */
 import { childController, whenAborted } from "../../shared/async/signals.js";
 import type { StoredRecord } from "../../shared/records/record.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { Activity } from "../loops/loop.js";
 import type { EventSource } from "../monitoring/events/event-log.js";
 import { listRecords, recordChange } from "../records/core/read-records.js";
 import { NotificationLog } from "./notification-log.js";
@@ -13,8 +13,8 @@ interface RunningSender {
   readonly ended: Promise<void>;
 }
 
-/** Unlike the other loops, the notifier outlives a term, because followers keep the log, too. */
-export class Notifier implements LeaderLoop {
+/** Unlike the loops, the notifier outlives a term, because followers keep the log, too. */
+export class Notifier implements Activity {
   readonly name = "notifier";
   readonly #options: SenderOptions;
   readonly #log: NotificationLog;

@@ -9,11 +9,10 @@ import { childController } from "../../shared/async/signals.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { assert } from "../../shared/errors/assert.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import type { Logger } from "../../shared/ports/logger.js";
-import { ControlLoop } from "../loops/control-loop.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
-import type { StoreAccess, Transaction } from "../store/store-access.js";
+import type { KeyedLoop, LoopContext } from "../loops/loop.js";
+import { WorkQueue } from "../loops/work-queue.js";
+import type { StoreEvent } from "../store/core/change.js";
+import type { Transaction } from "../store/store-access.js";
 import type { EffectStep, PlanningInput, Result, Step, StepError } from "./core/step.js";
 import type { OperationKind } from "./operation-kind.js";
 
@@ -27,12 +26,6 @@ const SUBJECTS_AT_ONCE = 16;
  * runs.
  */
 const WAKE_MAX_MS = MINUTE_MS;
-
-export interface OperationKeeperOptions {
-  readonly store: StoreAccess;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
 
 interface Work<Answer> {
   readonly results: Map<string, Result<Answer>>;
@@ -49,60 +42,49 @@ export class OperationKeeper<
   Effect,
   Answer,
   Subject extends string = string,
-> implements LeaderLoop {
+> implements KeyedLoop<Subject | "all"> {
   readonly name: string;
+  readonly concurrency = SUBJECTS_AT_ONCE;
+  readonly queue: WorkQueue<Subject | "all">;
   readonly #kind: OperationKind<Writes, Effect, Answer, Subject>;
-  readonly #options: OperationKeeperOptions;
-  readonly #loop: ControlLoop<Subject | "all">;
+  readonly #options: LoopContext;
   readonly #work = new Map<Subject, Work<Answer>>();
   /** The subjects that any commit may concern. */
   readonly #waiting = new Set<Subject>();
   #allDelayMs: number | undefined;
 
-  constructor(
-    kind: OperationKind<Writes, Effect, Answer, Subject>,
-    options: OperationKeeperOptions,
-  ) {
+  constructor(kind: OperationKind<Writes, Effect, Answer, Subject>, options: LoopContext) {
     this.name = kind.name;
     this.#kind = kind;
     this.#options = options;
-    this.#loop = new ControlLoop({
-      ...options,
-      name: this.name,
-      concurrency: SUBJECTS_AT_ONCE,
-      reconcile: async (subject, signal) => {
-        if (subject === "all") this.#enqueueAll();
-        else await this.#reconcile(subject, signal);
-      },
-    });
+    this.queue = new WorkQueue(options.clock);
   }
 
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const watch = this.#options.store.watch(({ events }) => {
-      this.#enqueue(this.#waiting);
-      for (const event of events)
-        this.#enqueue(this.#kind.affectedSubjects(this.#options.store.committed, event));
-    });
-    try {
-      this.#loop.enqueue("all");
-      await this.#loop.run({ signal });
-    } finally {
-      watch.close();
-      const effects = [...this.#work.values()].map(({ effect }) => effect?.ended);
-      await Promise.all(effects.filter((ended) => ended !== undefined));
-    }
+  start(): void {
+    this.queue.enqueue("all");
   }
 
-  /** Plans the subject again, because an input outside the store has changed. */
-  wake(subject: Subject): void {
-    this.#loop.enqueue(subject);
+  observe(events: readonly StoreEvent[]): void {
+    this.#enqueue(this.#waiting);
+    for (const event of events)
+      this.#enqueue(this.#kind.affectedSubjects(this.#options.store.committed, event));
+  }
+
+  async pass(subject: Subject | "all", signal: AbortSignal): Promise<void> {
+    if (subject === "all") this.#enqueueAll();
+    else await this.#reconcile(subject, signal);
+  }
+
+  async stop(): Promise<void> {
+    const effects = [...this.#work.values()].map(({ effect }) => effect?.ended);
+    await Promise.all(effects.filter((ended) => ended !== undefined));
   }
 
   #enqueue(subjects: Iterable<Subject | "all">): void {
     for (const subject of subjects) {
       if (subject === "all" && this.#allDelayMs !== undefined)
-        this.#loop.enqueueAfter(subject, this.#allDelayMs);
-      else this.#loop.enqueue(subject);
+        this.queue.enqueueAfter(subject, this.#allDelayMs);
+      else this.queue.enqueue(subject);
     }
   }
 
@@ -136,14 +118,14 @@ export class OperationKeeper<
     if (step.text !== undefined && (isNew || (step.kind === "wait" && step.text !== work.text)))
       this.#kind.showText?.(step.text, subject);
     work.text = step.text;
-    this.#loop.enqueueAfter(subject, Math.ceil(Math.min(step.wakeInMs ?? Infinity, WAKE_MAX_MS)));
+    this.queue.enqueueAfter(subject, Math.ceil(Math.min(step.wakeInMs ?? Infinity, WAKE_MAX_MS)));
     if (step.kind === "wait" && this.#kind.followsEveryCommit(subject)) this.#waiting.add(subject);
     if (step.kind === "wait" || work.effect !== undefined) return;
     const controller = childController(signal);
     const ended = this.#perform(subject, work, step, controller.signal).finally(() => {
       controller[Symbol.dispose]();
       work.effect = undefined;
-      this.#loop.enqueue(subject);
+      this.queue.enqueue(subject);
     });
     work.effect = { name: step.name, controller, ended };
   }
@@ -188,7 +170,7 @@ export class OperationKeeper<
       const result = { ...outcome, startedMs, endedMs: clock.nowMs(), tries: 1 };
       work.results.set(attempt.name, result as Result<Answer>);
     }
-    this.#loop.enqueue(subject);
+    this.queue.enqueue(subject);
   }
 
   async #perform(

@@ -3,6 +3,7 @@ import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { PermissionDeniedError, ProposalDroppedError } from "../../shared/errors/cluster-error.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
+import { runLoops } from "../loops/control-loop.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { StoreAccess, Transaction } from "../store/store-access.js";
 import { findOperation } from "./core/read-operations.js";
@@ -48,7 +49,8 @@ async function carryOut(write: (tx: Transaction) => void = () => undefined): Pro
   };
   const term = new AbortController();
   onTestFinished(() => term.abort());
-  void new OperationKeeper(kind, { store, clock, logger: testLogger }).run(term);
+  const context = { store, clock, logger: testLogger };
+  void runLoops([new OperationKeeper(kind, context)], context, term.signal);
   await clock.advance(1_000);
 }
 

@@ -7,6 +7,7 @@ import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { sampleNode, sampleService } from "../../test/samples/objects.js";
 import { sampleNetwork } from "../../test/store/samples.js";
+import { runLoops } from "../loops/control-loop.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import { RecentlyReleased } from "./allocator/core/recently-released.js";
 import { TaskLoops } from "./task-loops.js";
@@ -18,16 +19,11 @@ async function loseNode(Constraints: string[] = [], lostWithIt = 0) {
   const clock = new ManualClock();
   const { log, store } = createMemoryStore({ clock });
   const recentlyReleased = new RecentlyReleased();
-  const loops = new TaskLoops({
-    store,
-    clock,
-    recentlyReleased,
-    random: seededRandom("loops"),
-    logger: silentLogger,
-  });
+  const context = { store, clock, logger: silentLogger };
+  const loops = new TaskLoops({ ...context, recentlyReleased, random: seededRandom("loops") });
   const end = new AbortController();
   onTestFinished(() => end.abort());
-  for (const loop of loops.all) void loop.run(end);
+  void runLoops(loops.all, context, end.signal);
   const addNodes = (...ids: string[]) =>
     store.update((tx) => {
       for (const id of ids) {

@@ -8,9 +8,9 @@
  */
 import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
-import { DirectoryKeeper } from "../volumes/directory-keeper.js";
-import { VolumeKeeper } from "../volumes/volume-keeper.js";
+import type { LeaderLoop } from "../loops/loop.js";
+import { directoryKeeper } from "../volumes/directory-keeper.js";
+import { volumeKeeper } from "../volumes/volume-keeper.js";
 import { Allocator, type AllocatorOptions } from "./allocator/allocator.js";
 import type { TrafficTable } from "./canaries/traffic-table.js";
 import { Orchestrator, type OrchestratorOptions } from "./orchestrator/orchestrator.js";
@@ -26,12 +26,11 @@ const PLANNED_TASKS_MAX = 10_000;
 export type TaskLoopsOptions = AllocatorOptions & OrchestratorOptions;
 
 export class TaskLoops {
+  readonly all: readonly LeaderLoop[];
   readonly orchestrator: Orchestrator;
   readonly scheduler: Scheduler;
   readonly traffic: TrafficTable;
   readonly #allocator: Allocator;
-  readonly #volumes: VolumeKeeper;
-  readonly #directories: DirectoryKeeper;
   readonly #options: TaskLoopsOptions;
 
   constructor(options: TaskLoopsOptions) {
@@ -39,13 +38,14 @@ export class TaskLoops {
     this.orchestrator = new Orchestrator(options);
     this.#allocator = new Allocator(options);
     this.scheduler = new Scheduler(options);
-    this.#volumes = new VolumeKeeper(options);
-    this.#directories = new DirectoryKeeper(options);
     this.traffic = this.orchestrator.traffic;
-  }
-
-  get all(): readonly LeaderLoop[] {
-    return [this.orchestrator, this.#allocator, this.scheduler, this.#volumes, this.#directories];
+    this.all = [
+      ...this.orchestrator.loops,
+      this.#allocator,
+      this.scheduler,
+      volumeKeeper(options),
+      directoryKeeper(options),
+    ];
   }
 
   /**

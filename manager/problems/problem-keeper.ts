@@ -6,15 +6,12 @@ import { abortable, childController } from "../../shared/async/signals.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import { LAST_LINES_COUNT, maskedLines } from "../../shared/last-lines.js";
 import type { TaskId } from "../../shared/model/ids.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import type { Logger } from "../../shared/ports/logger.js";
-import { ControlLoop } from "../loops/control-loop.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { Loop, LoopContext } from "../loops/loop.js";
 import type { LogReader } from "../node-access/logs/log-reader.js";
 import { findRecord, listRecords } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
 import { isReadableByManagers, RECORDS_FORMAT } from "../store/core/manager-formats.js";
-import type { StoreAccess, Transaction } from "../store/store-access.js";
+import type { Transaction } from "../store/store-access.js";
 import { Damping } from "./core/damping.js";
 import { findProblems } from "./core/find-problems.js";
 import { groupFindings } from "./core/group-findings.js";
@@ -25,86 +22,75 @@ const PERIOD_MS = 5 * SECOND_MS;
 /** A host that does not answer must not delay a notification for longer. */
 const LAST_LINES_TIMEOUT_MS = 3 * SECOND_MS;
 
-export interface ProblemKeeperOptions {
-  readonly store: StoreAccess;
+export interface ProblemKeeperOptions extends LoopContext {
   readonly manager: ManagerStatuses & { readonly logs: Pick<LogReader, "lastLines"> };
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
-export class ProblemKeeper implements LeaderLoop {
-  readonly name = "problem keeper";
-  readonly #options: ProblemKeeperOptions;
-  readonly #loop: ControlLoop<"problems">;
-  #damping: Damping | undefined;
-
-  constructor(options: ProblemKeeperOptions) {
-    this.#options = options;
-    this.#loop = new ControlLoop({
-      ...options,
-      name: this.name,
-      reconcile: (_key, signal) => this.#check(signal),
-    });
-  }
-
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    this.#loop.enqueueAfter("problems", PERIOD_MS);
-    await this.#loop.run({ signal });
-  }
-
-  async #check(signal: AbortSignal): Promise<void> {
-    const { store } = this.#options;
-    this.#loop.enqueueAfter("problems", PERIOD_MS);
-    if (!isReadableByManagers(store.committed, RECORDS_FORMAT)) return;
-    const planned = this.#plan();
-    if (planned.length === 0) return;
-    const changes = await Promise.all(planned.map((change) => this.#withLastLines(change, signal)));
-    signal.throwIfAborted();
-    await store.update((tx) => changes.forEach((change) => write(tx, change)));
-  }
-
-  #plan(): ProblemChange[] {
-    const { clock, manager, store } = this.#options;
+export function problemKeeper(options: ProblemKeeperOptions): Loop {
+  const { clock, manager, store } = options;
+  let damping: Damping | undefined;
+  const plan = (): ProblemChange[] => {
     const input = ruleInput(store.committed, manager, clock.wallMs());
     const records = listRecords(input.view, "problem");
     const open = openByKey(records);
     const groups = groupFindings(findProblems(input), open);
-    this.#damping ??= new Damping([...open.values()], clock.nowMs());
-    this.#damping.observe(groups.values(), new Set(open.keys()), clock.nowMs());
+    damping ??= new Damping([...open.values()], clock.nowMs());
+    damping.observe(groups.values(), new Set(open.keys()), clock.nowMs());
     const silences = listRecords(input.view, "silence");
-    return planProblems({ records, silences, groups, damping: this.#damping, nowMs: input.nowMs });
-  }
-
-  async #withLastLines(change: ProblemChange, signal: AbortSignal): Promise<ProblemChange> {
-    if (change.kind !== "open" || change.failedTaskId === undefined) return change;
-    const lines = await this.#readLastLines(change.failedTaskId, signal);
-    if (lines.length === 0) return change;
-    const problem = { ...change.facts.problem, LastLines: lines };
-    return { ...change, facts: { ...change.facts, problem } };
-  }
-
-  async #readLastLines(taskId: TaskId, signal: AbortSignal): Promise<string[]> {
-    const { clock, logger, manager, store } = this.#options;
-    const view = store.committed;
-    const task = view.task(taskId);
-    if (task === undefined) return [];
-    const service = view.service(task.serviceId)?.frame.Name ?? "";
-    const container = view.revision(task.serviceId, task.revision)?.template.ContainerSpec;
-    using reading = childController(signal);
-    const timer = clock.after(LAST_LINES_TIMEOUT_MS, () => reading.abort());
-    try {
-      const lines = await abortable(
-        manager.logs.lastLines(taskId, LAST_LINES_COUNT, reading.signal),
-        reading.signal,
+    return planProblems({ records, silences, groups, damping, nowMs: input.nowMs });
+  };
+  return {
+    name: "problem keeper",
+    periodMs: PERIOD_MS,
+    async pass({ signal }) {
+      if (!isReadableByManagers(store.committed, RECORDS_FORMAT)) return;
+      const planned = plan();
+      if (planned.length === 0) return;
+      const changes = await Promise.all(
+        planned.map((change) => withLastLines(options, change, signal)),
       );
-      return maskedLines({ service, container, state: view, log: lines.join("\n") });
-    } catch (error) {
       signal.throwIfAborted();
-      logger.info({ error, taskId }, "a problem opens without the last lines of its task");
-      return [];
-    } finally {
-      timer.cancel();
-    }
+      await store.update((tx) => changes.forEach((change) => write(tx, change)));
+    },
+  };
+}
+
+async function withLastLines(
+  options: ProblemKeeperOptions,
+  change: ProblemChange,
+  signal: AbortSignal,
+): Promise<ProblemChange> {
+  if (change.kind !== "open" || change.failedTaskId === undefined) return change;
+  const lines = await readLastLines(options, change.failedTaskId, signal);
+  if (lines.length === 0) return change;
+  const problem = { ...change.facts.problem, LastLines: lines };
+  return { ...change, facts: { ...change.facts, problem } };
+}
+
+async function readLastLines(
+  { clock, logger, manager, store }: ProblemKeeperOptions,
+  taskId: TaskId,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const view = store.committed;
+  const task = view.task(taskId);
+  if (task === undefined) return [];
+  const service = view.service(task.serviceId)?.frame.Name ?? "";
+  const container = view.revision(task.serviceId, task.revision)?.template.ContainerSpec;
+  using reading = childController(signal);
+  const timer = clock.after(LAST_LINES_TIMEOUT_MS, () => reading.abort());
+  try {
+    const lines = await abortable(
+      manager.logs.lastLines(taskId, LAST_LINES_COUNT, reading.signal),
+      reading.signal,
+    );
+    return maskedLines({ service, container, state: view, log: lines.join("\n") });
+  } catch (error) {
+    signal.throwIfAborted();
+    logger.info({ error, taskId }, "a problem opens without the last lines of its task");
+    return [];
+  } finally {
+    timer.cancel();
   }
 }
 

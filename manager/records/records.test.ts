@@ -12,7 +12,8 @@ import { waitFor } from "../../test/setup/wait-for.js";
 import { ADD_OLD_MANAGER, migrateRecords, UPGRADE_MANAGER } from "../../test/store/old-manager.js";
 import { sampleSecret } from "../../test/store/samples.js";
 import { change } from "../../test/store/writes.js";
-import { RecordMigrator } from "../earlier-releases/record-migrator.js";
+import { recordMigrator } from "../earlier-releases/record-migrator.js";
+import { runLoops } from "../loops/control-loop.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { Transaction } from "../store/store-access.js";
 import { findRecord, listRecords } from "./core/read-records.js";
@@ -120,7 +121,8 @@ test("the leader waits for the last manager, moves all records unchanged, and no
   const before = listRecords(store.committed, kind).map(lasting);
 
   const term = new AbortController();
-  const running = new RecordMigrator({ store, clock, logger: testLogger }).run(term);
+  const context = { store, clock, logger: testLogger };
+  const running = runLoops([recordMigrator(context)], context, term.signal);
   onTestFinished(() => {
     term.abort();
     return running;

@@ -10,6 +10,7 @@ import { RELEASES_KEPT } from "../../shared/model/release.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { type Random, seededRandom } from "../../shared/ports/random.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
+import { runLoops } from "../loops/control-loop.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { Transaction } from "../store/store-access.js";
 import { releasesOf } from "./core/read-releases.js";
@@ -20,7 +21,7 @@ import {
   endDeployment,
   renewDeployment,
 } from "./deployments.js";
-import { LeaseKeeper } from "./lease-keeper.js";
+import { leaseKeeper } from "./lease-keeper.js";
 
 const by = { User: "ci", Role: "operator", Address: "", Agent: "" } as const;
 
@@ -47,7 +48,8 @@ class World {
     log.lead();
     log.release();
     const term = new AbortController();
-    const ended = new LeaseKeeper({ store, clock: this.clock, logger: testLogger }).run(term);
+    const context = { store, clock: this.clock, logger: testLogger };
+    const ended = runLoops([leaseKeeper(context)], context, term.signal);
     this.stop = () => {
       term.abort();
       return ended;

@@ -5,9 +5,10 @@ import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { sampleCluster, sampleNode, sampleService } from "../../test/samples/objects.js";
 import { testLogger } from "../../test/setup/bug-watch.js";
+import { runLoops } from "../loops/control-loop.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import type { Store } from "../store/store.js";
-import { RouterKeeper } from "./router-keeper.js";
+import { routerKeeper } from "./router-keeper.js";
 
 /** Runs the keeper in a cluster that gets its first route while a manager has release 0.3.0. */
 async function routeBesideEarlierManager(): Promise<Store> {
@@ -24,13 +25,8 @@ async function routeBesideEarlierManager(): Promise<Store> {
   });
   expect(store.stateFormat).toBe(1);
   const term = new AbortController();
-  const keeper = new RouterKeeper({
-    store,
-    clock,
-    random: seededRandom("keeper"),
-    logger: testLogger,
-  });
-  const running = keeper.run(term);
+  const context = { store, clock, random: seededRandom("keeper"), logger: testLogger };
+  const running = runLoops([routerKeeper(context)], context, term.signal);
   await clock.advance(100);
   term.abort();
   await running;

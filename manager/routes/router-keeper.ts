@@ -4,60 +4,37 @@
  */
 import { newId, type ServiceId } from "../../shared/model/ids.js";
 import { DEFAULT_ROUTER_IMAGE } from "../../shared/model/router.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { ControlLoop } from "../loops/control-loop.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { Loop, LoopContext } from "../loops/loop.js";
 import { findRecord } from "../records/core/read-records.js";
 import { createRecord, removeRecord } from "../records/write-records.js";
 import { isReadableByManagers, RECORDS_FORMAT } from "../store/core/manager-formats.js";
-import type { StoreAccess, Transaction } from "../store/store-access.js";
+import type { Transaction } from "../store/store-access.js";
 import { changesRoutes } from "./core/claimed-routes.js";
 import { defaultRouterImage, IMAGE_RECORD } from "./core/router-image.js";
 import { planFloating } from "./floating/floating-service.js";
 import { planRouter } from "./router-service.js";
 
-export interface RouterKeeperOptions {
-  readonly store: StoreAccess;
-  readonly clock: Clock;
+export interface RouterKeeperOptions extends LoopContext {
   readonly random: Random;
-  readonly logger: Logger;
 }
 
-export class RouterKeeper implements LeaderLoop {
-  readonly name = "router keeper";
-  readonly #options: RouterKeeperOptions;
+export function routerKeeper({ random, store }: RouterKeeperOptions): Loop {
+  return {
+    name: "router keeper",
+    wakesOn: (event) => event.type === "cluster" || changesRoutes(event),
+    pass: () => store.update((tx) => reconcileServices(tx, random)),
+  };
+}
 
-  constructor(options: RouterKeeperOptions) {
-    this.#options = options;
-  }
-
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { clock, logger, random, store } = this.#options;
-    const reconcile = (): Promise<void> =>
-      store.update((tx) => {
-        const defaultImage = defaultRouterImage(tx.view);
-        const change = planRouter(tx.view, newId<ServiceId>(random), tx.atMs);
-        if (change?.kind === "create-service")
-          tx.apply({ kind: "update-cluster", hasRouted: true });
-        storeDefaultImage(tx, defaultImage);
-        if (change !== undefined) tx.apply(change);
-        const floating = planFloating(tx.view, newId<ServiceId>(random), tx.atMs);
-        if (floating !== undefined) tx.apply(floating);
-      });
-    const loop = new ControlLoop<"router">({ name: this.name, clock, logger, reconcile });
-    const watch = store.watch(({ events }) => {
-      if (events.some((event) => event.type === "cluster" || changesRoutes(event)))
-        loop.enqueue("router");
-    });
-    try {
-      loop.enqueue("router");
-      await loop.run({ signal });
-    } finally {
-      watch.close();
-    }
-  }
+function reconcileServices(tx: Transaction, random: Random): void {
+  const defaultImage = defaultRouterImage(tx.view);
+  const change = planRouter(tx.view, newId<ServiceId>(random), tx.atMs);
+  if (change?.kind === "create-service") tx.apply({ kind: "update-cluster", hasRouted: true });
+  storeDefaultImage(tx, defaultImage);
+  if (change !== undefined) tx.apply(change);
+  const floating = planFloating(tx.view, newId<ServiceId>(random), tx.atMs);
+  if (floating !== undefined) tx.apply(floating);
 }
 
 /**

@@ -6,7 +6,7 @@
  */
 import { newId } from "../../shared/model/ids.js";
 import type { Random } from "../../shared/ports/random.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { LeaderLoop } from "../loops/loop.js";
 import { OperationKeeper } from "../operations/operation-keeper.js";
 import type { OperationKind } from "../operations/operation-kind.js";
 import { allVolumes } from "../volumes/core/lookup/read-volumes.js";

@@ -4,15 +4,13 @@
  */
 import { CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import { type Node, readableFormat } from "../../shared/model/node.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import type { Logger } from "../../shared/ports/logger.js";
-import { ControlLoop } from "../loops/control-loop.js";
-import type { LeaderLoop } from "../loops/leader-loops.js";
+import type { KeyedLoop, LoopContext } from "../loops/loop.js";
+import { WorkQueue } from "../loops/work-queue.js";
 import { hasRoom } from "../store/batches.js";
 import type { StoreEvent } from "../store/core/change.js";
 import { isReadableByManagers, RECORDS_FORMAT } from "../store/core/manager-formats.js";
 import type { StoreView } from "../store/core/view.js";
-import type { StoreAccess, Transaction } from "../store/store-access.js";
+import type { Transaction } from "../store/store-access.js";
 import { repositoryFacts } from "./core/lookup/read-volumes.js";
 import { VolumeIndex } from "./core/lookup/volume-index.js";
 import { namesOfTask } from "./core/model/mounts.js";
@@ -31,61 +29,18 @@ export function collectingDelayMs(volumes: number): number | undefined {
   return delayMs < DELAY_MIN_MS ? undefined : delayMs;
 }
 
-export interface VolumeKeeperOptions {
-  readonly store: StoreAccess;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+export function volumeKeeper({ clock, store }: LoopContext): KeyedLoop {
+  const queue = new WorkQueue<string>(clock);
+  const delaysMs = new Map<string, number>();
 
-export class VolumeKeeper implements LeaderLoop {
-  readonly name = "volume keeper";
-  readonly #store: StoreAccess;
-  readonly #loop: ControlLoop<string>;
-  readonly #delaysMs = new Map<string, number>();
-
-  constructor({ clock, logger, store }: VolumeKeeperOptions) {
-    this.#store = store;
-    const reconcile = (name: string): Promise<void> =>
-      store.update((tx) => this.#reconcile(tx, name));
-    this.#loop = new ControlLoop({
-      name: this.name,
-      clock,
-      logger,
-      concurrency: NAMES_AT_ONCE,
-      reconcile,
-    });
-  }
-
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const watch = this.#store.watch(({ events }) => {
-      const index = this.#store.committed.index(VolumeIndex);
-      for (const event of events) {
-        if (event.type === "node" && isOldManager(event.before) && !isOldManager(event.after))
-          this.#enqueueAll();
-        const started = namesOfStartedTask(this.#store.committed, event);
-        for (const name of [...index.namesAffectedBy(event), ...started]) {
-          const delayMs = this.#delaysMs.get(name);
-          if (delayMs === undefined) this.#loop.enqueue(name);
-          else this.#loop.enqueueAfter(name, delayMs);
-        }
-      }
-    });
-    try {
-      this.#enqueueAll();
-      await this.#loop.run({ signal });
-    } finally {
-      watch.close();
-    }
-  }
-
-  #enqueueAll(): void {
-    const view = this.#store.committed;
+  const enqueueAll = (): void => {
+    const view = store.committed;
     for (const name of [...view.index(VolumeIndex).names(), ...view.backups().map(({ id }) => id)])
-      this.#loop.enqueue(name);
-  }
+      queue.enqueue(name);
+  };
 
-  /** The events of this command lead to the next, for the records that did not fit. */
-  #reconcile(tx: Transaction, name: string): void {
+  // The events of this command lead to the next, for the records that did not fit.
+  const reconcile = (tx: Transaction, name: string): void => {
     const { view } = tx;
     if (!isReadableByManagers(view, RECORDS_FORMAT)) return;
     if (name === CLUSTER_BACKUP) {
@@ -94,12 +49,33 @@ export class VolumeKeeper implements LeaderLoop {
     }
     const { changed, removedKeys, wakeInMs } = planRecords(view, name, tx.atMs);
     const delayMs = collectingDelayMs(view.index(VolumeIndex).named(name).all.length);
-    if (delayMs === undefined) this.#delaysMs.delete(name);
-    else this.#delaysMs.set(name, delayMs);
-    if (wakeInMs !== undefined) this.#loop.enqueueAfter(name, wakeInMs);
+    if (delayMs === undefined) delaysMs.delete(name);
+    else delaysMs.set(name, delayMs);
+    if (wakeInMs !== undefined) queue.enqueueAfter(name, wakeInMs);
     for (const volume of changed) if (hasRoom(tx)) putVolume(tx, volume);
     for (const key of removedKeys) if (hasRoom(tx)) removeVolume(tx, key);
-  }
+  };
+
+  return {
+    name: "volume keeper",
+    queue,
+    concurrency: NAMES_AT_ONCE,
+    start: enqueueAll,
+    observe(events) {
+      const index = store.committed.index(VolumeIndex);
+      for (const event of events) {
+        if (event.type === "node" && isOldManager(event.before) && !isOldManager(event.after))
+          enqueueAll();
+        const started = namesOfStartedTask(store.committed, event);
+        for (const name of [...index.namesAffectedBy(event), ...started]) {
+          const delayMs = delaysMs.get(name);
+          if (delayMs === undefined) queue.enqueue(name);
+          else queue.enqueueAfter(name, delayMs);
+        }
+      }
+    },
+    pass: (name) => store.update((tx) => reconcile(tx, name)),
+  };
 }
 
 /** The start of a task changes no copy, but its service is about to become a writer. */

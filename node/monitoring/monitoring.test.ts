@@ -76,6 +76,7 @@ test("a leader is ready, and reports Raft, the cluster and its own tasks", async
     expect(body.split("\n")).toContain(line);
   expect(body).toMatch(/^skep_raft_commit_duration_seconds_count [1-9]\d*$/m);
   expect(body).toMatch(/^skep_raft_fsync_duration_seconds_count [1-9]\d*$/m);
+  expect(body).toMatch(/^skep_loop_pass_duration_seconds_count\{loop="scheduler"\} [1-9]\d*$/m);
 });
 
 test("nothing else is served over TCP", async () => {

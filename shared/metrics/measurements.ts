@@ -11,6 +11,8 @@ const DISK_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25
 const REQUEST_BUCKETS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 10];
 /** A container starts within a second if its image is there, and within minutes if not. */
 const START_BUCKETS = [0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900];
+/** There are few buckets, because each of some thirty loops has its own series. */
+const PASS_BUCKETS = [0.001, 0.01, 0.1, 1, 10];
 
 export class Measurements {
   readonly registry = new Registry();
@@ -31,6 +33,13 @@ export class Measurements {
     name: "skep_task_start_duration_seconds",
     help: "Time from the decision that a task should run until it runs; recorded by the leader.",
     buckets: START_BUCKETS,
+  });
+  readonly loopPasses = new Histogram({
+    registers: [this.registry],
+    name: "skep_loop_pass_duration_seconds",
+    help: "Time for one pass of a loop, such as the scheduler, with its waits; recorded by the leader.",
+    labelNames: ["loop"],
+    buckets: PASS_BUCKETS,
   });
   readonly apiRequests = new Counter({
     registers: [this.registry],

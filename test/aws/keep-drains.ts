@@ -3,6 +3,7 @@ import { onTestFinished } from "vitest";
 
 import { checkWritesOf } from "../../manager/access/check-writes.js";
 import { drainKeeper } from "../../manager/drains/drains.js";
+import { runLoops } from "../../manager/loops/control-loop.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
@@ -12,5 +13,5 @@ export function keepDrains(store: StoreAccess): void {
   const term = new AbortController();
   onTestFinished(() => term.abort());
   const options = { store, clock: systemClock, logger: testLogger, random: seededRandom("drains") };
-  void drainKeeper({ ...options, checkWrites: checkWritesOf }).run(term);
+  void runLoops([drainKeeper({ ...options, checkWrites: checkWritesOf })], options, term.signal);
 }

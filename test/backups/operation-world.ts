@@ -3,6 +3,7 @@ import { expect, onTestFinished } from "vitest";
 
 import { checkWritesOf } from "../../manager/access/check-writes.js";
 import { drainKeeper } from "../../manager/drains/drains.js";
+import { runLoops } from "../../manager/loops/control-loop.js";
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
 import type { Change } from "../../manager/store/core/change.js";
@@ -19,7 +20,7 @@ import {
   repositoryFacts,
 } from "../../manager/volumes/core/lookup/read-volumes.js";
 import { volumeNamesOn } from "../../manager/volumes/core/placement/slot-volumes.js";
-import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
+import { volumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { putRepository } from "../../manager/volumes/write-volumes.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import type { BackupSettings } from "../../shared/model/backup-policy.js";
@@ -186,10 +187,14 @@ export class OperationWorld {
       rooms: ports.rooms,
       storage: ports,
     };
-    for (const Loop of [Orchestrator, Scheduler, VolumeKeeper])
-      void new Loop(options).run({ signal: this.#term.signal });
-    void drainKeeper({ ...options, checkWrites: checkWritesOf }).run(this.#term);
-    void volumeOperationKeeper(options).run({ signal: this.#term.signal });
+    const loops = [
+      ...new Orchestrator(options).loops,
+      new Scheduler(options),
+      volumeKeeper(options),
+      drainKeeper({ ...options, checkWrites: checkWritesOf }),
+      volumeOperationKeeper(options),
+    ];
+    void runLoops(loops, options, this.#term.signal);
   }
 
   apply(...changes: Change[]): Promise<void> {

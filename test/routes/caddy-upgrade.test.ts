@@ -1,7 +1,8 @@
 // The image of the routers across an upgrade of Skep, with the real API and leader.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { RouterKeeper } from "../../manager/routes/router-keeper.js";
+import { runLoops } from "../../manager/loops/control-loop.js";
+import { routerKeeper } from "../../manager/routes/router-keeper.js";
 import { planRouter } from "../../manager/routes/router-service.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { DEFAULT_ROUTER_IMAGE, ROUTER_SERVICE } from "../../shared/model/router.js";
@@ -195,7 +196,8 @@ test("routers that a leader of an earlier release has returned to its Caddy stay
   await skep(ADD_ROUTE);
   const term = new AbortController();
   const options = { store: swarm.api.store, clock: swarm.clock, logger: testLogger };
-  const keeping = new RouterKeeper({ ...options, random: seededRandom("former term") }).run(term);
+  const keeper = routerKeeper({ ...options, random: seededRandom("former term") });
+  const keeping = runLoops([keeper], options, term.signal);
   await swarm.clock.advance(SETTLE_MS);
   await expectImage(DEFAULT_ROUTER_IMAGE);
   term.abort();

@@ -4,9 +4,10 @@ import { createServer, type IncomingMessage, type RequestListener, type Server }
 import type { AddressInfo } from "node:net";
 
 import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
+import { runLoops } from "../../manager/loops/control-loop.js";
 import type { ClusterEvent } from "../../manager/monitoring/events/core/cluster-event.js";
 import { describeChange } from "../../manager/monitoring/events/core/describe-change.js";
-import { CertificateKeeper } from "../../manager/routes/certificates/certificate-keeper.js";
+import { certificateLoops } from "../../manager/routes/certificates/certificate-keeper.js";
 import type { DnsOrdersOptions } from "../../manager/routes/certificates/dns/dns-orders.js";
 import {
   type CertificateStatus,
@@ -96,7 +97,7 @@ export class KeeperWorld implements AsyncDisposable {
     };
     const log = (...line: unknown[]): void => void this.lines.push(JSON.stringify(line));
     const logger: Logger = { ...silentLogger, info: log, warn: log, child: () => logger };
-    this.#running = new CertificateKeeper({
+    const loops = certificateLoops({
       store: {
         get committed() {
           return store.committed;
@@ -115,7 +116,8 @@ export class KeeperWorld implements AsyncDisposable {
         this.lookups++;
         return Promise.resolve(this.addresses);
       },
-    }).run({ signal });
+    });
+    this.#running = runLoops(loops, { store, clock: this.#clock, logger }, signal);
   }
 
   depose(): Promise<void> {

@@ -2,10 +2,11 @@
 import { expect, onTestFinished, test } from "vitest";
 
 import { lostAddresses } from "../../manager/drill/core/lost-addresses.js";
+import { runLoops } from "../../manager/loops/control-loop.js";
 import { jobEvents } from "../../manager/monitoring/events/core/job-events.js";
 import { notificationOf } from "../../manager/notifications/core/notification.js";
 import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
-import { AddressJobKeeper } from "../../manager/routes/address-jobs/address-job-keeper.js";
+import { addressJobKeeper } from "../../manager/routes/address-jobs/address-job-keeper.js";
 import { showAddressJobs } from "../../manager/routes/show-address-jobs.js";
 import type { Task } from "../../shared/model/task.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
@@ -39,7 +40,8 @@ async function start(image = "once", StateFormat = STATE_FORMAT) {
     term.abort();
     term = new AbortController();
     const reportOf = (id: string) => (unhealthy.has(id) ? { unhealthy: "no peers" } : undefined);
-    void new AddressJobKeeper({ store, clock, random, reportOf, logger: testLogger }).run(term);
+    const context = { store, clock, random, reportOf, logger: testLogger };
+    void runLoops([addressJobKeeper(context)], context, term.signal);
   };
   onTestFinished(() => {
     term.abort();

@@ -1,6 +1,7 @@
 /** A preset of `World`: the stack `shop` with its watches, steady visitors, and the notifications. Nothing is undone. */
 import { onTestFinished } from "vitest";
 
+import { runLoops } from "../../manager/loops/control-loop.js";
 import { EventLog } from "../../manager/monitoring/events/event-log.js";
 import { NotificationLog } from "../../manager/notifications/notification-log.js";
 import { findOperation } from "../../manager/operations/core/read-operations.js";
@@ -136,10 +137,9 @@ export class WatchWorld {
   #lead(): RecentTraffic {
     const { clock, store } = this.world;
     const traffic = new RecentTraffic(clock);
+    const context = { store, clock, logger: testLogger };
     const loops = watchLoops({
-      store,
-      clock,
-      logger: testLogger,
+      ...context,
       traffic: () => traffic,
       explain: async ({ message, services }) => ({
         message,
@@ -155,7 +155,7 @@ export class WatchWorld {
         return { undoId: "undo", notes: ["a note"] };
       },
     });
-    for (const loop of loops) void loop.run({ signal: this.#term.signal });
+    void runLoops(loops, context, this.#term.signal);
     return traffic;
   }
 

@@ -2,7 +2,8 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
-import { EncryptionSwitcher } from "../../manager/networks/encryption/encryption-switcher.js";
+import { runLoops } from "../../manager/loops/control-loop.js";
+import { encryptionSwitcher } from "../../manager/networks/encryption/encryption-switcher.js";
 import { Allocator } from "../../manager/orchestration/allocator/allocator.js";
 import { RecentlyReleased } from "../../manager/orchestration/allocator/core/recently-released.js";
 import {
@@ -27,8 +28,8 @@ import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
-import { DirectoryKeeper } from "../../manager/volumes/directory-keeper.js";
-import { VolumeKeeper } from "../../manager/volumes/volume-keeper.js";
+import { directoryKeeper } from "../../manager/volumes/directory-keeper.js";
+import { volumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { newId, type NodeId, type ServiceId } from "../../shared/model/ids.js";
@@ -267,13 +268,13 @@ export function lead(store: StoreAccess, clock: ManualClock, random: Random): Te
   const options = { store, clock, logger: testLogger };
   const orchestrator = new Orchestrator({ ...options, random });
   const loops = [
-    orchestrator,
+    ...orchestrator.loops,
     new Allocator({ ...options, recentlyReleased: new RecentlyReleased() }),
     new Scheduler(options),
-    new VolumeKeeper(options),
-    new DirectoryKeeper(options),
-    new EncryptionSwitcher(options),
+    volumeKeeper(options),
+    directoryKeeper(options),
+    encryptionSwitcher(options),
   ];
-  const ended = Promise.all(loops.map((loop) => loop.run({ signal: stop.signal })));
+  const ended = runLoops(loops, options, stop.signal);
   return { orchestrator, stop, ended };
 }

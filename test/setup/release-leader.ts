@@ -1,27 +1,28 @@
 /** Carries out the deployments that an `ApiFixture` accepts. */
 import type { ApiHost } from "../../manager/api/api-host.js";
 import { releaseLoops } from "../../manager/deployments/release-loops.js";
-import type { LeaderLoop } from "../../manager/loops/leader-loops.js";
+import { runLoops } from "../../manager/loops/control-loop.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { testLogger } from "./bug-watch.js";
 
 export class ReleaseLeader {
-  readonly #loops: () => LeaderLoop[];
+  readonly #lead: (term: AbortSignal) => Promise<void>;
   #term = new AbortController();
   #ended: Promise<unknown> | undefined;
 
   constructor(host: ApiHost, store: StoreAccess, clock: Clock) {
     const options = { store, clock, random: seededRandom("releases"), logger: testLogger };
-    this.#loops = () => releaseLoops({ ...options, manager: host.manager() });
+    this.#lead = (term) =>
+      runLoops(releaseLoops({ ...options, manager: host.manager() }), options, term);
   }
 
   /** The loops of a new term know only what is stored. */
   async restart(): Promise<void> {
     await this.stop();
     this.#term = new AbortController();
-    this.#ended = Promise.all(this.#loops().map((loop) => loop.run(this.#term)));
+    this.#ended = this.#lead(this.#term.signal);
   }
 
   async stop(): Promise<void> {

@@ -3,9 +3,10 @@
  * wait. Time passes only while a command, or the test, sleeps.
  */
 import { checkWritesOf } from "../../manager/access/check-writes.js";
-import { ProblemKeeper } from "../../manager/problems/problem-keeper.js";
+import { runLoops } from "../../manager/loops/control-loop.js";
+import { problemKeeper } from "../../manager/problems/problem-keeper.js";
 import { imageChangeKeeper } from "../../manager/routes/image-change/image-change.js";
-import { RouterKeeper } from "../../manager/routes/router-keeper.js";
+import { routerKeeper } from "../../manager/routes/router-keeper.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
 import type { Task } from "../../shared/docker-api/task.js";
@@ -73,13 +74,10 @@ export class SimulatedSwarm {
     this.#routerTerm.abort();
     this.#routerTerm = new AbortController();
     const options = { store: this.api.store, clock: this.clock, logger: testLogger };
-    const keeper = new RouterKeeper({ ...options, random: seededRandom("routers") });
+    const keeper = routerKeeper({ ...options, random: seededRandom("routers") });
     const updates = imageChangeKeeper({ ...options, checkWrites: checkWritesOf });
-    this.#routerKeeper = Promise.all([
-      this.#routerKeeper,
-      keeper.run(this.#routerTerm),
-      updates.run(this.#routerTerm),
-    ]);
+    const ended = runLoops([keeper, updates], options, this.#routerTerm.signal);
+    this.#routerKeeper = Promise.all([this.#routerKeeper, ended]);
   }
 
   /** A second call begins a new term. @param lastLines what every failed task has printed */
@@ -90,13 +88,9 @@ export class SimulatedSwarm {
       managerStatus: () => undefined,
       logs: { lastLines: () => Promise.resolve(lastLines) },
     };
-    const keeper = new ProblemKeeper({
-      store: this.api.store,
-      manager,
-      clock: this.clock,
-      logger: testLogger,
-    });
-    this.#problemKeeper = Promise.all([this.#problemKeeper, keeper.run(this.#problemTerm)]);
+    const context = { store: this.api.store, manager, clock: this.clock, logger: testLogger };
+    const ended = runLoops([problemKeeper(context)], context, this.#problemTerm.signal);
+    this.#problemKeeper = Promise.all([this.#problemKeeper, ended]);
   }
 
   skep(line: string, options: RunOptions = {}): Promise<SkepRun> {

@@ -3,16 +3,13 @@
  * time.
  */
 import { assertNever } from "../../../shared/errors/assert.js";
-import type { Clock } from "../../../shared/ports/clock.js";
-import type { Logger } from "../../../shared/ports/logger.js";
-import { ControlLoop } from "../../loops/control-loop.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { Loop, LoopContext } from "../../loops/loop.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 import type { MembershipChange } from "../../raft/core/membership.js";
 import type { RaftStatus } from "../../raft/core/node.js";
 import type { StoreEvent } from "../../store/core/change.js";
-import type { StoreAccess } from "../../store/store-access.js";
 import { type MembershipStep, planMembership } from "./core/plan-membership.js";
+import type { ManagerList } from "./manager-list.js";
 
 /** The part of this manager's Raft member that the reconciler needs. */
 export interface RaftGroup {
@@ -21,12 +18,9 @@ export interface RaftGroup {
   transferLeadershipTo(to: MemberId): void;
 }
 
-export interface MembershipReconcilerOptions {
-  readonly store: StoreAccess;
-  readonly consensus: RaftGroup;
-  readonly isUp: (member: MemberId) => boolean;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface MembershipReconcilerOptions extends LoopContext {
+  readonly raft: RaftGroup;
+  readonly managers: Pick<ManagerList, "isReachable">;
 }
 
 /**
@@ -35,80 +29,62 @@ export interface MembershipReconcilerOptions {
  */
 const POLL_MS = 100;
 
-export class MembershipReconciler implements LeaderLoop {
-  readonly name = "raft membership reconciler";
-  readonly #options: MembershipReconcilerOptions;
-  readonly #loop: ControlLoop<"members">;
+export function membershipReconciler(options: MembershipReconcilerOptions): Loop {
+  return {
+    name: "raft membership reconciler",
+    wakesOn: concernsMember,
+    async pass({ repeat, repeatAfter }) {
+      const step = nextStep(options);
+      if (step === undefined) return;
+      await execute(step, options);
+      if (step.kind === "wait" || step.kind === "transfer-leadership") repeatAfter(POLL_MS);
+      else repeat();
+    },
+  };
+}
 
-  constructor(options: MembershipReconcilerOptions) {
-    this.#options = options;
-    this.#loop = new ControlLoop({
-      name: this.name,
-      clock: options.clock,
-      logger: options.logger,
-      reconcile: () => this.#reconcile(),
-    });
-  }
+function nextStep({
+  managers,
+  raft,
+  store,
+}: MembershipReconcilerOptions): MembershipStep | undefined {
+  const { id, lastIndex, membership, progress } = raft.status;
+  return planMembership(store.committed.nodes(), {
+    id,
+    membership,
+    lastIndex,
+    matchIndex: (member) => progress.get(member)?.matchIndex ?? 0,
+    isUp: (member) => managers.isReachable(member),
+  });
+}
 
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const watch = this.#options.store.watch(({ events }) => {
-      if (events.some(concernsMember)) this.#loop.enqueue("members");
-    });
-    try {
-      this.#loop.enqueue("members");
-      await this.#loop.run({ signal });
-    } finally {
-      watch.close();
-    }
-  }
-
-  async #reconcile(): Promise<void> {
-    const step = this.#nextStep();
-    if (step === undefined) return;
-    await this.#execute(step);
-    if (step.kind === "wait" || step.kind === "transfer-leadership") {
-      this.#loop.enqueueAfter("members", POLL_MS);
-    } else this.#loop.enqueue("members");
-  }
-
-  #nextStep(): MembershipStep | undefined {
-    const { consensus, isUp, store } = this.#options;
-    const { id, lastIndex, membership, progress } = consensus.status;
-    return planMembership(store.committed.nodes(), {
-      id,
-      membership,
-      lastIndex,
-      matchIndex: (member) => progress.get(member)?.matchIndex ?? 0,
-      isUp,
-    });
-  }
-
-  async #execute(step: MembershipStep): Promise<void> {
-    const { consensus, logger, store } = this.#options;
-    switch (step.kind) {
-      case "wait":
-        return;
-      case "change":
-        logger.info({ ...step.change }, "changing the raft membership");
-        await consensus.changeMembership({
-          kind: "change",
-          changes: [step.change],
-          joint: "if-needed",
-        });
-        return;
-      case "transfer-leadership":
-        logger.info({ to: step.to }, "transferring leadership before this manager is removed");
-        consensus.transferLeadershipTo(step.to);
-        return;
-      case "clear":
-        await store.update((tx) => {
-          if (tx.view.node(step.nodeId)?.manager === undefined) return;
-          tx.apply({ kind: "set-manager", nodeId: step.nodeId });
-        });
-        return;
-      default:
-        assertNever(step);
-    }
+async function execute(
+  step: MembershipStep,
+  { logger, raft, store }: MembershipReconcilerOptions,
+): Promise<void> {
+  switch (step.kind) {
+    case "wait":
+      return;
+    case "change":
+      logger.info({ ...step.change }, "changing the raft membership");
+      await raft.changeMembership({
+        kind: "change",
+        changes: [step.change],
+        joint: "if-needed",
+      });
+      return;
+    case "transfer-leadership":
+      logger.info({ to: step.to }, "transferring leadership before this manager is removed");
+      raft.transferLeadershipTo(step.to);
+      return;
+    case "clear":
+      await store.update((tx) => {
+        if (tx.view.node(step.nodeId)?.manager === undefined) return;
+        tx.apply({ kind: "set-manager", nodeId: step.nodeId });
+      });
+      return;
+    default:
+      assertNever(step);
   }
 }
 

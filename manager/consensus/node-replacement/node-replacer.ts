@@ -1,12 +1,9 @@
 /** The leader's loop that removes the nodes that others replace, one step at a time. */
 import { type Node, nodeHostname, REPLACES_LABEL } from "../../../shared/model/node.js";
-import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { ControlLoop } from "../../loops/control-loop.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
-import type { StoreEvent } from "../../store/core/change.js";
+import type { Loop, LoopContext } from "../../loops/loop.js";
 import type { StoreView } from "../../store/core/view.js";
-import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import type { Transaction } from "../../store/store-access.js";
 import type { ManagerList } from "../membership/manager-list.js";
 import { planNodeRemoval } from "./core/plan-node-removal.js";
 import {
@@ -15,11 +12,8 @@ import {
   type ReplacementView,
 } from "./core/plan-replacement.js";
 
-export interface NodeReplacerOptions {
-  readonly store: StoreAccess;
+export interface NodeReplacerOptions extends LoopContext {
   readonly managers: Pick<ManagerList, "reachableVoters" | "voters">;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /**
@@ -27,83 +21,43 @@ export interface NodeReplacerOptions {
  */
 const RECHECK_MS = 1_000;
 
-export class NodeReplacer implements LeaderLoop {
-  readonly name = "node replacer";
-  readonly #options: NodeReplacerOptions;
-  readonly #loop: ControlLoop<"nodes">;
-  /** Last logged reason per node. */
-  readonly #reasons = new Map<string, string>();
-  /**
-   * A pass reads all nodes, so without a successor it is not repeated for each change of a node.
-   */
-  #hasSuccessors = false;
-
-  constructor(options: NodeReplacerOptions) {
-    this.#options = options;
-    this.#loop = new ControlLoop({
-      ...options,
-      name: this.name,
-      reconcile: () => this.#reconcile(),
-    });
-  }
-
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const watch = this.#options.store.watch(({ events }) => {
-      const matters = ({ after, type }: StoreEvent): boolean =>
-        type === "node" && (this.#hasSuccessors || (after !== undefined && isSuccessor(after)));
-      if (events.some(matters)) this.#loop.enqueue("nodes");
-    });
-    try {
-      this.#loop.enqueue("nodes");
-      await this.#loop.run({ signal });
-    } finally {
-      watch.close();
-    }
-  }
-
-  async #reconcile(): Promise<void> {
-    const { store } = this.#options;
-    const successors = store.committed.nodes().filter(isSuccessor);
-    this.#hasSuccessors = successors.length > 0;
-    for (const { id } of successors) {
-      const node = store.committed.node(id);
-      const step = node && this.#plan(node, store.committed);
-      if (node === undefined || step === undefined) continue;
-      if (step.kind === "wait") {
-        this.#logReason(node, step.reason);
-        this.#loop.enqueueAfter("nodes", RECHECK_MS);
-        continue;
+export function nodeReplacer(options: NodeReplacerOptions): Loop {
+  const { logger, store } = options;
+  const plan = (node: Node, view: StoreView): ReplacementStep | undefined =>
+    planReplacement(node, replacementView(view, options));
+  const loggedReasons = new Map<string, string>();
+  // A pass reads all nodes, so without a successor it is not repeated for each change of a node.
+  let hasSuccessors = false;
+  return {
+    name: "node replacer",
+    wakesOn: ({ after, type }) =>
+      type === "node" && (hasSuccessors || (after !== undefined && isSuccessor(after))),
+    async pass({ repeat, repeatAfter }) {
+      const successors = store.committed.nodes().filter(isSuccessor);
+      hasSuccessors = successors.length > 0;
+      for (const { id } of successors) {
+        const node = store.committed.node(id);
+        const step = node && plan(node, store.committed);
+        if (node === undefined || step === undefined) continue;
+        if (step.kind === "wait") {
+          const { reason = "" } = step;
+          if (reason !== "" && reason !== loggedReasons.get(id)) logReason(logger, node, reason);
+          loggedReasons.set(id, reason);
+          repeatAfter(RECHECK_MS);
+          continue;
+        }
+        // Planned again on the newest state, which may contain a node that has returned.
+        const executed = await store.update((tx) => {
+          const present = tx.view.node(id);
+          const current = present && plan(present, tx.view);
+          if (present !== undefined && current !== undefined) execute(current, present, tx);
+          return current;
+        });
+        logStep(logger, node, executed);
+        repeat();
       }
-      // Planned again on the newest state, which may contain a node that has returned.
-      const executed = await store.update((tx) => {
-        const present = tx.view.node(id);
-        const current = present && this.#plan(present, tx.view);
-        if (present !== undefined && current !== undefined) execute(current, present, tx);
-        return current;
-      });
-      this.#logStep(node, executed);
-      this.#loop.enqueue("nodes");
-    }
-  }
-
-  #plan(node: Node, view: StoreView): ReplacementStep | undefined {
-    return planReplacement(node, replacementView(view, this.#options));
-  }
-
-  #logReason(node: Node, reason = ""): void {
-    if (reason === (this.#reasons.get(node.id) ?? "")) return;
-    this.#reasons.set(node.id, reason);
-    if (reason === "") return;
-    const context = { nodeId: node.id, hostname: nodeHostname(node), reason };
-    this.#options.logger.warn(context, "a node does not replace its predecessor yet");
-  }
-
-  #logStep(node: Node, step: ReplacementStep | undefined): void {
-    if (step === undefined || !("former" in step)) return;
-    const { former, kind } = step;
-    const context = { nodeId: node.id, former: former.id, hostname: nodeHostname(former), kind };
-    this.#options.logger.info(context, "a node replaces its predecessor");
-  }
+    },
+  };
 }
 
 /**
@@ -158,4 +112,16 @@ function execute(step: ReplacementStep, { id: nodeId, spec }: Node, tx: Transact
       tx.apply({ kind: "update-node", nodeId, spec: { ...spec, Labels: labels } });
     }
   }
+}
+
+function logReason(logger: Logger, node: Node, reason: string): void {
+  const context = { nodeId: node.id, hostname: nodeHostname(node), reason };
+  logger.warn(context, "a node does not replace its predecessor yet");
+}
+
+function logStep(logger: Logger, node: Node, step: ReplacementStep | undefined): void {
+  if (step === undefined || !("former" in step)) return;
+  const { former, kind } = step;
+  const context = { nodeId: node.id, former: former.id, hostname: nodeHostname(former), kind };
+  logger.info(context, "a node replaces its predecessor");
 }

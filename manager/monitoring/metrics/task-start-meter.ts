@@ -6,14 +6,24 @@ import type { Histogram } from "prom-client";
 
 import { whenAborted } from "../../../shared/async/signals.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
+import type { Measurements } from "../../../shared/metrics/measurements.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { Activity, LoopContext } from "../../loops/loop.js";
 import type { StoreWatcher } from "../../store/store-access.js";
 
-export class TaskStartMeter implements LeaderLoop {
+interface TaskStartMeterOptions extends LoopContext {
+  readonly measurements: Measurements | undefined;
+}
+
+/** A manager without measurements has no meter. */
+export function taskStartMeters({ clock, measurements, store }: TaskStartMeterOptions): Activity[] {
+  return measurements ? [new TaskStartMeter(store, measurements.taskStarts, clock)] : [];
+}
+
+export class TaskStartMeter implements Activity {
   readonly name = "task start meter";
   readonly #store: StoreWatcher;
   readonly #starts: Histogram;

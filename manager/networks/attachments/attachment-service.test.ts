@@ -7,6 +7,7 @@ import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { sampleNode } from "../../../test/samples/objects.js";
 import { sampleNetwork } from "../../../test/store/samples.js";
+import { runLoops } from "../../loops/control-loop.js";
 import { Allocator } from "../../orchestration/allocator/allocator.js";
 import { RecentlyReleased } from "../../orchestration/allocator/core/recently-released.js";
 import { createMemoryStore } from "../../store/memory-store.js";
@@ -38,12 +39,8 @@ beforeEach(async () => {
     tx.apply({ kind: "create-network", network: back });
   });
   allocator = new AbortController();
-  void new Allocator({
-    store,
-    clock,
-    recentlyReleased: new RecentlyReleased(),
-    logger: silentLogger,
-  }).run(allocator);
+  const context = { store, clock, recentlyReleased: new RecentlyReleased(), logger: silentLogger };
+  void runLoops([new Allocator(context)], context, allocator.signal);
   await clock.advance(1);
 });
 

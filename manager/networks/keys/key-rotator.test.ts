@@ -6,9 +6,10 @@ import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../../shared/ports/random.js";
 import { sampleNode } from "../../../test/samples/objects.js";
 import { sampleCluster, sampleNetwork } from "../../../test/store/samples.js";
+import { runLoops } from "../../loops/control-loop.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { Store } from "../../store/store.js";
-import { KeyRotator, ROTATION_MS } from "./key-rotator.js";
+import { keyRotator, ROTATION_MS } from "./key-rotator.js";
 
 const MINUTE_MS = 60_000;
 const ENCRYPTED = sampleNetwork("vault", { spec: { Name: "vault", Options: { encrypted: "" } } });
@@ -30,7 +31,8 @@ beforeEach(async () => {
 async function startRotator(): Promise<Disposable> {
   const stop = new AbortController();
   const random = seededRandom("keys");
-  void new KeyRotator({ store, clock, random, logger: silentLogger }).run(stop);
+  const context = { store, clock, random, logger: silentLogger };
+  void runLoops([keyRotator(context)], context, stop.signal);
   await clock.advance(1);
   return { [Symbol.dispose]: () => stop.abort() };
 }

@@ -14,8 +14,10 @@ import {
   type ServiceSketch,
 } from "../../../test/samples/objects.js";
 import { sampleNetwork } from "../../../test/store/samples.js";
+import { runLoops } from "../../loops/control-loop.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { Store } from "../../store/store.js";
+import type { StoreAccess } from "../../store/store-access.js";
 import { Allocator } from "./allocator.js";
 import { RecentlyReleased } from "./core/recently-released.js";
 
@@ -55,16 +57,16 @@ function addressOf({ addresses = [] }: Task): string | undefined {
   return addresses[0]?.addresses[0];
 }
 
+function runAllocator(store: StoreAccess, clock: ManualClock, term: AbortSignal): Promise<void> {
+  const context = { store, clock, recentlyReleased: new RecentlyReleased(), logger: silentLogger };
+  return runLoops([new Allocator(context)], context, term);
+}
+
 test("a full /24 is reported, and a released address is reused", async () => {
   const clock = new ManualClock();
   const { store } = createMemoryStore({ clock });
   const stop = new AbortController();
-  const running = new Allocator({
-    store,
-    clock,
-    recentlyReleased: new RecentlyReleased(),
-    logger: silentLogger,
-  }).run(stop);
+  const running = runAllocator(store, clock, stop.signal);
   await raise(store, 2);
   await clock.advance(1);
   await placePending(store);
@@ -106,12 +108,7 @@ test("the node of a global service's task serves the networks of that task", asy
   const clock = new ManualClock();
   const { store } = createMemoryStore({ clock });
   const stop = new AbortController();
-  const running = new Allocator({
-    store,
-    clock,
-    recentlyReleased: new RecentlyReleased(),
-    logger: silentLogger,
-  }).run(stop);
+  const running = runAllocator(store, clock, stop.signal);
   await raise(store, -ROOM);
   const made = sampleTask({ service: "web", slot: 0, node: "host2", state: "new" });
   await store.update((tx) => {
@@ -147,10 +144,7 @@ test.each(["before", "after"])(
     await raise(store, -ROOM);
     if (when === "before") await placeRouter();
     const stop = new AbortController();
-    const recentlyReleased = new RecentlyReleased();
-    const running = new Allocator({ store, clock, recentlyReleased, logger: silentLogger }).run(
-      stop,
-    );
+    const running = runAllocator(store, clock, stop.signal);
     await clock.advance(1);
     if (when === "after") await placeRouter();
     await clock.advance(1);
@@ -171,10 +165,8 @@ test("a new leader lets other work through while it reads the addresses, and mis
   const { store } = createMemoryStore({ clock });
   const lead = async (meanwhile: () => void): Promise<void> => {
     const stop = new AbortController();
-    const recentlyReleased = new RecentlyReleased();
     clock.after(0, meanwhile);
-    const allocator = new Allocator({ store, clock, recentlyReleased, logger: silentLogger });
-    const running = allocator.run(stop);
+    const running = runAllocator(store, clock, stop.signal);
     await clock.advance(30_000);
     stop.abort();
     await running;
@@ -212,8 +204,7 @@ test("the addresses of a failed command are not used again, because it may have 
     }),
   );
   const stop = new AbortController();
-  const recentlyReleased = new RecentlyReleased();
-  const running = new Allocator({ store, clock, recentlyReleased, logger: silentLogger }).run(stop);
+  const running = runAllocator(store, clock, stop.signal);
 
   await clock.advance(30_000);
 

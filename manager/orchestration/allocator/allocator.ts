@@ -9,13 +9,10 @@
  * stored on the task and the allocation is retried.
  */
 import type { Steps } from "../../../shared/core/steps.js";
-import type { Clock } from "../../../shared/ports/clock.js";
-import type { Logger } from "../../../shared/ports/logger.js";
-import { ControlLoop } from "../../loops/control-loop.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { KeyedLoop, LoopContext } from "../../loops/loop.js";
 import { runInTurns } from "../../loops/run-in-turns.js";
+import { WorkQueue } from "../../loops/work-queue.js";
 import type { StoreEvent } from "../../store/core/change.js";
-import type { StoreAccess } from "../../store/store-access.js";
 import { decideAllocation } from "./core/allocate.js";
 import { type AllocationKey, PendingAllocations } from "./core/pending-allocations.js";
 import type { RecentlyReleased } from "./core/recently-released.js";
@@ -27,18 +24,15 @@ const TRY_AGAIN_MS = 5_000;
 
 type Key = "pending" | "blocked";
 
-export interface AllocatorOptions {
-  readonly store: StoreAccess;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface AllocatorOptions extends LoopContext {
   /** Every manager tracks these from its start, whether it leads or not. */
   readonly recentlyReleased: RecentlyReleased;
 }
 
-export class Allocator implements LeaderLoop {
+export class Allocator implements KeyedLoop<Key> {
   readonly name = "allocator";
+  readonly queue: WorkQueue<Key>;
   readonly #options: AllocatorOptions;
-  readonly #loop: ControlLoop<Key>;
   /** Undefined until it is loaded, at the start and after a failed command. */
   #pending: PendingAllocations | undefined;
   /** What was pending before a failed command. */
@@ -46,26 +40,24 @@ export class Allocator implements LeaderLoop {
 
   constructor(options: AllocatorOptions) {
     this.#options = options;
-    this.#loop = new ControlLoop<Key>({
-      name: this.name,
-      clock: options.clock,
-      logger: options.logger.child({ part: this.name }),
-      reconcile: (key, signal) => this.#pass(key, signal),
-    });
+    this.queue = new WorkQueue(options.clock);
   }
 
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { store, clock } = this.#options;
-    const watch = store.watch(({ events }) => {
-      this.#pending?.observe(events, clock.nowMs());
-      this.#enqueueWork();
-    });
-    try {
-      this.#enqueueWork();
-      await this.#loop.run({ signal });
-    } finally {
-      watch.close();
-    }
+  start(): void {
+    this.#enqueueWork();
+  }
+
+  observe(events: readonly StoreEvent[]): void {
+    this.#pending?.observe(events, this.#options.clock.nowMs());
+    this.#enqueueWork();
+  }
+
+  async pass(key: Key, signal: AbortSignal): Promise<void> {
+    if (this.#pending === undefined) await runInTurns(this.#load(), this.#options.clock, signal);
+    if (key === "blocked") this.#pending?.retryBlocked();
+    await this.#write(this.#pending?.take(KEYS_PER_COMMAND) ?? []);
+    this.#enqueueWork();
+    if (this.#pending?.hasBlocked === true) this.queue.enqueueAfter("blocked", TRY_AGAIN_MS);
   }
 
   /**
@@ -120,15 +112,7 @@ export class Allocator implements LeaderLoop {
     }
   }
 
-  async #pass(key: Key, signal: AbortSignal): Promise<void> {
-    if (this.#pending === undefined) await runInTurns(this.#load(), this.#options.clock, signal);
-    if (key === "blocked") this.#pending?.retryBlocked();
-    await this.#write(this.#pending?.take(KEYS_PER_COMMAND) ?? []);
-    this.#enqueueWork();
-    if (this.#pending?.hasBlocked === true) this.#loop.enqueueAfter("blocked", TRY_AGAIN_MS);
-  }
-
   #enqueueWork(): void {
-    if (this.#pending === undefined || this.#pending.hasWork) this.#loop.enqueue("pending");
+    if (this.#pending === undefined || this.#pending.hasWork) this.queue.enqueue("pending");
   }
 }

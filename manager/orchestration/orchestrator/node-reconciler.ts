@@ -5,12 +5,11 @@
  */
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { isGlobal } from "../../../shared/model/service.js";
-import type { Clock } from "../../../shared/ports/clock.js";
-import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { ControlLoop } from "../../loops/control-loop.js";
+import type { KeyedLoop, LoopContext } from "../../loops/loop.js";
+import { WorkQueue } from "../../loops/work-queue.js";
 import type { StoreView } from "../../store/core/view.js";
-import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import type { Transaction } from "../../store/store-access.js";
 import { DirectoryIndex } from "../../volumes/core/directories/directory-index.js";
 import { VolumeIndex } from "../../volumes/core/lookup/volume-index.js";
 import { planEvictions } from "./core/evictions.js";
@@ -29,22 +28,18 @@ const RECHECK_MS = 2_000;
  */
 const NODES_AT_ONCE = 256;
 
-export class NodeReconciler {
+export class NodeReconciler implements KeyedLoop<NodeId> {
+  readonly name = "node-reconciler";
+  readonly concurrency = NODES_AT_ONCE;
+  readonly queue: WorkQueue<NodeId>;
   readonly #options: NodeReconcilerOptions;
-  readonly #loop: ControlLoop<NodeId>;
   /** The nodes that have changed in this term. */
   readonly #changed = new Set<NodeId>();
   readonly #downSinceMs = new Map<NodeId, number>();
 
   constructor(options: NodeReconcilerOptions) {
     this.#options = options;
-    this.#loop = new ControlLoop({
-      name: "node-reconciler",
-      clock: options.clock,
-      logger: options.logger,
-      concurrency: NODES_AT_ONCE,
-      reconcile: (nodeId) => this.#reconcile(nodeId),
-    });
+    this.queue = new WorkQueue(options.clock);
   }
 
   /**
@@ -52,17 +47,13 @@ export class NodeReconciler {
    * anyway.
    */
   enqueueUnchanged(nodeId: NodeId): void {
-    this.#loop.enqueue(nodeId);
+    this.queue.enqueue(nodeId);
   }
 
   enqueueChanged(nodeId: NodeId): void {
     this.#changed.add(nodeId);
-    this.#loop.enqueue(nodeId);
-    this.#loop.enqueueAfter(nodeId, RECHECK_MS);
-  }
-
-  run(options: { readonly signal: AbortSignal }): Promise<void> {
-    return this.#loop.run(options);
+    this.queue.enqueue(nodeId);
+    this.queue.enqueueAfter(nodeId, RECHECK_MS);
   }
 
   /** How long the node has been observed down; undefined if it is not. */
@@ -71,7 +62,7 @@ export class NodeReconciler {
     return sinceMs === undefined ? undefined : this.#options.clock.nowMs() - sinceMs;
   }
 
-  async #reconcile(nodeId: NodeId): Promise<void> {
+  async pass(nodeId: NodeId): Promise<void> {
     const { store, enqueueService } = this.#options;
     const view = store.committed;
     if (this.#changed.has(nodeId))
@@ -79,7 +70,7 @@ export class NodeReconciler {
     if (view.node(nodeId) === undefined) this.#changed.delete(nodeId);
     const downForMs = this.#downForMs(nodeId, view);
     const remaining = await store.update((tx) => this.#applyChanges(tx, nodeId, downForMs));
-    if (remaining > 0) this.#loop.enqueue(nodeId);
+    if (remaining > 0) this.queue.enqueue(nodeId);
   }
 
   /** @returns the number of changes that did not fit into the command */
@@ -87,9 +78,9 @@ export class NodeReconciler {
     const { clock, random } = this.#options;
     const time = { nowMs: clock.nowMs(), atMs: tx.atMs };
     const orphans = planOrphans(tx.view, nodeId, { downForMs, atMs: tx.atMs });
-    if (orphans.wakeInMs !== undefined) this.#loop.enqueueAfter(nodeId, orphans.wakeInMs);
+    if (orphans.wakeInMs !== undefined) this.queue.enqueueAfter(nodeId, orphans.wakeInMs);
     const { evictions, outcome } = planEvictions(tx.view, nodeId, time);
-    if (outcome === "retry") this.#loop.enqueueAfter(nodeId, RECHECK_MS);
+    if (outcome === "retry") this.queue.enqueueAfter(nodeId, RECHECK_MS);
     for (const change of orphans.changes.slice(0, ACTIONS_PER_COMMAND)) tx.apply(change);
     for (const eviction of evictions.slice(0, ACTIONS_PER_COMMAND))
       executeAction(tx, eviction, random);
@@ -108,11 +99,8 @@ export class NodeReconciler {
   }
 }
 
-export interface NodeReconcilerOptions {
-  readonly store: StoreAccess;
-  readonly clock: Clock;
+export interface NodeReconcilerOptions extends LoopContext {
   readonly random: Random;
-  readonly logger: Logger;
   readonly enqueueService: (serviceId: ServiceId) => void;
 }
 

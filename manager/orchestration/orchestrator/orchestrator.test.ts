@@ -10,6 +10,7 @@ import {
   sampleService,
   sampleTask,
 } from "../../../test/samples/objects.js";
+import { runLoops } from "../../loops/control-loop.js";
 import type { Change } from "../../store/core/change.js";
 import { Head } from "../../store/core/head.js";
 import { createMemoryStore } from "../../store/memory-store.js";
@@ -21,9 +22,10 @@ function start() {
   const schedule = (commit: () => void): void => void clock.after(1, commit);
   const { store, log } = createMemoryStore({ clock, schedule });
   const random = seededRandom("orchestrator");
-  const orchestrator = new Orchestrator({ store, clock, random, logger: silentLogger });
+  const context = { store, clock, random, logger: silentLogger };
+  const orchestrator = new Orchestrator(context);
   const stop = new AbortController();
-  const ended = orchestrator.run({ signal: stop.signal });
+  const ended = runLoops(orchestrator.loops, context, stop.signal);
   const sizes: number[] = [];
   store.watch(({ events }) => sizes.push(events.length));
   const end = async () => {
@@ -114,14 +116,14 @@ test("two successive leaders create no task twice", async () => {
   await world.clock.advance(100);
   const { sequence } = world.store.committed;
   await world.end();
-  const again = new Orchestrator({
+  const context = {
     store: world.store,
     clock: world.clock,
     random: seededRandom("another"),
     logger: silentLogger,
-  });
+  };
   const stop = new AbortController();
-  const ended = again.run({ signal: stop.signal });
+  const ended = runLoops(new Orchestrator(context).loops, context, stop.signal);
   await world.clock.advance(60_000);
   stop.abort();
   await ended;

@@ -11,12 +11,12 @@ import { DAY_MS } from "../../../shared/core/time.js";
 import { minAvailable } from "../../../shared/model/availability.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
-import type { Clock } from "../../../shared/ports/clock.js";
-import type { Logger } from "../../../shared/ports/logger.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { ControlLoop } from "../../loops/control-loop.js";
+import type { KeyedLoop, LoopContext } from "../../loops/loop.js";
+import { WorkQueue } from "../../loops/work-queue.js";
 import { updateInBatches } from "../../store/batches.js";
-import type { StoreAccess, Transaction } from "../../store/store-access.js";
+import type { StoreEvent } from "../../store/core/change.js";
+import type { Transaction } from "../../store/store-access.js";
 import { hasMembers } from "../../volumes/core/model/distributed.js";
 import type { TrafficTable } from "../canaries/traffic-table.js";
 import { CanaryJudge } from "./canary-judge.js";
@@ -30,11 +30,8 @@ import { isUpdateInProgress } from "./core/updater/update-settings.js";
 import { ACTIONS_PER_COMMAND, executeAction } from "./execute-action.js";
 import { NodeReconciler } from "./node-reconciler.js";
 
-export interface OrchestratorOptions {
-  readonly store: StoreAccess;
-  readonly clock: Clock;
+export interface OrchestratorOptions extends LoopContext {
   readonly random: Random;
-  readonly logger: Logger;
 }
 
 /** Services reconciled concurrently: their commands share disk syncs. */
@@ -57,10 +54,11 @@ const FAST_PLAN_MS = 5;
 /** A timer of Node.js cannot wait for more than 24 days. */
 const WAIT_MAX_MS = 7 * DAY_MS;
 
-export class Orchestrator {
+export class Orchestrator implements KeyedLoop<ServiceId> {
   readonly name = "orchestrator";
+  readonly concurrency = SERVICES_AT_ONCE;
+  readonly queue: WorkQueue<ServiceId>;
   readonly #options: OrchestratorOptions;
-  readonly #services: ControlLoop<ServiceId>;
   readonly #nodes: NodeReconciler;
   readonly #canaries: CanaryJudge;
   readonly #clockJumps: ClockJumps;
@@ -71,14 +69,8 @@ export class Orchestrator {
 
   constructor(options: OrchestratorOptions) {
     this.#options = options;
-    const { clock, logger } = options;
-    this.#services = new ControlLoop({
-      name: "orchestrator",
-      clock,
-      logger,
-      concurrency: SERVICES_AT_ONCE,
-      reconcile: (serviceId, signal) => this.#reconcileService(serviceId, signal),
-    });
+    const { clock } = options;
+    this.queue = new WorkQueue(clock);
     this.#nodes = new NodeReconciler({
       ...options,
       enqueueService: (serviceId) => this.#enqueueService(serviceId),
@@ -86,8 +78,13 @@ export class Orchestrator {
     this.#canaries = new CanaryJudge(options);
     this.#clockJumps = new ClockJumps(clock, () => {
       for (const { id, schedule } of options.store.committed.services())
-        if (schedule !== undefined) this.#services.enqueue(id);
+        if (schedule !== undefined) this.queue.enqueue(id);
     });
+  }
+
+  /** This loop of the services wakes the loops of the nodes and of the canaries, so all three run together. */
+  get loops(): readonly KeyedLoop[] {
+    return [this, this.#nodes, this.#canaries];
   }
 
   get traffic(): TrafficTable {
@@ -104,27 +101,40 @@ export class Orchestrator {
     };
   }
 
-  /** Runs until aborted; resolves once all work has stopped. */
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+  start(): void {
+    const view = this.#options.store.committed;
+    for (const node of view.nodes()) this.#trackReadiness(undefined, node);
+    const { nodes, services } = allObjects(view);
+    for (const serviceId of services) this.queue.enqueue(serviceId);
+    for (const nodeId of nodes) this.#nodes.enqueueUnchanged(nodeId);
+  }
+
+  observe(events: readonly StoreEvent[]): void {
     const { store } = this.#options;
-    const watch = store.watch(({ events }) => {
-      for (const event of events) {
-        if (event.type === "node") this.#trackReadiness(event.before, event.after);
-        if (event.type === "service") this.#canaries.serviceChanged(event.before, event.after);
-        this.#enqueue(affectedBy(event, store.committed, (id) => this.#followsReadiness(id)));
-      }
-    });
-    try {
-      for (const node of store.committed.nodes()) this.#trackReadiness(undefined, node);
-      const { nodes, services } = allObjects(store.committed);
-      for (const serviceId of services) this.#services.enqueue(serviceId);
-      for (const nodeId of nodes) this.#nodes.enqueueUnchanged(nodeId);
-      const loops = [this.#services, this.#nodes, this.#canaries];
-      await Promise.all(loops.map((loop) => loop.run({ signal })));
-    } finally {
-      watch.close();
-      this.#clockJumps.stop();
+    for (const event of events) {
+      if (event.type === "node") this.#trackReadiness(event.before, event.after);
+      if (event.type === "service") this.#canaries.serviceChanged(event.before, event.after);
+      this.#enqueue(affectedBy(event, store.committed, (id) => this.#followsReadiness(id)));
     }
+  }
+
+  async pass(serviceId: ServiceId, signal: AbortSignal): Promise<void> {
+    const { store, random } = this.#options;
+    const { deferred, basis } = await store.update((tx) => ({
+      basis: tx.view.service(serviceId)?.version,
+      deferred: this.reconcileWithin(tx, serviceId),
+    }));
+    const write = (tx: Transaction, action: Action): void => {
+      // The service changed since the plan was made: the rest of the plan is obsolete.
+      if (tx.view.service(serviceId)?.version !== basis) return;
+      executeAction(tx, { serviceId, action }, random);
+    };
+    if (deferred.length === 0) return;
+    await this.#largePlans.run(() => updateInBatches(store, deferred, write, { signal }), signal);
+  }
+
+  stop(): void {
+    this.#clockJumps.stop();
   }
 
   /** @returns the actions, none of them executed, if they are too many for one command */
@@ -147,8 +157,8 @@ export class Orchestrator {
 
   #enqueueService(serviceId: ServiceId): void {
     const cooldownMs = (this.#cooldownUntilMs.get(serviceId) ?? 0) - this.#options.clock.nowMs();
-    if (cooldownMs > 0) this.#services.enqueueAfter(serviceId, cooldownMs);
-    else this.#services.enqueue(serviceId);
+    if (cooldownMs > 0) this.queue.enqueueAfter(serviceId, cooldownMs);
+    else this.queue.enqueue(serviceId);
   }
 
   #followsReadiness(serviceId: ServiceId): boolean {
@@ -160,21 +170,6 @@ export class Orchestrator {
   #trackReadiness(before: Node | undefined, after: Node | undefined): void {
     if (after !== undefined) this.#readySince.observe(after, this.#options.clock.nowMs());
     else if (before !== undefined) this.#readySince.forget(before.id);
-  }
-
-  async #reconcileService(serviceId: ServiceId, signal: AbortSignal): Promise<void> {
-    const { store, random } = this.#options;
-    const { deferred, basis } = await store.update((tx) => ({
-      basis: tx.view.service(serviceId)?.version,
-      deferred: this.reconcileWithin(tx, serviceId),
-    }));
-    const write = (tx: Transaction, action: Action): void => {
-      // The service changed since the plan was made: the rest of the plan is obsolete.
-      if (tx.view.service(serviceId)?.version !== basis) return;
-      executeAction(tx, { serviceId, action }, random);
-    };
-    if (deferred.length === 0) return;
-    await this.#largePlans.run(() => updateInBatches(store, deferred, write, { signal }), signal);
   }
 
   #plan(tx: Transaction, serviceId: ServiceId): readonly Action[] {
@@ -190,9 +185,9 @@ export class Orchestrator {
     if (tx.view.service(serviceId) === undefined) this.#timers.delete(serviceId);
     else this.#timers.set(serviceId, timers);
     this.#startCooldown(serviceId, this.#options.clock.nowMs() - time.nowMs);
-    if (wakeInMs !== undefined) this.#services.enqueueAfter(serviceId, wakeInMs);
+    if (wakeInMs !== undefined) this.queue.enqueueAfter(serviceId, wakeInMs);
     if (dueAtMs !== undefined) {
-      this.#services.enqueueAfter(serviceId, Math.min(dueAtMs - tx.atMs, WAIT_MAX_MS));
+      this.queue.enqueueAfter(serviceId, Math.min(dueAtMs - tx.atMs, WAIT_MAX_MS));
       this.#clockJumps.watch();
     }
     return actions;

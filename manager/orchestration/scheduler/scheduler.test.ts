@@ -5,6 +5,7 @@ import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import { silentLogger } from "../../../shared/ports/logger.js";
 import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { sampleNode, sampleService, sampleTask } from "../../../test/samples/objects.js";
+import { runLoops } from "../../loops/control-loop.js";
 import { updateInBatches } from "../../store/batches.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
@@ -38,8 +39,9 @@ async function start() {
     },
   };
   const stop = new AbortController();
-  const scheduler = new Scheduler({ store: busy, clock, logger: silentLogger });
-  const run = (): Promise<void> => scheduler.run({ signal: stop.signal });
+  const context = { store: busy, clock, logger: silentLogger };
+  const scheduler = new Scheduler(context);
+  const run = (): Promise<void> => runLoops([scheduler], context, stop.signal);
   const task = () => store.committed.task(TASK);
   const waiting = () => Object.fromEntries([...scheduler.waiting].filter(([, count]) => count > 0));
   return { clock, store, refusals, run, stop, task, waiting };

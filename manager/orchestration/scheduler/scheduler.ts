@@ -7,12 +7,12 @@
  * that the store's head no longer allows is dropped for that task alone. Runs on the leader and
  * starts with a fresh state each term.
  */
-import { pause } from "../../../shared/async/signals.js";
+import type { Steps } from "../../../shared/core/steps.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { ControlLoop } from "../../loops/control-loop.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { KeyedLoop, LoopContext } from "../../loops/loop.js";
+import { WorkQueue } from "../../loops/work-queue.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreAccess, Transaction } from "../../store/store-access.js";
 import { ClusterState, type Decisions } from "./core/cluster-state.js";
@@ -34,28 +34,19 @@ const NOT_RUNNING = new ClusterState();
 /** A single queue key: each pass covers all waiting tasks. */
 type Key = "waiting tasks";
 
-export class Scheduler implements LeaderLoop {
+export class Scheduler implements KeyedLoop<Key> {
   readonly name = "scheduler";
+  readonly queue: WorkQueue<Key>;
   readonly #store: StoreAccess;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #loop: ControlLoop<Key>;
   #state = NOT_RUNNING;
 
-  constructor(options: {
-    readonly store: StoreAccess;
-    readonly clock: Clock;
-    readonly logger: Logger;
-  }) {
+  constructor(options: LoopContext) {
     this.#store = options.store;
     this.#clock = options.clock;
     this.#logger = options.logger.child({ part: "scheduler" });
-    this.#loop = new ControlLoop<Key>({
-      name: this.name,
-      clock: this.#clock,
-      logger: this.#logger,
-      reconcile: () => this.#pass(this.#state, this.#loop),
-    });
+    this.queue = new WorkQueue(options.clock);
   }
 
   /** Tasks that wait for a node, by reason. */
@@ -63,35 +54,36 @@ export class Scheduler implements LeaderLoop {
     return countWaiting(this.#state.waiting);
   }
 
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const state = new ClusterState(
-      { task: (id) => this.#store.committed.task(id) },
-      () => this.#store.committed,
-    );
-    const loop = this.#loop;
-    const missed: (readonly StoreEvent[])[] = [];
-    const watch = this.#store.watch(({ events }) => {
-      if (this.#state !== state) missed.push(events);
-      else observeCommand(state, events);
-      if (this.#state.hasWork) loop.enqueue("waiting tasks");
-    });
-    try {
-      const steps = observeInSteps(state, this.#store.committed);
-      while (steps.next().done !== true && !signal.aborted) await pause(this.#clock, 0, signal);
-      if (signal.aborted) return;
-      for (const events of missed.splice(0)) observeCommand(state, events);
-      this.#state = state;
-      if (state.hasWork) loop.enqueue("waiting tasks");
-      await loop.run({ signal });
-    } finally {
-      watch.close();
-      this.#state = NOT_RUNNING;
+  start(): void {
+    this.queue.enqueue("waiting tasks");
+  }
+
+  observe(events: readonly StoreEvent[]): void {
+    if (this.#state === NOT_RUNNING) return;
+    observeCommand(this.#state, events);
+    this.#enqueueWork();
+  }
+
+  async pass(_key: Key, signal: AbortSignal): Promise<void> {
+    if (this.#state === NOT_RUNNING) {
+      for (const _ of this.#load()) await this.#clock.sleep(0, signal);
+      if (!this.#state.hasWork) return;
     }
+    const state = this.#state;
+    const decisions = state.decide(PLACEMENTS_PER_PASS, this.#clock.wallMs());
+    this.#enqueueWork();
+    await this.#write(state, decisions);
+    // Placements that the head rejected are pending again, and no event may follow.
+    this.#enqueueWork();
+  }
+
+  stop(): void {
+    this.#state = NOT_RUNNING;
   }
 
   /**
    * Places tasks that are not committed yet, and proposes that before it returns. Places none
-   * until `run` has read the store.
+   * until the first pass has read the store.
    */
   placeReplacements(
     taskIds: readonly TaskId[],
@@ -104,18 +96,28 @@ export class Scheduler implements LeaderLoop {
       const views = { committed: this.#store.committed, head };
       placements = placeReplacements(state, views, { taskIds, lostNodeIds }, atMs);
     });
-    const assigned = this.#assign(state, placements).finally(() => {
-      if (state.hasWork) this.#loop.enqueue("waiting tasks");
-    });
+    const assigned = this.#assign(state, placements).finally(() => this.#enqueueWork());
     return { placements, written: Promise.all([read, assigned]) };
   }
 
-  async #pass(state: ClusterState, loop: ControlLoop<Key>): Promise<void> {
-    const decisions = state.decide(PLACEMENTS_PER_PASS, this.#clock.wallMs());
-    if (state.hasWork) loop.enqueue("waiting tasks");
-    await this.#write(state, decisions);
-    // Placements that the head rejected are pending again, and no event may follow.
-    if (state.hasWork) loop.enqueue("waiting tasks");
+  *#load(): Steps<void> {
+    const state = new ClusterState(
+      { task: (id) => this.#store.committed.task(id) },
+      () => this.#store.committed,
+    );
+    const missed: (readonly StoreEvent[])[] = [];
+    const watch = this.#store.watch(({ events }) => void missed.push(events));
+    try {
+      yield* observeInSteps(state, this.#store.committed);
+      for (const events of missed) observeCommand(state, events);
+      this.#state = state;
+    } finally {
+      watch.close();
+    }
+  }
+
+  #enqueueWork(): void {
+    if (this.#state.hasWork) this.queue.enqueue("waiting tasks");
   }
 
   /**

@@ -2,9 +2,7 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { OPERATIONS_FORMAT } from "../../../shared/docker-api/operation.js";
 import { canonicalText } from "../../../shared/model/stable-hash.js";
-import { ControlLoop } from "../../loops/control-loop.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
-import type { OperationKeeperOptions } from "../../operations/operation-keeper.js";
+import type { Loop, LoopContext } from "../../loops/loop.js";
 import { createRecord, removeRecord } from "../../records/write-records.js";
 import type { RecentTraffic } from "../../routes/traffic/recent-traffic.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
@@ -14,39 +12,30 @@ import { planBaseline, stacksWithErrors, storedRoutes } from "./core/baseline.js
 const PERIOD_MS = 5 * SECOND_MS;
 const KIND = "release-baseline";
 
-export interface BaselineKeeperOptions extends OperationKeeperOptions {
+export interface BaselineKeeperOptions extends LoopContext {
   readonly traffic: () => Pick<RecentTraffic, "periods" | "seconds"> | undefined;
 }
 
-export class BaselineKeeper implements LeaderLoop {
-  readonly name = "baselines of releases";
-  readonly #options: BaselineKeeperOptions;
-  readonly #loop: ControlLoop<"stacks">;
+export function baselineKeeper(options: BaselineKeeperOptions): Loop {
+  return {
+    name: "baselines of releases",
+    periodMs: PERIOD_MS,
+    pass: () => storeBaselines(options),
+  };
+}
 
-  constructor(options: BaselineKeeperOptions) {
-    this.#options = options;
-    this.#loop = new ControlLoop({ ...options, name: this.name, reconcile: () => this.#store() });
-  }
-
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    this.#loop.enqueueAfter("stacks", PERIOD_MS);
-    await this.#loop.run({ signal });
-  }
-
-  async #store(): Promise<void> {
-    const { clock, store } = this.#options;
-    this.#loop.enqueueAfter("stacks", PERIOD_MS);
-    const periods = this.#options.traffic()?.periods ?? [];
-    const traffic = { periods, nowMs: clock.nowMs(), atMs: clock.wallMs() };
-    for (const stack of stacksWithErrors(store.committed, traffic)) {
-      if (!isReadableByManagers(store.committed, OPERATIONS_FORMAT)) return;
-      const routes = planBaseline(store.committed, stack, traffic);
-      if (canonicalText(routes) === canonicalText(storedRoutes(store.committed, stack))) continue;
-      // These counts are older than any deployment that begins meanwhile.
-      await store.update((tx) => {
-        if (routes.length === 0) removeRecord(tx, KIND, stack);
-        else createRecord(tx, { kind: KIND, key: stack, facts: { routes } });
-      });
-    }
+async function storeBaselines(options: BaselineKeeperOptions): Promise<void> {
+  const { clock, store } = options;
+  const periods = options.traffic()?.periods ?? [];
+  const traffic = { periods, nowMs: clock.nowMs(), atMs: clock.wallMs() };
+  for (const stack of stacksWithErrors(store.committed, traffic)) {
+    if (!isReadableByManagers(store.committed, OPERATIONS_FORMAT)) return;
+    const routes = planBaseline(store.committed, stack, traffic);
+    if (canonicalText(routes) === canonicalText(storedRoutes(store.committed, stack))) continue;
+    // These counts are older than any deployment that begins meanwhile.
+    await store.update((tx) => {
+      if (routes.length === 0) removeRecord(tx, KIND, stack);
+      else createRecord(tx, { kind: KIND, key: stack, facts: { routes } });
+    });
   }
 }

@@ -8,7 +8,7 @@ import { assert } from "../../../shared/errors/assert.js";
 import { canaryRevision, hasTimedCanaries } from "../../../shared/model/canary.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { WatchState } from "../../../shared/records/watch.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { LeaderLoop } from "../../loops/loop.js";
 import type { Ending } from "../../operations/core/progress.js";
 import {
   changedOperations,
@@ -32,7 +32,7 @@ import type { Transaction } from "../../store/store-access.js";
 import { releaseKey, releasesOf } from "../core/read-releases.js";
 import { servicesOf, stackContent } from "../core/stack-content.js";
 import { changeRelease } from "../release-records.js";
-import { BaselineKeeper, type BaselineKeeperOptions } from "./baseline-keeper.js";
+import { baselineKeeper, type BaselineKeeperOptions } from "./baseline-keeper.js";
 import { absentNodes } from "./core/disturbances.js";
 import { planRetry, type RetryWrites, type RunningRetry } from "./core/plan-retry.js";
 import {
@@ -109,7 +109,7 @@ export function watchLoops(options: WatchOptions): LeaderLoop[] {
   return [
     new OperationKeeper(watchKind(options, withTraffic), options),
     new OperationKeeper(retryKind(options, withTraffic), options),
-    new BaselineKeeper(options),
+    baselineKeeper(options),
   ];
 }
 

@@ -4,17 +4,17 @@
  * key of an order is stored before the order exists.
  */
 import { generateKeyPairSync } from "node:crypto";
-import { setMaxListeners } from "node:events";
 
 import { Limiter } from "../../../shared/async/limiter.js";
-import { runConcurrently } from "../../../shared/async/run-concurrently.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
 import { assert } from "../../../shared/errors/assert.js";
 import type { FailedCheck } from "../../../shared/records/certificates.js";
-import { ControlLoop } from "../../loops/control-loop.js";
-import { findRecord, listRecords } from "../../records/core/read-records.js";
+import type { KeyedLoop } from "../../loops/loop.js";
+import { WorkQueue } from "../../loops/work-queue.js";
+import { findRecord, listRecords, recordChange } from "../../records/core/read-records.js";
 import { privateText } from "../../records/private-text.js";
 import { createRecord, updateRecord } from "../../records/write-records.js";
+import type { StoreEvent } from "../../store/core/change.js";
 import {
   type AcmeFailure,
   type AcmeReply,
@@ -26,6 +26,7 @@ import { replacedId } from "./certificate-id.js";
 import { type NameState, nextCheck, nextStep } from "./core/attempts.js";
 import { judgeRouters } from "./core/check-verdict.js";
 import { withPortAdvice } from "./core/port-advice.js";
+import { isRetryRequest } from "./core/retry.js";
 import { mayBegin } from "./dns/core/plan-order.js";
 import { DNS_POLL_MS, DnsOrders, type DnsOrdersOptions } from "./dns/dns-orders.js";
 import { checkName, type NameCheckOptions } from "./name-check.js";
@@ -53,11 +54,13 @@ interface Attempt extends NameState {
   readonly signal: AbortSignal;
 }
 
-export class AcmeOrders {
+export class AcmeOrders implements KeyedLoop {
+  readonly name = "ACME orders";
+  readonly concurrency = NAMES_AT_ONCE;
+  readonly queue: WorkQueue<string>;
+  readonly renewals: RenewalPoller;
   readonly #options: AcmeOrdersOptions;
-  readonly #loop: ControlLoop<string>;
   readonly #dns: DnsOrders;
-  readonly #renewals: RenewalPoller;
   readonly #programs = new Limiter(PROGRAMS_AT_ONCE);
   /** All names share one account. */
   readonly #registrations = new Limiter(1);
@@ -67,36 +70,27 @@ export class AcmeOrders {
   constructor(options: AcmeOrdersOptions) {
     this.#options = options;
     this.#dns = new DnsOrders(options);
-    this.#renewals = new RenewalPoller(options, (host) => this.#loop.enqueue(host));
-    this.#loop = new ControlLoop({
-      name: "ACME orders",
-      clock: options.clock,
-      logger: options.logger,
-      concurrency: NAMES_AT_ONCE,
-      reconcile: async (host, signal) => {
-        const open = findRecord(options.store.committed, "dns-order", host);
-        if (open !== undefined) {
-          await this.#dns.advance(open, this.#hosts, signal);
-          this.#loop.enqueueAfter(host, DNS_POLL_MS);
-          return;
-        }
-        if (!this.#hosts.has(host)) return;
-        const delayMs = await this.#advance(host, signal);
-        if (delayMs === 0) this.#loop.enqueue(host);
-        // The delay is limited, because timers do not follow the wall clock.
-        else this.#loop.enqueueAfter(host, Math.min(delayMs, HOUR_MS));
-      },
-    });
+    this.renewals = new RenewalPoller(options, (host) => this.queue.enqueue(host));
+    this.queue = new WorkQueue(options.clock);
   }
 
-  run(signal: AbortSignal): Promise<void> {
-    return runConcurrently(signal, [
-      (running) => {
-        setMaxListeners(2 * NAMES_AT_ONCE, running);
-        return this.#loop.run({ signal: running });
-      },
-      (running) => this.#renewals.run(running),
-    ]);
+  observe(events: readonly StoreEvent[]): void {
+    for (const change of events.map(recordChange))
+      if (change && isRetryRequest(change)) this.#wake(change.key);
+  }
+
+  async pass(host: string, signal: AbortSignal): Promise<void> {
+    const open = findRecord(this.#options.store.committed, "dns-order", host);
+    if (open !== undefined) {
+      await this.#dns.advance(open, this.#hosts, signal);
+      this.queue.enqueueAfter(host, DNS_POLL_MS);
+      return;
+    }
+    if (!this.#hosts.has(host)) return;
+    const delayMs = await this.#advance(host, signal);
+    if (delayMs === 0) this.queue.enqueue(host);
+    // The delay is limited, because timers do not follow the wall clock.
+    else this.queue.enqueueAfter(host, Math.min(delayMs, HOUR_MS));
   }
 
   /**
@@ -107,19 +101,19 @@ export class AcmeOrders {
     const view = this.#options.store.committed;
     const { version } = acmeState(view);
     for (const host of hosts)
-      if (version !== this.#settings || !this.#hosts.has(host)) this.#loop.enqueue(host);
+      if (version !== this.#settings || !this.#hosts.has(host)) this.queue.enqueue(host);
     this.#hosts = new Set(hosts);
     this.#settings = version;
     // An open order is ended even if its route is gone.
-    for (const { key } of listRecords(view, "dns-order")) this.#loop.enqueue(key);
-    this.#renewals.keep(hosts);
+    for (const { key } of listRecords(view, "dns-order")) this.queue.enqueue(key);
+    this.renewals.keep(hosts);
   }
 
   /**
    * Ends the pause of a host name. If the key is a directory's, it ends the pauses of all names.
    */
-  wake(key: string): void {
-    for (const host of this.#hosts.has(key) ? [key] : this.#hosts) this.#loop.enqueue(host);
+  #wake(key: string): void {
+    for (const host of this.#hosts.has(key) ? [key] : this.#hosts) this.queue.enqueue(host);
   }
 
   /** @returns the time until the next pass */
@@ -190,7 +184,7 @@ export class AcmeOrders {
       noteStatus(tx, "acme-directory", key, { failure: undefined });
     });
     // Other names may be waiting because an earlier registration failed.
-    for (const host of this.#hosts) this.#loop.enqueue(host);
+    for (const host of this.#hosts) this.queue.enqueue(host);
     return undefined;
   }
 

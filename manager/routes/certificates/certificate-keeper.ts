@@ -3,21 +3,18 @@
  * authority, has `AcmeOrders` get the public ones, records which ones are expiring, and removes
  * unused records. Without routes and records it has no timer, and it reads nothing but the events.
  */
-import { runConcurrently } from "../../../shared/async/run-concurrently.js";
 import { HOUR_MS } from "../../../shared/core/time.js";
 import { assert } from "../../../shared/errors/assert.js";
 import { newId } from "../../../shared/model/ids.js";
 import { type Route, ROUTE_LABEL } from "../../../shared/model/route.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
-import { ControlLoop } from "../../loops/control-loop.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { LeaderLoop, Loop, Pass } from "../../loops/loop.js";
 import { findRecord, listRecords, recordChange } from "../../records/core/read-records.js";
 import { createRecord, removeRecord } from "../../records/write-records.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import { AcmeOrders, type AcmeOrdersOptions } from "./acme-orders.js";
 import { planHousekeeping, REMOVABLE_KINDS, securedRoutes } from "./core/housekeeping.js";
 import { warningMs } from "./core/lifetime.js";
-import { isRetryRequest } from "./core/retry.js";
 import { keyPairOf } from "./key-pair.js";
 import { createLocalRoot, issueLocally } from "./local-authority.js";
 import { noteStatus } from "./note-status.js";
@@ -27,43 +24,24 @@ import { routeCertificates } from "./route-certificates.js";
 const CHANGES_PER_PASS = 100;
 const CERTIFICATES_PER_PASS = 10;
 
-export class CertificateKeeper implements LeaderLoop {
+export function certificateLoops(context: AcmeOrdersOptions): LeaderLoop[] {
+  const options = { ...context, logger: context.logger.child({ part: "certificate keeper" }) };
+  const orders = new AcmeOrders(options);
+  return [new CertificateKeeper(options, orders), orders, orders.renewals];
+}
+
+class CertificateKeeper implements Loop {
   readonly name = "certificate keeper";
   readonly #options: AcmeOrdersOptions;
   readonly #orders: AcmeOrders;
-  readonly #loop: ControlLoop<"all">;
   #routes: ReadonlyMap<string, Route> = new Map();
 
-  constructor(options: AcmeOrdersOptions) {
-    const logger = options.logger.child({ part: this.name });
-    this.#options = { ...options, logger };
-    this.#orders = new AcmeOrders(this.#options);
-    this.#loop = new ControlLoop({
-      name: this.name,
-      clock: options.clock,
-      logger,
-      reconcile: () => this.#reconcile(),
-    });
+  constructor(options: AcmeOrdersOptions, orders: AcmeOrders) {
+    this.#options = options;
+    this.#orders = orders;
   }
 
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const watch = this.#options.store.watch(({ events }) => {
-      if (events.some((event) => this.#isAffectedBy(event))) this.#loop.enqueue("all");
-      for (const change of events.map(recordChange))
-        if (change && isRetryRequest(change)) this.#orders.wake(change.key);
-    });
-    try {
-      this.#loop.enqueue("all");
-      await runConcurrently(signal, [
-        (running) => this.#loop.run({ signal: running }),
-        (running) => this.#orders.run(running),
-      ]);
-    } finally {
-      watch.close();
-    }
-  }
-
-  #isAffectedBy(event: StoreEvent): boolean {
+  wakesOn(event: StoreEvent): boolean {
     if (event.type === "service")
       return event.before?.frame.Labels?.[ROUTE_LABEL] !== event.after?.frame.Labels?.[ROUTE_LABEL];
     const kind = recordChange(event)?.kind;
@@ -73,7 +51,7 @@ export class CertificateKeeper implements LeaderLoop {
     return (event.type === "cluster" || event.type === "secret") && this.#routes.size > 0;
   }
 
-  async #reconcile(): Promise<void> {
+  async pass(pass: Pass): Promise<void> {
     const { clock, store } = this.#options;
     const routes = securedRoutes(store.committed);
     const records = listRecords(store.committed, ...REMOVABLE_KINDS);
@@ -85,10 +63,10 @@ export class CertificateKeeper implements LeaderLoop {
     const { issue, remove } = planHousekeeping(routes, records, clock.wallMs());
     // The loop runs every hour, because timers do not follow the wall clock. An hour is a small
     // part of a local certificate's lifetime.
-    this.#loop.enqueueAfter("all", HOUR_MS);
+    pass.repeatAfter(HOUR_MS);
     if (issue.length > 0) await this.#issue(issue.slice(0, CERTIFICATES_PER_PASS));
-    else if (remove.length > 0) await this.#remove(remove.slice(0, CHANGES_PER_PASS));
-    else await this.#recordExpiring();
+    else if (remove.length > 0) await this.#remove(remove.slice(0, CHANGES_PER_PASS), pass);
+    else await this.#recordExpiring(pass);
   }
 
   /** Stores all certificates in one command, so that routers load their configuration once. */
@@ -125,19 +103,19 @@ export class CertificateKeeper implements LeaderLoop {
     return await this.#root();
   }
 
-  async #remove(records: readonly StoredRecord[]): Promise<void> {
+  async #remove(records: readonly StoredRecord[], pass: Pass): Promise<void> {
     await this.#options.store.update((tx) => {
       for (const { kind, key, version } of records)
         if (findRecord(tx.view, kind, key)?.version === version) removeRecord(tx, kind, key);
     });
-    this.#loop.enqueue("all");
+    pass.repeat();
   }
 
   /**
    * Records which certificates are expiring. The change of the record causes the event, so each
    * certificate has one event, whichever manager leads.
    */
-  async #recordExpiring(): Promise<void> {
+  async #recordExpiring(pass: Pass): Promise<void> {
     const { clock, store } = this.#options;
     const nowMs = clock.wallMs();
     const certificates = routeCertificates(store.committed, nowMs);
@@ -146,7 +124,7 @@ export class CertificateKeeper implements LeaderLoop {
       const { served } = certificates.of(route);
       if (served === undefined) continue;
       const leftMs = warningMs(served) - nowMs;
-      if (leftMs > 0) this.#loop.enqueueAfter("all", Math.min(leftMs, HOUR_MS));
+      if (leftMs > 0) pass.repeatAfter(Math.min(leftMs, HOUR_MS));
       else if (
         findRecord(store.committed, "certificate-status", key)?.facts.expiringMs !==
         served.notAfterMs
@@ -158,6 +136,6 @@ export class CertificateKeeper implements LeaderLoop {
       for (const { expiringMs, key } of expiring.slice(0, CHANGES_PER_PASS))
         noteStatus(tx, "certificate-status", key, { expiringMs });
     });
-    this.#loop.enqueue("all");
+    pass.repeat();
   }
 }

@@ -4,7 +4,8 @@
  */
 import { HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
-import { ControlLoop } from "../../loops/control-loop.js";
+import type { KeyedLoop } from "../../loops/loop.js";
+import { WorkQueue } from "../../loops/work-queue.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { updateRecord } from "../../records/write-records.js";
 import { isReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
@@ -17,34 +18,26 @@ import type { OrderOptions } from "./order-results.js";
 /** One process asks about this many certificates at once, and one command stores the answers. */
 const CERTIFICATES_PER_PASS = 20;
 
-export class RenewalPoller {
+export class RenewalPoller implements KeyedLoop<"all"> {
+  readonly name = "renewal information";
+  readonly queue: WorkQueue<"all">;
   readonly #options: OrderOptions;
   readonly #onStored: (host: string) => void;
-  readonly #loop: ControlLoop<"all">;
   #hosts: readonly string[] = [];
 
   constructor(options: OrderOptions, onStored: (host: string) => void) {
     this.#options = options;
     this.#onStored = onStored;
-    this.#loop = new ControlLoop({
-      name: "renewal information",
-      clock: options.clock,
-      logger: options.logger,
-      reconcile: (_, signal) => this.#reconcile(signal),
-    });
-  }
-
-  run(signal: AbortSignal): Promise<void> {
-    return this.#loop.run({ signal });
+    this.queue = new WorkQueue(options.clock);
   }
 
   /** Sets the host names. It must also be called when a name has a new certificate. */
   keep(hosts: readonly string[]): void {
     this.#hosts = hosts;
-    this.#loop.enqueue("all");
+    this.queue.enqueue("all");
   }
 
-  async #reconcile(signal: AbortSignal): Promise<void> {
+  async pass(_key: "all", signal: AbortSignal): Promise<void> {
     const { clock, logger, store } = this.#options;
     // Release 0.3.0 reports each change of a certificate's record as a new certificate.
     if (this.#hosts.length === 0 || !isReadableByManagers(store.committed, RECORDS_FORMAT)) return;
@@ -63,7 +56,7 @@ export class RenewalPoller {
         ...all.map((certificate) => askAtMs(certificate, nowMs) - nowMs),
       );
       // Certificates that are due within a minute share a pass.
-      this.#loop.enqueueAfter("all", Math.max(MINUTE_MS, delayMs));
+      this.queue.enqueueAfter("all", Math.max(MINUTE_MS, delayMs));
       return;
     }
     const answers = await this.#ask(due, signal);
@@ -78,7 +71,7 @@ export class RenewalPoller {
       if (problem !== undefined) logger.info({ host, problem }, "no renewal information");
       this.#onStored(host);
     }
-    this.#loop.enqueue("all");
+    this.queue.enqueue("all");
   }
 
   async #ask(

@@ -1,9 +1,9 @@
 /** Begins a change of the routers' images as an operation, and connects its planner to the keeper. */
 import { OPERATIONS_FORMAT, type OperationUser } from "../../../shared/docker-api/operation.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
-import type { LeaderLoop } from "../../loops/leader-loops.js";
+import type { LeaderLoop, LoopContext } from "../../loops/loop.js";
 import { changedOperations, runningOperations } from "../../operations/core/read-operations.js";
-import { OperationKeeper, type OperationKeeperOptions } from "../../operations/operation-keeper.js";
+import { OperationKeeper } from "../../operations/operation-keeper.js";
 import type { CheckWrites, OperationKind } from "../../operations/operation-kind.js";
 import { beginOperation, endOperation, finishStep } from "../../operations/operation-records.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
@@ -56,7 +56,7 @@ export function beginImageChange(
 }
 
 export function imageChangeKeeper(
-  options: OperationKeeperOptions & { readonly checkWrites: CheckWrites },
+  options: LoopContext & { readonly checkWrites: CheckWrites },
 ): LeaderLoop {
   const kind: OperationKind<ImageWrites> = {
     name: "router updates",

@@ -10,6 +10,7 @@ import {
   sampleTask,
 } from "../../../test/samples/objects.js";
 import { testLogger } from "../../../test/setup/bug-watch.js";
+import { runLoops } from "../../loops/control-loop.js";
 import { EventLog } from "../../monitoring/events/event-log.js";
 import { routeHealthMetric } from "../../monitoring/metrics/core/route-health-metrics.js";
 import { NotificationLog } from "../../notifications/notification-log.js";
@@ -19,7 +20,7 @@ import { createMemoryStore } from "../../store/memory-store.js";
 import { RoutePublisher } from "../route-publisher.js";
 import { planRouter } from "../router-service.js";
 import { showRoutes } from "../show-routes.js";
-import { RouteMonitor } from "./route-monitor.js";
+import { routeMonitor } from "./route-monitor.js";
 
 const NODE = sampleNode({ networkPlugins: ["overlay"], release: { StateFormat: 9 } });
 const { revision, service } = sampleService({ id: "web" });
@@ -74,7 +75,7 @@ async function world(running = ["router", "web"], more: Partial<typeof service> 
     term.abort();
     term = new AbortController();
     publisher = new RoutePublisher(options);
-    void new RouteMonitor({ ...options, routers: () => publisher }).run(term);
+    void runLoops([routeMonitor({ ...options, routers: () => publisher })], options, term.signal);
   };
   onTestFinished(() => term.abort());
   let seen = 0;

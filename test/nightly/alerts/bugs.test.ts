@@ -15,7 +15,7 @@ import { temporaryFolder } from "../../test-host.js";
 async function programsWithBug(): Promise<string> {
   const dist = join(await temporaryFolder(), "bundle");
   cpSync(BUNDLE, dist, { recursive: true });
-  const call = /await this\.#options\.reconcile\(key, signal\)/g;
+  const call = /await this\.#loop\.pass\(key, signal\)/g;
   const bug = 'globalThis.failed||(globalThis.failed=true,require("node:assert").fail("injected"))';
   const chunks = readdirSync(join(dist, "chunks")).map((name) => join(dist, "chunks", name));
   const files = [join(dist, "node", "main.js"), ...chunks];
@@ -44,7 +44,7 @@ test("a failed assertion in a reconciler is logged with its source and counted, 
   expect(logged).toMatchObject([{ level: 50, bug: true, error }]);
   const frames = framesOf((logged[0]!["error"] as { stack: string }).stack);
   expect(frames[0]).toEqual({
-    name: "#reconcile",
+    name: "#pass",
     code: expect.stringContaining("injected"),
     source: "manager/loops/control-loop.ts",
   });

@@ -3,7 +3,8 @@
  * stopped by the real leadership code. Consensus is provided from outside.
  */
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
-import { type LeaderLoop, LeaderLoops } from "../../../manager/loops/leader-loops.js";
+import { LeaderLoops } from "../../../manager/loops/leader-loops.js";
+import type { LeaderLoop } from "../../../manager/loops/loop.js";
 import { RecentlyReleased } from "../../../manager/orchestration/allocator/core/recently-released.js";
 import { TaskLoops } from "../../../manager/orchestration/task-loops.js";
 import type { Leadership } from "../../../manager/raft/replicated-log.js";
@@ -131,7 +132,7 @@ export class SimManager implements Listener {
         });
         return [dispatcher, ...taskLoops.all, ...more];
       },
-      logger,
+      context: { store, clock: process, logger },
       onFailed,
     });
     // A single manager becomes leader before its recovery has finished.

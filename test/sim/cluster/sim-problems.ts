@@ -1,7 +1,7 @@
 /** The real keeper of problems and its rules, in a simulated cluster. */
 import { findProblems } from "../../../manager/problems/core/find-problems.js";
 import type { Finding } from "../../../manager/problems/core/finding.js";
-import { ProblemKeeper } from "../../../manager/problems/problem-keeper.js";
+import { problemKeeper } from "../../../manager/problems/problem-keeper.js";
 import { type ManagerStatuses, ruleInput } from "../../../manager/problems/rule-input.js";
 import type { SimCluster } from "./sim-cluster.js";
 
@@ -12,7 +12,7 @@ export function keepProblems(cluster: SimCluster): void {
     const { host, moreLoops } = manager;
     manager.moreLoops = (term) => [
       ...moreLoops(term),
-      new ProblemKeeper({ ...term, manager: { ...statusesSeenBy(cluster, host), logs } }),
+      problemKeeper({ ...term, manager: { ...statusesSeenBy(cluster, host), logs } }),
     ];
   }
 }

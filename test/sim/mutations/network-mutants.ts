@@ -37,7 +37,7 @@ const BUGS: readonly Bug[] = [
   [
     "a switch of encryption stops when it has to wait",
     "manager/networks/encryption/encryption-switcher.ts",
-    'loop.enqueueAfter("networks", CHECK_PERIOD_MS);',
+    "repeatAfter(CHECK_PERIOD_MS);",
     "",
   ],
   [

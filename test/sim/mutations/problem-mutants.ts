@@ -30,8 +30,8 @@ export const PROBLEM_MUTANTS: readonly Mutant[] = [
     name: "a new leader opens each problem again",
     file: "manager/problems/problem-keeper.ts",
     find: 'const records = listRecords(input.view, "problem");',
-    replace: `this.first ??= input.view.sequence;
-      const records = listRecords(input.view, "problem").filter(({ version }) => version > this.first);`,
+    replace: `plan.first ??= input.view.sequence;
+      const records = listRecords(input.view, "problem").filter(({ version }) => version > plan.first);`,
     caughtBy: WITH_FAULTS,
   },
   {

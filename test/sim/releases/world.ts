@@ -3,11 +3,11 @@ import { EventEmitter } from "node:events";
 
 import type { DeploymentOptions } from "../../../manager/deployments/deployments.js";
 import { releaseLoops } from "../../../manager/deployments/release-loops.js";
-import type { LeaderLoop } from "../../../manager/loops/leader-loops.js";
+import type { LeaderLoop } from "../../../manager/loops/loop.js";
 import { runningOperations } from "../../../manager/operations/core/read-operations.js";
 import { listRecords, recordChange } from "../../../manager/records/core/read-records.js";
-import { RouterKeeper } from "../../../manager/routes/router-keeper.js";
-import { RouteMonitor } from "../../../manager/routes/traffic/route-monitor.js";
+import { routerKeeper } from "../../../manager/routes/router-keeper.js";
+import { routeMonitor } from "../../../manager/routes/traffic/route-monitor.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { Operation } from "../../../shared/docker-api/operation.js";
@@ -162,8 +162,8 @@ export class World {
     };
     return [
       ...releaseLoops({ ...term, manager }),
-      new RouterKeeper({ ...term, random: random.fork("router") }),
-      new RouteMonitor({ ...term, routers: () => dispatcher.routers }),
+      routerKeeper({ ...term, random: random.fork("router") }),
+      routeMonitor({ ...term, routers: () => dispatcher.routers }),
     ];
   }
 

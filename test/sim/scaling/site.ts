@@ -1,6 +1,7 @@
 /** One autoscaled service on three hosts: the real store, orchestration, autoscaler and checks of updates. */
 import { Autoscaler } from "../../../manager/autoscaling/autoscaler.js";
 import { servingTasks } from "../../../manager/autoscaling/core/serving-tasks.js";
+import { runLoops } from "../../../manager/loops/control-loop.js";
 import { planNetwork } from "../../../manager/networks/core/network-changes.js";
 import { findScalingLimits } from "../../../manager/problems/core/rules/scaling-limits.js";
 import { acceptSpec, updateChange } from "../../../manager/services/accept-service.js";
@@ -145,8 +146,9 @@ export class Site {
   #lead(): void {
     const { clock, store } = this.world;
     this.#term = new AbortController();
-    this.#autoscaler = new Autoscaler({ store, load: this.load, clock, logger: testLogger });
-    this.#ended = this.#autoscaler.run(this.#term);
+    const context = { store, load: this.load, clock, logger: testLogger };
+    this.#autoscaler = new Autoscaler(context);
+    this.#ended = runLoops([this.#autoscaler], context, this.#term.signal);
   }
 
   async #stopAutoscaler(): Promise<void> {

@@ -6,7 +6,7 @@ import { EventEmitter } from "node:events";
 
 import { checkWritesOf } from "../../../manager/access/check-writes.js";
 import { drainKeeper } from "../../../manager/drains/drains.js";
-import type { LeaderLoop } from "../../../manager/loops/leader-loops.js";
+import type { LeaderLoop } from "../../../manager/loops/loop.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";

@@ -3,7 +3,8 @@
  * reach while their host is cut off. No run lacks addresses or overlaps another without a fault, and in the end
  * the zone has exactly the routers that run.
  */
-import { AddressJobKeeper } from "../../../manager/routes/address-jobs/address-job-keeper.js";
+import type { Loop } from "../../../manager/loops/loop.js";
+import { addressJobKeeper } from "../../../manager/routes/address-jobs/address-job-keeper.js";
 import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
@@ -37,8 +38,8 @@ export function isOfAddressJobCheck(id: ServiceId): boolean {
   return SPECS.has(id);
 }
 
-export function addressJobLoops(term: Term): AddressJobKeeper[] {
-  return [new AddressJobKeeper({ ...term, reportOf: () => undefined })];
+export function addressJobLoops(term: Term): Loop[] {
+  return [addressJobKeeper({ ...term, reportOf: () => undefined })];
 }
 
 export class AddressJobCheck implements Check {

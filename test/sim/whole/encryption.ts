@@ -1,6 +1,6 @@
 /** The seeds in which users switch the encryption of networks on and off. */
 import { planSwitchStart } from "../../../manager/networks/encryption/core/plan-switch.js";
-import { EncryptionSwitcher } from "../../../manager/networks/encryption/encryption-switcher.js";
+import { encryptionSwitcher } from "../../../manager/networks/encryption/encryption-switcher.js";
 import { nextKey } from "../../../manager/networks/keys/new-keys.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
@@ -26,8 +26,7 @@ export function hasEncryption(seed: number): boolean {
 }
 
 export function setUpEncryption(cluster: SimCluster): void {
-  for (const manager of cluster.managers)
-    manager.moreLoops = (term) => [new EncryptionSwitcher(term)];
+  for (const manager of cluster.managers) manager.moreLoops = (term) => [encryptionSwitcher(term)];
   for (const worker of cluster.workers) worker.kernel = new SimKernel(worker, cluster);
 }
 

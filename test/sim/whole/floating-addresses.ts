@@ -2,7 +2,8 @@
  * The leader keeps the services of the router and of keepalived, while users change routes and settings.
  * In the end, keepalived runs exactly beside the routers, and only if there is an address.
  */
-import { RouterKeeper } from "../../../manager/routes/router-keeper.js";
+import type { Loop } from "../../../manager/loops/loop.js";
+import { routerKeeper } from "../../../manager/routes/router-keeper.js";
 import { FLOATING_SERVICE } from "../../../shared/model/floating-address.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { ROUTER_LABELS, routerSettings } from "../../../shared/model/settings/table/router.js";
@@ -19,8 +20,8 @@ export function hasFloating(seed: number): boolean {
   return seed >= FIRST_FLOATING_SEED && seed < FIRST_FLOATING_SEED + SEEDS;
 }
 
-export function floatingLoops(term: Term): RouterKeeper[] {
-  return [new RouterKeeper(term)];
+export function floatingLoops(term: Term): Loop[] {
+  return [routerKeeper(term)];
 }
 
 export const FLOATING_REQUESTS: Readonly<Record<string, UserRequest>> = {

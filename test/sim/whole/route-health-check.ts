@@ -1,9 +1,10 @@
 /** Each service has a route. Its events alternate across all leaders, and the last one is true in the end. */
+import type { Loop } from "../../../manager/loops/loop.js";
 import { routeEvents } from "../../../manager/monitoring/events/core/route-events.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";
 import { routerService } from "../../../manager/routes/core/claimed-routes.js";
 import { RecentTraffic } from "../../../manager/routes/traffic/recent-traffic.js";
-import { RouteMonitor } from "../../../manager/routes/traffic/route-monitor.js";
+import { routeMonitor } from "../../../manager/routes/traffic/route-monitor.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { ServedRoute } from "../../../shared/model/route-table.js";
@@ -11,14 +12,14 @@ import type { Service } from "../../../shared/model/service.js";
 import type { Term } from "../cluster/sim-manager.js";
 import type { Check, CheckContext } from "./check-context.js";
 
-export function routeMonitor(term: Term): RouteMonitor {
+export function routeHealthLoop(term: Term): Loop {
   const traffic = new RecentTraffic(term.clock);
   const routers = () => ({
     routes: term.store.committed.services().map(routeOf),
     traffic,
     reportOf: () => undefined,
   });
-  return new RouteMonitor({ ...term, routers });
+  return routeMonitor({ ...term, routers });
 }
 
 export class RouteHealthCheck implements Check {

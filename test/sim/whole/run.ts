@@ -43,7 +43,7 @@ import { oneOffClients } from "./one-off-clients.js";
 import type { Plan, PlannedEvent } from "./plan.js";
 import { hasPrimaries, PRIMARY_REQUESTS, PrimaryCheck } from "./primaries.js";
 import { ProblemCheck } from "./problem-check.js";
-import { RouteHealthCheck, routeMonitor } from "./route-health-check.js";
+import { RouteHealthCheck, routeHealthLoop } from "./route-health-check.js";
 import { hasRoutes, ROUTE_REQUESTS } from "./routes.js";
 import {
   CANARY_REQUESTS,
@@ -83,7 +83,7 @@ export async function runPlan(plan: Plan, print?: (line: string) => void): Promi
   const cluster = new SimCluster(optionsOf(plan));
   if (hasAddressJob(plan.seed))
     for (const manager of cluster.managers)
-      manager.moreLoops = (term) => [...addressJobLoops(term), routeMonitor(term)];
+      manager.moreLoops = (term) => [...addressJobLoops(term), routeHealthLoop(term)];
   if (hasFloating(plan.seed))
     for (const manager of cluster.managers) manager.moreLoops = floatingLoops;
   if (hasProblems(plan.seed)) keepProblems(cluster);

@@ -16,7 +16,8 @@ import { patientClock } from "../../../../test/setup/patient-clock.js";
 import { runSkep } from "../../../../test/setup/run-skep.js";
 import { waitFor } from "../../../../test/setup/wait-for.js";
 import { change } from "../../../../test/store/writes.js";
-import { RootRotator } from "../../../trust/ca/root-rotator.js";
+import { runLoops } from "../../../loops/control-loop.js";
+import { rootRotator } from "../../../trust/ca/root-rotator.js";
 import { clusterTlsInfo } from "../../../trust/ca/tls-info.js";
 import { readCertificates } from "../../rule-input.js";
 import { findExpiringClients, findExpiringRoot } from "./cluster-certificates.js";
@@ -78,7 +79,8 @@ test("the root is a problem from 90 days before its end until its rotation is co
   const term = new AbortController();
   onTestFinished(() => term.abort());
   const random = seededRandom("root");
-  void new RootRotator({ store, clock: patientClock, random, logger: testLogger }).run(term);
+  const context = { store, clock: patientClock, random, logger: testLogger };
+  void runLoops([rootRotator(context)], context, term.signal);
   // The node follows the rotation, first to the new issuer and then to the new root.
   const reportRoot = () => {
     const { description, status } = store.committed.node(nodeId)!;
