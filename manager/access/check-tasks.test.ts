@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 import { BACKUP_HELPER_LABEL, CLUSTER_BACKUP } from "../../shared/model/backup.js";
+import type { LocalBackup } from "../../shared/records/volume-operation.js";
 import { sampleService } from "../../test/samples/objects.js";
 import { ApiFixture } from "../../test/setup/api-fixture.js";
 import { reportVolumes } from "../../test/setup/volume-api.js";
@@ -82,7 +83,8 @@ test.each([
   ["admin", undefined],
 ] as const)("a backup that an %s begins has isByOperator: %s", async (role, expected) => {
   await api.callAs(role, { path: `/skep/v1/backups/${CLUSTER_BACKUP}/run`, body: {} });
-  expect(operationOf(api.store.committed, CLUSTER_BACKUP)!.isByOperator).toBe(expected);
+  const backup = operationOf(api.store.committed, CLUSTER_BACKUP) as LocalBackup;
+  expect(backup.isByOperator).toBe(expected);
 });
 
 test("an operator cannot change, enter or remove the helper of a restore", async () => {

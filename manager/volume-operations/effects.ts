@@ -9,6 +9,7 @@ import type { NodeRooms } from "../node-access/tunnels/node-rooms.js";
 import { findRecord } from "../records/core/read-records.js";
 import { type ChangedFacts, updateRecord } from "../records/write-records.js";
 import type { StoreAccess } from "../store/store-access.js";
+import { isBeingCancelled } from "../volumes/core/model/operation-kinds.js";
 import type { Answer, Effect } from "./core/step.js";
 import type { NodeVolumes } from "./transport/node-volumes.js";
 import { showSettings } from "./write-step.js";
@@ -106,7 +107,7 @@ async function untilCancelled(
   const cancellation = new AbortController();
   const check = (): void => {
     const record = findRecord(store.committed, "volume-operation", operationId);
-    if (record?.facts.cancelledAtMs !== undefined)
+    if (isBeingCancelled(record?.facts))
       cancellation.abort(new FailedPreconditionError("it was cancelled"));
   };
   const watch = store.watch(check);

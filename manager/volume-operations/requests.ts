@@ -14,11 +14,18 @@ import {
   operationOf,
   repositoryFacts,
 } from "../volumes/core/lookup/read-volumes.js";
+import {
+  isAutomatic,
+  isBeingCancelled,
+  isOverwriting,
+  type Overwriting,
+} from "../volumes/core/model/operation-kinds.js";
 import { hasBackups } from "../volumes/core/model/volume-state.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
 import { end } from "./core/backup-log/ending.js";
 import { withListing } from "./core/backup-log/listing.js";
-import { newOperation, type OperationRequest, previewOperation } from "./core/request.js";
+import type { OperationRequest } from "./core/operation-request.js";
+import { initialFields, type Joinable, previewOperation } from "./core/request.js";
 import { write } from "./write-step.js";
 
 export interface Begun {
@@ -30,16 +37,26 @@ export interface Begun {
 export function beginOperation(tx: Transaction, request: OperationRequest, random: Random): Begun {
   const { atMs, view } = tx;
   const { joins, warnings, ...scope } = previewOperation(view, request);
-  const named = [...new Set([...(joins?.named ?? []), ...request.volumes])];
   const isChosen = request.nodeId === undefined && scope.nodeId !== undefined;
-  const operation = joins
-    ? { ...joins, named, ...(request.ignoresMinimum && { ignoresMinimum: true }) }
-    : newOperation(
-        { atMs, view, newId: () => newId(random) },
-        { ...request, ...scope, by: "user", named, ...(isChosen && { mayChangeNode: true }) },
-      );
+  const named = [...new Set(request.volumes)];
+  const operation: VolumeOperation = joins
+    ? joined(joins, request)
+    : {
+        ...request,
+        ...scope,
+        by: "user",
+        named,
+        ...(isChosen && { mayChangeNode: true }),
+        ...initialFields({ atMs, view, newId: () => newId(random) }),
+      };
   storeOperation(tx, operation);
   return { operation, warnings };
+}
+
+function joined(running: Joinable, request: OperationRequest): Joinable {
+  const named = [...new Set([...(running.named ?? []), ...request.volumes])];
+  const ignoresMinimum = request.operation === "backup" && request.ignoresMinimum;
+  return { ...running, named, ...(ignoresMinimum && { ignoresMinimum }) };
 }
 
 export function storeOperation(tx: Transaction, operation: VolumeOperation): void {
@@ -57,11 +74,13 @@ export function storeOperation(tx: Transaction, operation: VolumeOperation): voi
  */
 export function cancelOperation(tx: Transaction, key: string): void {
   const operation = operationOf(tx.view, key) ?? fail(`no operation on ${key} is running`);
-  const { access, cancelledAtMs, overwrite } = operation;
-  const isLoading = access?.taskId !== undefined && overwrite !== undefined && !overwrite.done;
-  if (isLoading && cancelledAtMs === undefined)
+  if (isOverwriting(operation) && isLoading(operation) && !isBeingCancelled(operation))
     write(tx, { operation: { ...operation, cancelledAtMs: tx.atMs } });
   else endCancelled(tx, operation);
+}
+
+function isLoading({ access, overwrite }: Overwriting): boolean {
+  return access.taskId !== undefined && overwrite !== undefined && !overwrite.done;
 }
 
 function endCancelled(tx: Transaction, operation: VolumeOperation): void {
@@ -75,7 +94,7 @@ export function releaseFile(tx: Transaction, fileId: string): void {
   for (const { id: serviceId, operationId } of allHelpers(view)) {
     const operation = allOperations(view).find(({ id }) => id === operationId);
     // The helpers of an operation that has ended are about to be removed.
-    if (operation !== undefined && !operation.isAutomatic) continue;
+    if (operation !== undefined && !isAutomatic(operation)) continue;
     const { Configs = [], Secrets = [] } =
       view.revision(serviceId, 1)?.template.ContainerSpec ?? {};
     const ids = [

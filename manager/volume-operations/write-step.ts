@@ -7,6 +7,7 @@ import { findRecord } from "../records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../records/write-records.js";
 import type { Transaction } from "../store/store-access.js";
 import { allOperations, repositoryFacts } from "../volumes/core/lookup/read-volumes.js";
+import { isAutomatic } from "../volumes/core/model/operation-kinds.js";
 import { putRepository, putVolume } from "../volumes/write-volumes.js";
 import { bounded } from "./core/backup-log/log-limits.js";
 import { volumeOf } from "./core/copies.js";
@@ -41,9 +42,9 @@ export function showSettings(tx: Transaction): void {
 function putOperation(tx: Transaction, facts: VolumeOperation): void {
   const before = findRecord(tx.view, "volume-operation", facts.id);
   if (before === undefined) {
-    for (const { id, isAutomatic, volumes } of allOperations(tx.view))
-      if (isAutomatic && volumes.some((key) => facts.volumes.includes(key)))
-        removeRecord(tx, "volume-operation", id);
+    for (const other of allOperations(tx.view))
+      if (isAutomatic(other) && other.volumes.some((key) => facts.volumes.includes(key)))
+        removeRecord(tx, "volume-operation", other.id);
     createRecord(tx, { kind: "volume-operation", key: facts.id, facts });
     return;
   }

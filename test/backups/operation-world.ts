@@ -11,7 +11,7 @@ import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";
 import type { Transaction } from "../../manager/store/store-access.js";
 import { createAuthority } from "../../manager/trust/ca/authority.js";
-import type { OperationRequest } from "../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../manager/volume-operations/core/operation-request.js";
 import { beginOperation } from "../../manager/volume-operations/requests.js";
 import { volumeOperationKeeper } from "../../manager/volume-operations/volume-operations.js";
 import {
@@ -234,7 +234,11 @@ export class OperationWorld {
   /** By default for the volume `a`. */
   begin(operation: OperationRequest["operation"], request: Partial<OperationRequest> = {}) {
     return this.store.update((tx) =>
-      beginOperation(tx, { operation, volumes: ["a"], ...request }, this.#random),
+      beginOperation(
+        tx,
+        { operation, volumes: ["a"], ...request } as OperationRequest,
+        this.#random,
+      ),
     );
   }
 

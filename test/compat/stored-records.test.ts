@@ -35,6 +35,44 @@ test("the facts of all recorded records fit the present schemas", () => {
   expect(RECORDED.map(recordProblem).filter((problem) => problem !== undefined)).toEqual([]);
 });
 
+describe("an operation on volumes", () => {
+  const sample = RECORDED.find(({ kind }) => kind === "volume-operation")!;
+  const start = { id: "o", startedAtMs: 1, epoch: 1, step: "waiting", volumes: ["a"] };
+  const problemOf = (facts: object): string | undefined =>
+    recordProblem({ ...sample, facts: { ...start, ...facts } } as StoredRecord);
+  const named = ["a"];
+  const access = { failures: [] };
+
+  // The samples have only moves. These are the fewest fields with which releases 0.4.0 and 0.5.0 stored each kind.
+  test.each([
+    { operation: "backup", by: "schedule", named },
+    { operation: "backup", by: "user", named, access },
+    { operation: "restore", by: "user", named },
+    { operation: "restore", by: "user", named, access },
+    { operation: "restore", by: "recovery", nodeId: "n1" },
+    { operation: "restore", by: "recovery", access },
+    { operation: "revert", by: "user", named },
+    { operation: "revert", by: "recovery", named, nodeId: "n1", copy: "c" },
+    { operation: "revert", by: "user", named, access },
+    { operation: "move", by: "user", named, nodeId: "n1" },
+    { operation: "verify", by: "schedule", named },
+    { operation: "verify-archive", by: "schedule", isAutomatic: true, policies: "p" },
+    { operation: "restore-beside", by: "user", named },
+    { operation: "set-up", by: "user", named },
+    { operation: "list", by: "schedule" },
+  ])("fits the present schema as %j", (facts) => {
+    expect(problemOf(facts)).toBeUndefined();
+  });
+
+  test.each([
+    { operation: "move", by: "user", named },
+    { operation: "restore", by: "recovery" },
+    { operation: "backup", by: "user", named, access: {} },
+  ])("lacks what its kind needs as %j", (facts) => {
+    expect(problemOf(facts)).toContain("invalid record");
+  });
+});
+
 describe("the comparison", () => {
   const records = recordsOf("4c473b3a");
   const first = <Kind extends RecordKind>(kind: Kind): StoredRecord<Kind> =>

@@ -117,6 +117,7 @@ test("it waits for the stop of an operation, and is ended by a later one", async
   const facts = {
     ...request,
     epoch: epochOf(cluster.world.view),
+    named: volumes,
     volumes,
     stop: { holdId: "h", volumes },
   };
@@ -131,7 +132,7 @@ test("it waits for the stop of an operation, and is ended by a later one", async
     createRecord(tx, { kind: "volume-operation", key: "o", facts: later }),
   );
   expect(stateOf(cluster)).toBe('failed: stopped for the backup of volume "data"');
-  expect(haveStopped(cluster.world.view, later)).toBe(true);
+  expect(haveStopped(cluster.world.view, later.stop)).toBe(true);
 });
 
 test("it stays while its lease is renewed, and a new leader removes it afterwards", async () => {

@@ -15,7 +15,7 @@ import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { BACKUP_HELPER_LABEL } from "../../shared/model/backup.js";
 import { isTerminal } from "../../shared/model/task-state.js";
-import type { VolumeOperation } from "../../shared/records/volume-operation.js";
+import type { LocalBackup, Stop } from "../../shared/records/volume-operation.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { sampleNode } from "../samples/objects.js";
 import { sampleNetwork } from "../store/samples.js";
@@ -60,13 +60,13 @@ async function write(world: World, update: (tx: Transaction) => unknown): Promis
 }
 
 /** Stops the volume that is on n1. */
-async function stop(world: World, holdId = "h"): Promise<VolumeOperation> {
+async function stop(world: World, holdId = "h"): Promise<LocalBackup & { stop: Stop }> {
   const volumes = allVolumes(world.view)
     .filter((one) => currentCopy(one)?.nodeId === "n1")
     .map(({ key }) => key);
   const { epoch } = world.view.cluster()!;
   const request = { id: "o", operation: "backup", by: "user", startedAtMs: 0, step: "" } as const;
-  const operation = { ...request, epoch, volumes, stop: { holdId, volumes } };
+  const operation = { ...request, epoch, named: volumes, volumes, stop: { holdId, volumes } };
   await write(world, (tx) =>
     createRecord(tx, { kind: "volume-operation", key: "o", facts: operation }),
   );
@@ -99,9 +99,9 @@ test.each([
   const operation = await stop(world);
   expect([...holdsByNode(world.view)]).toEqual([["n1", ["h"]]]);
   await world.wait(100);
-  expect(haveStopped(world.view, operation)).toBe(false);
+  expect(haveStopped(world.view, operation.stop)).toBe(false);
   expect(await after(world, MINUTE_MS)).toEqual([STOPPED, "n2 running"]);
-  expect(haveStopped(world.view, operation)).toBe(true);
+  expect(haveStopped(world.view, operation.stop)).toBe(true);
   await report(world, "n1", FULL);
   await world.changeLeader();
   await end(world);
@@ -126,9 +126,9 @@ test("a task that waits for an earlier hold, which may lapse, does not count as 
   await stop(world);
   await world.wait(SECOND_MS);
   const second = await stop(world, "second");
-  expect(haveStopped(world.view, second)).toBe(false);
+  expect(haveStopped(world.view, second.stop)).toBe(false);
   expect(await after(world, SECOND_MS)).toEqual([STOPPED]);
-  expect(haveStopped(world.view, second)).toBe(true);
+  expect(haveStopped(world.view, second.stop)).toBe(true);
 });
 
 test("other slots are repaired, and an update waits and then completes", async () => {

@@ -113,7 +113,7 @@ export class VolumeApi {
 
   advance(fields: Partial<VolumeOperation>): Promise<void> {
     return this.api.store.update((tx) =>
-      write(tx, { operation: { ...this.operations[0]!, ...fields } }),
+      write(tx, { operation: { ...this.operations[0]!, ...fields } as VolumeOperation }),
     );
   }
 

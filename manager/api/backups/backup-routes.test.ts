@@ -194,6 +194,7 @@ test.each([
         startedAtMs: 0,
         epoch: 0,
         step: "checking",
+        named: ["data"],
         volumes: ["data"],
         isAutomatic,
       }),

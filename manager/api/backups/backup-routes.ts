@@ -16,7 +16,8 @@ import {
 import { acceptRepository } from "../../backups/repository-request.js";
 import { findNode } from "../../lookup/core/find-object.js";
 import type { StoreView } from "../../store/core/view.js";
-import { type OperationRequest, previewOperation } from "../../volume-operations/core/request.js";
+import type { RequestFor } from "../../volume-operations/core/operation-request.js";
+import { previewOperation } from "../../volume-operations/core/request.js";
 import { disconnectRepository } from "../../volume-operations/requests.js";
 import { backupKeyOf } from "../../volumes/core/lookup/read-volumes.js";
 import { clientOf } from "../access/api-client.js";
@@ -41,7 +42,10 @@ export function serveBackups(app: FastifyInstance, context: ApiContext): void {
     const verb = operation === "backup" ? "run" : operation;
     serve(app, `POST /skep/v1/backups/:id/${verb}`, async (request) => {
       return await writeOnce(request, context, { operation, volume: pathId(request) }, (tx) => {
-        const wanted = readRequest(request, tx.view, operation);
+        const wanted =
+          operation === "backup"
+            ? readBackupRequest(request, tx.view)
+            : readRequest(request, tx.view, operation);
         const check = (keys: readonly string[]): void =>
           checkBackupTasks(tx.view, keys, operation, clientOf(request));
         check(wanted.volumes);
@@ -128,21 +132,29 @@ function serveRestoredCopies(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
-/** `?with=VOLUME…&node=NODE&snapshot=ID&until=TIME&discard-current=1&ignoreMinAvailable=1` */
-function readRequest(
+/** `?with=VOLUME…` */
+function readVolumes(request: RequestWithId, view: StoreView): string[] {
+  const named = [pathId(request), ...queryList(request, "with")];
+  return [...new Set(named.map((name) => backupKeyOf(view, name)))];
+}
+
+/** `?ignoreMinAvailable=1` */
+function readBackupRequest(request: RequestWithId, view: StoreView): RequestFor<"backup"> {
+  return {
+    operation: "backup",
+    volumes: readVolumes(request, view),
+    ...(queryFlag(request, "ignoreMinAvailable") && { ignoresMinimum: true }),
+    ...(clientOf(request).role !== "admin" && { isByOperator: true }),
+  };
+}
+
+/** All operations that read backups have the query of a restore: `?node=NODE&snapshot=ID&until=TIME&discard-current=1` */
+function readRequest<Kind extends "restore" | "restore-beside" | "verify" | "verify-archive">(
   request: RequestWithId,
   view: StoreView,
-  operation: OperationRequest["operation"],
-): OperationRequest {
-  const named = [pathId(request), ...queryList(request, "with")];
-  const volumes = [...new Set(named.map((name) => backupKeyOf(view, name)))];
-  if (operation === "backup")
-    return {
-      operation,
-      volumes,
-      ...(queryFlag(request, "ignoreMinAvailable") && { ignoresMinimum: true }),
-      ...(clientOf(request).role !== "admin" && { isByOperator: true }),
-    };
+  operation: Kind,
+): Omit<RequestFor<"restore">, "operation"> & { operation: Kind } {
+  const volumes = readVolumes(request, view);
   const reference = queryText(request, "node");
   const snapshotId = queryText(request, "snapshot");
   const until = queryText(request, "until");

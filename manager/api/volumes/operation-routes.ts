@@ -14,7 +14,7 @@ import type { Transaction } from "../../store/store-access.js";
 import { waitForState } from "../../store/wait-for-state.js";
 import { homeOf } from "../../volume-operations/core/copies.js";
 import { CANCEL_LIMIT_MS } from "../../volume-operations/core/distributed/restore.js";
-import type { OperationRequest } from "../../volume-operations/core/request.js";
+import type { OperationRequest } from "../../volume-operations/core/operation-request.js";
 import { planAssignment } from "../../volume-operations/core/user-requests/assign-copy.js";
 import type { CopyChoice } from "../../volume-operations/core/user-requests/choose-copy.js";
 import {
@@ -33,6 +33,7 @@ import {
   volumesNamed,
 } from "../../volumes/core/lookup/read-volumes.js";
 import { groupOf } from "../../volumes/core/lookup/volume-group.js";
+import { isBeingCancelled } from "../../volumes/core/model/operation-kinds.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
@@ -92,7 +93,7 @@ async function cancel(request: RequestWithId, context: ApiContext): Promise<unde
     idempotent(request, "cancel-backup", () => undefined),
   );
   const hasEnded = (view: StoreView): boolean =>
-    keys(view).every((key) => operationOf(view, key)?.cancelledAtMs === undefined);
+    keys(view).every((key) => !isBeingCancelled(operationOf(view, key)));
   await waitForState(context.host.manager().store, hasEnded, {
     type: "record",
     clock: context.clock,

@@ -3,13 +3,13 @@ import type { OperationRow } from "../../../shared/docker-api/operation.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import type { AwaitedMove } from "../../../shared/records/node-operations.js";
-import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import type { Move } from "../../../shared/records/volume-operation.js";
 import type { RecordWrites } from "../../operations/core/record-step.js";
 import type { PlanningInput, Step } from "../../operations/core/step.js";
 import { findRecord } from "../../records/core/read-records.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { newOperation, previewOperation } from "../../volume-operations/core/request.js";
+import { initialFields, previewOperation } from "../../volume-operations/core/request.js";
 import { endedOperations } from "../../volumes/core/lookup/read-operations.js";
 import { operationOf } from "../../volumes/core/lookup/read-volumes.js";
 
@@ -18,7 +18,7 @@ export interface DrainInput extends PlanningInput {
 }
 
 export interface DrainWrites extends RecordWrites {
-  readonly move?: VolumeOperation;
+  readonly move?: Move;
   readonly changes?: readonly Change[];
 }
 
@@ -49,8 +49,9 @@ export function beginMove(
   }
 }
 
-export function runningMove(view: StoreView, { id }: AwaitedMove): VolumeOperation | undefined {
-  return findRecord(view, "volume-operation", id)?.facts;
+export function runningMove(view: StoreView, { id }: AwaitedMove): Move | undefined {
+  const running = findRecord(view, "volume-operation", id)?.facts;
+  return running?.operation === "move" ? running : undefined;
 }
 
 /** @returns undefined if the ended move has succeeded */
@@ -63,7 +64,7 @@ export function failureOfMove(view: StoreView, { id, key, to }: AwaitedMove): st
 export function moveRow(
   name: string,
   { key, to }: AwaitedMove,
-  { progress, step }: VolumeOperation,
+  { progress, step }: Move,
 ): OperationRow {
   return {
     Name: name,
@@ -77,8 +78,8 @@ export function describeLeftMove({ key }: AwaitedMove): string {
   return `The move goes on. To end it: skep volume cancel ${key}`;
 }
 
-function newMove(input: DrainInput, key: string, target: Node): VolumeOperation {
+function newMove(input: DrainInput, key: string, target: Node): Move {
   const request = { operation: "move", nodeId: target.id, mayStop: true } as const;
   const { volumes } = previewOperation(input.view, { ...request, volumes: [key] });
-  return newOperation(input, { ...request, volumes, by: "user", named: [key] });
+  return { ...request, volumes, by: "user", named: [key], ...initialFields(input) };
 }

@@ -64,7 +64,7 @@ function awaitMove(input: DrainInput, facts: DrainFacts, awaited: AwaitedMove): 
     const log = [{ Text: `${Subject}: the volume ${awaited.key} has moved to ${awaited.to}` }];
     return { kind: "change", facts: { awaitedMove: undefined }, log, rows: [] };
   }
-  const target = move.nodeId && input.view.node(move.nodeId);
+  const target = input.view.node(move.nodeId);
   if (target && nodeHostname(target) !== awaited.to)
     return { kind: "change", facts: { awaitedMove: { ...awaited, to: nodeHostname(target) } } };
   // A repeated request may add the override while the move waits.

@@ -12,28 +12,32 @@ import { checkNotRefused, fail, within } from "../../operations/core/step.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { isReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
+import { policyOf } from "../../volumes/core/lookup/read-volumes.js";
 import {
-  allOperations,
-  findDistributed,
-  policyOf,
-} from "../../volumes/core/lookup/read-volumes.js";
+  type Distributed,
+  isAutomatic,
+  isCommitted,
+  isDistributed,
+  isRecovery,
+} from "../../volumes/core/model/operation-kinds.js";
 import { end, reasonOfFailure } from "./backup-log/ending.js";
-import { hashPolicies, havePoliciesChanged } from "./backup-log/first-verification.js";
-import { planListing } from "./backup-log/listing.js";
+import { havePoliciesChanged } from "./backup-log/first-verification.js";
+import { planListing, planSetUp } from "./backup-log/listing.js";
 import { planBackup } from "./backups/back-up.js";
 import {
+  needsDumpOfCopy,
   planArchiveVerification,
   planDumpOfCopy,
   planRestoreBeside,
 } from "./backups/restore-beside.js";
 import { planKeyRotation } from "./backups/rotate-key.js";
 import { planVerification } from "./backups/verify.js";
+import { asDistributed, begin } from "./begin.js";
 import { untilConnected } from "./copies.js";
 import { planAttempt } from "./distributed/attempt.js";
 import { planDistributedBackup } from "./distributed/back-up.js";
 import { planHolders } from "./distributed/content.js";
 import { planDistributedRestore } from "./distributed/restore.js";
-import { chooseNode, firstKey } from "./nodes/choose-node.js";
 import { planFailback } from "./replace/failback.js";
 import { planHandover } from "./replace/handover.js";
 import { planRecovery } from "./replace/recovery.js";
@@ -42,11 +46,6 @@ import { planSchedule, withVerification } from "./schedules/schedule.js";
 import { planArchive } from "./schedules/watch-archive.js";
 import { change, retryUntilDone, type Run, type Step, type VolumePlanningInput } from "./step.js";
 import { planCopies } from "./steps/clean-up.js";
-
-/** An operation that ends one leader after the other is given up. */
-const ATTEMPTS_MAX = 3;
-/** All volumes may have the same schedule, and restic uses every core of its node. Their automatic verifications count apart. */
-const BACKUPS_AT_ONCE = 4;
 
 const PLANS = {
   operation: planOperation,
@@ -88,94 +87,64 @@ function planOperation(input: VolumePlanningInput, id: string): Step | undefined
 }
 
 function advance(input: VolumePlanningInput, operation: VolumeOperation): Step {
-  const { committed, nodeId, operation: kind, volumes } = operation;
+  const { nodeId, operation: kind, volumes } = operation;
   // The backup of the state always contains its own operation.
   const isStateBackup = kind === "backup" && volumes.includes(CLUSTER_BACKUP);
   const isOfEarlierEpoch = operation.epoch !== epochOf(input.view);
   if (isStateBackup && isOfEarlierEpoch) return change({ ended: operation });
-  if (operation.isAutomatic && (isOfEarlierEpoch || havePoliciesChanged(input.view, operation)))
+  if (isAutomatic(operation) && (isOfEarlierEpoch || havePoliciesChanged(input.view, operation)))
     return change({ ended: operation });
   checkEpoch(input.view, operation);
   checkNotRefused(input);
-  if (committed && nodeId) return planHandover({ ...input, operation, nodeId }, committed);
+  if (isCommitted(operation))
+    return planHandover({ ...input, operation, nodeId: operation.nodeId });
   if (!input.results.has("begin")) return begin(input, operation);
   const limit = {
     from: "begin",
     limitMs: limitOf(input, operation),
     what: `the ${operationNoun(kind)}`,
   };
-  if (operation.usesRestoredCopy === true && operation.snapshotId === undefined)
+  if (operation.operation === "restore" && !isRecovery(operation) && needsDumpOfCopy(operation))
     return within(input, limit, () => planDumpOfCopy(input, operation));
-  if (operation.access !== undefined) {
-    const plan = kind === "backup" ? planDistributedBackup : planDistributedRestore;
-    return within(input, limit, () => planAttempt(input, operation, plan));
-  }
+  if (isDistributed(operation))
+    return within(input, limit, () => planDistributed(input, operation));
   if (nodeId === undefined) return begin(input, operation);
-  if (needsAccess(input, operation)) fail("its policy has changed");
+  if (asDistributed(input.view, operation) !== undefined) fail("its policy has changed");
   const run = { ...input, operation, nodeId };
-  return within(run, limit, () => untilConnected(run, nodeId) ?? planKind(run));
+  return within(run, limit, () => untilConnected(run, nodeId) ?? planOnNode(run));
 }
 
-function planKind(run: Run): Step {
-  switch (run.operation.operation) {
+function planDistributed(input: VolumePlanningInput, operation: Distributed): Step {
+  return operation.operation === "backup"
+    ? planAttempt(input, operation, planDistributedBackup)
+    : planAttempt(input, operation, planDistributedRestore);
+}
+
+function planOnNode({ operation, ...run }: Run<Exclude<VolumeOperation, Distributed>>): Step {
+  switch (operation.operation) {
     case "backup":
-      return planBackup(run);
+      return planBackup({ ...run, operation });
     case "verify":
-      return planVerification(run);
+      return planVerification({ ...run, operation });
     case "verify-archive":
-      return planArchiveVerification(run);
+      return planArchiveVerification({ ...run, operation });
     case "restore-beside":
-      return planRestoreBeside(run);
+      return planRestoreBeside({ ...run, operation });
     case "restore":
     case "move":
     case "revert":
-      return planReplacement(run);
+      return planReplacement({ ...run, operation });
     case "set-up":
-      return run.operation.rotatesKey ? planKeyRotation(run) : planListing(run);
+      return operation.rotatesKey
+        ? planKeyRotation({ ...run, operation })
+        : planSetUp({ ...run, operation });
     case "list":
-      return planListing(run);
+      return planListing({ ...run, operation });
   }
-}
-
-/** A new leader first ends the former one's stop. A move goes on with what has been copied. */
-function begin(input: VolumePlanningInput, stored: VolumeOperation): Step {
-  // No task may start on data that is half overwritten.
-  if (stored.overwrite !== undefined) return { kind: "change", name: "begin" };
-  const { claimed: _claimed, momentMs: _moment, parts, pruning: _pruning, stop, ...rest } = stored;
-  const operation = { ...rest, ...(parts && stored.operation === "move" && { parts }) };
-  if (stop !== undefined) return change({ operation: { ...operation, step: "interrupted" } });
-  const { attempts = 0 } = operation;
-  if (attempts >= ATTEMPTS_MAX)
-    fail(`it was interrupted ${ATTEMPTS_MAX} times by a change of leader`);
-  const { nodeId: _node, ...unplaced } = operation;
-  const place =
-    stored.access !== undefined || needsAccess(input, operation)
-      ? { access: { failures: [] } }
-      : { nodeId: chooseNode(input.view, operation) };
-  if (attempts === 0 && (operation.operation === "backup" || operation.isAutomatic)) {
-    const running = allOperations(input.view).filter(
-      (running) => running.operation === operation.operation && running.attempts,
-    );
-    if (running.length >= BACKUPS_AT_ONCE) return { kind: "wait", name: "turn" };
-  }
-  const policies = hashPolicies(input.view, operation.volumes);
-  return {
-    kind: "change",
-    name: "begin",
-    operation: { ...unplaced, ...place, policies, attempts: attempts + 1 },
-  };
-}
-
-/** Whether the operation reads or writes distributed data, which a verification does not. */
-function needsAccess({ view }: VolumePlanningInput, operation: VolumeOperation): boolean {
-  const kinds = ["backup", "restore", "revert"];
-  return (
-    kinds.includes(operation.operation) && findDistributed(view, firstKey(operation)) !== undefined
-  );
 }
 
 function limitOf({ view }: VolumePlanningInput, operation: VolumeOperation): number {
-  if (!isBackupOperation(operation.operation) && !operation.access) return Infinity;
+  if (!isBackupOperation(operation.operation) && !isDistributed(operation)) return Infinity;
   const limits = operation.volumes
     .map((key) => policyOf(view, key)?.policy.timeoutMs)
     .filter((timeoutMs) => timeoutMs !== undefined);

@@ -8,7 +8,12 @@ import { CLUSTER_BACKUP, isBackupOperation, NO_REPOSITORY } from "../../../share
 import type { NodeId } from "../../../shared/model/ids.js";
 import { operationNoun } from "../../../shared/model/operation-noun.js";
 import type { Volume } from "../../../shared/records/volume.js";
-import type { VolumeOperation } from "../../../shared/records/volume-operation.js";
+import type {
+  DistributedBackup,
+  Listing,
+  LocalBackup,
+  VolumeOperation,
+} from "../../../shared/records/volume-operation.js";
 import { fail } from "../../operations/core/step.js";
 import { epochOf } from "../../store/core/epoch.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
@@ -24,12 +29,14 @@ import {
 } from "../../volumes/core/lookup/read-volumes.js";
 import { groupOf } from "../../volumes/core/lookup/volume-group.js";
 import { mountOf } from "../../volumes/core/model/distributed.js";
+import { hasMoment } from "../../volumes/core/model/operation-kinds.js";
 import { isVolumeKey } from "./backup-log/listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./backup-log/moments.js";
 import { checkRestoredCopy } from "./backups/restore-beside.js";
 import { canRestore, checkNotOutdated, homeOf, volumeOf } from "./copies.js";
 import { checkDistributed, distributedWarnings } from "./distributed/request.js";
-import { chooseNode, firstKey, type Intent, leavesDataAlone } from "./nodes/choose-node.js";
+import { chooseNode, firstKey, leavesDataAlone } from "./nodes/choose-node.js";
+import type { OperationRequest, RequestFor } from "./operation-request.js";
 import type { VolumePlanningInput } from "./step.js";
 import {
   checkMayStop,
@@ -39,80 +46,93 @@ import {
   withRestOfGroup,
 } from "./steps/sources.js";
 
-export interface OperationRequest extends Pick<
-  VolumeOperation,
-  | "copy"
-  | "discardsCurrent"
-  | "ignoresMinimum"
-  | "isByOperator"
-  | "mayStop"
-  | "nodeId"
-  | "operation"
-  | "rotatesKey"
-  | "snapshotId"
-  | "untilMs"
-  | "usesRestoredCopy"
-> {
-  /** The keys of volumes of one group, or `CLUSTER_BACKUP`. `copy` and `snapshotId` refer to the first. */
-  readonly volumes: readonly string[];
-}
+/** These operations can serve several requests. */
+export type Joinable = DistributedBackup | Listing | LocalBackup;
+
+/** A request with all volumes that take part. */
+type Extended<Request> = Request & { by: "user"; named: string[]; volumes: string[] };
 
 export interface Preview {
   readonly volumes: string[];
   readonly nodeId?: NodeId;
   readonly warnings: string[];
   /** The running operation that serves this request too. */
-  readonly joins?: VolumeOperation;
+  readonly joins?: Joinable;
 }
 
 /** @throws FailedPreconditionError, InvalidArgumentError, NotFoundError */
 export function previewOperation(view: StoreView, request: OperationRequest): Preview {
   checkRequest(view, request);
-  const { operation: kind } = request;
   const volumes = membersOf(view, request);
   for (const key of [...request.volumes, ...volumes]) {
     const running = blockingOperationOf(view, key);
     if (running === undefined) continue;
-    if (canJoin(request, running)) {
+    const isJoinable = running.operation === "backup" || running.operation === "list";
+    if (isJoinable && canJoin(request, running)) {
       const late = `the backup of ${key} began with that of its group, and lacks what was written since`;
-      const warnings = running.momentMs === undefined ? [] : [late];
+      const warnings = hasMoment(running) ? [late] : [];
       return { volumes: running.volumes, warnings, joins: running };
     }
     fail(
       `a ${operationNoun(running.operation)} of ${key} is running (${running.step}): wait for it, or end it with \`skep backup cancel ${key}\``,
     );
   }
-  const asked: Intent = { ...request, by: "user", named: [...request.volumes], volumes };
+  return previewKind(view, { ...request, by: "user", named: [...request.volumes], volumes });
+}
+
+function previewKind(view: StoreView, asked: Extended<OperationRequest>): Preview {
+  const { volumes } = asked;
   checkRestoredCopy(view, asked);
   const data = findDistributed(view, firstKey(asked));
-  if (data !== undefined && !leavesDataAlone(request)) {
-    const chosen = kind === "restore" ? (recordedBackups(view, asked) ?? []) : [];
+  if (data !== undefined && !leavesDataAlone(asked)) {
+    const chosen = asked.operation === "restore" ? (recordedBackups(view, asked) ?? []) : [];
     return {
       volumes,
-      warnings: [...backupWarnings(chosen), ...distributedWarnings(view, data, request)],
+      warnings: [...backupWarnings(chosen), ...distributedWarnings(view, data, asked)],
     };
   }
-  if (kind === "backup") for (const key of volumes) checkNotOutdated(view, volumeOf(view, key));
-  if (kind === "backup" || volumes.includes(CLUSTER_BACKUP)) return { volumes, warnings: [] };
-  const kept = kind === "revert" ? keptSources(view, asked) : undefined;
+  switch (asked.operation) {
+    case "backup":
+      for (const key of volumes) checkNotOutdated(view, volumeOf(view, key));
+      return { volumes, warnings: [] };
+    case "set-up":
+    case "list":
+      return { volumes, warnings: [] };
+    case "verify":
+    case "verify-archive":
+    case "restore-beside":
+      if (volumes.includes(CLUSTER_BACKUP)) return { volumes, warnings: [] };
+      return { volumes, nodeId: chooseNode(view, asked), warnings: [] };
+    case "restore":
+    case "move":
+    case "revert":
+      return previewReplacement(view, asked);
+  }
+}
+
+function previewReplacement(
+  view: StoreView,
+  asked: Extended<RequestFor<"move" | "restore" | "revert">>,
+): Preview {
+  const { named, volumes } = asked;
+  const kept = asked.operation === "revert" ? keptSources(view, asked) : undefined;
   const nodeId = chooseNode(view, { ...asked, ...(kept && { nodeId: kept.nodeId }) });
   const intent = { ...asked, nodeId };
-  const backups = kind === "restore" ? recordedBackups(view, intent) : [];
-  if (leavesDataAlone(request)) return { volumes, nodeId, warnings: [] };
+  const backups = asked.operation === "restore" ? recordedBackups(view, asked) : [];
   if (backups === undefined) {
     // Only the repository knows which other volumes have a backup of that time.
     const provided = volumes
-      .filter((key) => request.volumes.includes(key) || canRestore(volumeOf(view, key)))
+      .filter((key) => named.includes(key) || canRestore(volumeOf(view, key)))
       .map((key) => ({ key }));
     const warnings = lostVolumes(view, intent, provided).map(({ warning }) => warning);
     return { volumes, nodeId, warnings };
   }
   const sources = withRestOfGroup(view, intent, kept?.sources ?? backups);
-  checkMayStop(view, intent, sources);
+  if (asked.operation === "move") checkMayStop(view, asked, sources);
   const replacedKeys = (kept?.sources ?? backups).map(({ key }) => key);
   const keepsContent = (key: string): boolean =>
     !replacedKeys.includes(key) && homeOf(view, volumeOf(view, key)) !== undefined;
-  const unchanged = kind === "move" ? [] : volumes.filter(keepsContent);
+  const unchanged = asked.operation === "move" ? [] : volumes.filter(keepsContent);
   const warnings = [
     ...backupWarnings(backups),
     ...unfinishedWarnings(view, sources),
@@ -125,15 +145,19 @@ export function previewOperation(view: StoreView, request: OperationRequest): Pr
   return { volumes, nodeId, warnings };
 }
 
-export function newOperation(
-  { atMs, newId, view }: Pick<VolumePlanningInput, "atMs" | "newId" | "view">,
-  intent: Intent,
-): VolumeOperation {
-  return { ...intent, id: newId(), startedAtMs: atMs, epoch: epochOf(view), step: "waiting" };
+/** The fields that a new operation of any kind gets in addition to its request. */
+export function initialFields(
+  input: Pick<VolumePlanningInput, "atMs" | "newId" | "view">,
+): Pick<VolumeOperation, "epoch" | "id" | "startedAtMs" | "step"> {
+  const { atMs, newId, view } = input;
+  return { id: newId(), startedAtMs: atMs, epoch: epochOf(view), step: "waiting" };
 }
 
 /** The named volumes, and those of their group that take part. @throws InvalidArgumentError */
-export function membersOf(view: StoreView, { operation, volumes }: OperationRequest): string[] {
+export function membersOf(
+  view: StoreView,
+  { operation, volumes }: Pick<OperationRequest, "operation" | "volumes">,
+): string[] {
   const [first = ""] = volumes;
   if (operation === "restore-beside" || operation === "verify-archive") return [first];
   const group = groupOf(view, first);
@@ -157,7 +181,7 @@ export function membersOf(view: StoreView, { operation, volumes }: OperationRequ
 }
 
 function checkRequest(view: StoreView, request: OperationRequest): void {
-  const { nodeId, operation, volumes } = request;
+  const { operation, volumes } = request;
   checkReadableByManagers(view, RECORDS_FORMAT);
   if (
     isBackupOperation(request.operation) &&
@@ -166,8 +190,6 @@ function checkRequest(view: StoreView, request: OperationRequest): void {
   )
     fail(NO_REPOSITORY);
   if (volumes.length === 0) throw new InvalidArgumentError("name a volume");
-  if (operation === "move" && nodeId === undefined)
-    throw new InvalidArgumentError("name the node that gets the volume");
   for (const key of volumes) {
     if (key === CLUSTER_BACKUP && operation === "restore")
       throw new InvalidArgumentError(
@@ -200,12 +222,11 @@ function checkKnown(view: StoreView, key: string): void {
  * A client may ask for the volumes of a group one by one. Any other request must get a backup with what
  * was written before it, so it joins only one that has not read the volumes yet.
  */
-function canJoin(request: OperationRequest, running: VolumeOperation): boolean {
-  const { by, momentMs, named = [], volumes } = running;
-  if (request.operation === "list") return running.operation === "list";
+function canJoin(request: OperationRequest, running: Joinable): boolean {
+  if (running.operation === "list") return request.operation === "list";
+  const { by, momentMs, named, volumes } = running;
   return (
     request.operation === "backup" &&
-    running.operation === "backup" &&
     Boolean(request.isByOperator) === Boolean(running.isByOperator) &&
     request.volumes.every(
       (key) =>
@@ -216,10 +237,13 @@ function canJoin(request: OperationRequest, running: VolumeOperation): boolean {
 }
 
 /** Undefined if the records have none that fit. The operation reads the repository, which may have more. */
-function recordedBackups(view: StoreView, intent: Intent): readonly Backup[] | undefined {
-  if (intent.usesRestoredCopy === true) return undefined;
+function recordedBackups(
+  view: StoreView,
+  asked: Extended<RequestFor<"restore">>,
+): readonly Backup[] | undefined {
+  if (asked.usesRestoredCopy === true) return undefined;
   try {
-    return chooseBackups(view, intent, (key) => backupLogOf(view, key).snapshots);
+    return chooseBackups(view, asked, (key) => backupLogOf(view, key).snapshots);
   } catch (error) {
     if (error instanceof FailedPreconditionError) return undefined;
     throw error;

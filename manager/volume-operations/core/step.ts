@@ -94,8 +94,10 @@ export interface VolumePlanningInput extends PlanningInput<Answer> {
 }
 
 /** The planner's input for an operation that has its node. */
-export interface Run extends VolumePlanningInput {
-  readonly operation: VolumeOperation;
+export interface Run<
+  Operation extends VolumeOperation = VolumeOperation,
+> extends VolumePlanningInput {
+  readonly operation: Operation;
   readonly nodeId: NodeId;
 }
 

@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { stopOf } from "../../../manager/volumes/core/model/operation-kinds.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { VolumeStatus } from "../../../shared/docker-api/volume.js";
 import { BackupClient } from "../../backups/backup-client.js";
@@ -157,7 +158,7 @@ async function beginMove(manager: Manager): Promise<void> {
   const service = `--name archive --mount source=archive,target=/data --no-resolve-image ${flags}`;
   await skep(manager, `service create ${service} skep/busybox:1 sleep 1000000`);
   await skep(manager, `volume move -d --stop --to ${await otherHost(manager, "archive")} archive`);
-  await untilRecord(manager, "volume-operation", ({ facts }) => facts.stop !== undefined);
+  await untilRecord(manager, "volume-operation", ({ facts }) => stopOf(facts) !== undefined);
 }
 
 /** Of the two hosts that stay, the one without the volume. */

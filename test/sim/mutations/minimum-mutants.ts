@@ -35,14 +35,14 @@ export const MINIMUM_MUTANTS: readonly Mutant[] = [
   {
     name: "a move ignores the minimum",
     file: "manager/volumes/core/placement/volume-stops.ts",
-    find: ' || operation === "move"',
-    replace: "",
+    find: 'operation.operation === "move"',
+    replace: "false",
     caughtBy: "test/sim/volumes/minimum.sim.test.ts",
   },
   {
     name: "two operations claim the same spare task",
     file: "manager/volumes/core/placement/volume-stops.ts",
-    find: " ?? operation.claimed",
+    find: " ?? claimed",
     replace: "",
     caughtBy: "test/sim/volumes/minimum.sim.test.ts",
   },

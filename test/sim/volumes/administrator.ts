@@ -12,7 +12,7 @@ import { planRelocation } from "../../../manager/services/core/plan-relocation.j
 import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
-import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
 import { beginOperation, cancelOperation } from "../../../manager/volume-operations/requests.js";
 import { putDirectories } from "../../../manager/volumes/write-volumes.js";
 import { MINUTE_NS } from "../../../shared/core/time.js";

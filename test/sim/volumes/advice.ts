@@ -1,6 +1,6 @@
 /** A user who has lost a volume runs the commands that its waiting task names, until one works. */
 import { findNode } from "../../../manager/lookup/core/find-object.js";
-import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
 import {
   copyToRevertTo,
   volumeToMove,

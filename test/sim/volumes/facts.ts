@@ -1,5 +1,6 @@
 /** What really exists and happens in the simulation, whatever the cluster's records say. */
-import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
+import type { Committed } from "../../../manager/volumes/core/model/operation-kinds.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Snapshot } from "../../../shared/records/backups.js";
@@ -69,7 +70,7 @@ export interface Happenings {
   /** Only an operation of a user has a request. */
   began: [VolumeOperation, OperationRequest | undefined];
   /** The new copies have become the current ones. */
-  committed: [VolumeOperation];
+  committed: [Committed];
   ended: [VolumeOperation, EndedOperation];
   /** The user has confirmed a request in spite of this warning. */
   warned: [key: string, warning: string];

@@ -1,8 +1,9 @@
 /** Operations on the volumes of three members, of which two must stay ready. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
 import { allOperations } from "../../../manager/volumes/core/lookup/read-volumes.js";
+import { stopOf } from "../../../manager/volumes/core/model/operation-kinds.js";
 import { switchOff } from "./random-events.js";
 import { closeScene, openScene, type Scene } from "./scene.js";
 import type { VolumeHost } from "./volume-host.js";
@@ -43,7 +44,7 @@ test("moves and a backup wait for a drained member, say why, and then take turns
   expect(waiting.map(({ step }) => step)).toEqual([reason, reason]);
   let stopsMax = 0;
   world.cluster.store.watch(() => {
-    const stopping = allOperations(world.view).filter(({ stop }) => stop?.volumes.length);
+    const stopping = allOperations(world.view).filter((running) => stopOf(running)?.volumes.length);
     stopsMax = Math.max(stopsMax, stopping.length);
   });
   await user.setAvailability(drained, "active");

@@ -1,5 +1,5 @@
 /** What users, hosts and the network do in a run. The seed chooses the events and their objects. */
-import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
 import { allOperations, allVolumes } from "../../../manager/volumes/core/lookup/read-volumes.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import type { Random } from "../../../shared/ports/random.js";
@@ -164,7 +164,8 @@ function request(
     const volumes = allVolumes(context.world.view).filter(suits);
     if (volumes.length === 0) return;
     const volume = pick(context.random, volumes);
-    await context.user.begin({ operation, volumes: [volume.key], ...flags?.(volume, context) });
+    const wanted = { operation, volumes: [volume.key], ...flags?.(volume, context) };
+    await context.user.begin(wanted as OperationRequest);
   };
 }
 

@@ -1,8 +1,9 @@
 /** Sequences that endanger data and that few seeds reach. The checks of the seeds run here too. */
 import { describe, expect, test } from "vitest";
 
-import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
 import { allOperations, allVolumes } from "../../../manager/volumes/core/lookup/read-volumes.js";
+import { isCommitted } from "../../../manager/volumes/core/model/operation-kinds.js";
 import { cutHost } from "../cluster/faults.js";
 import { createEmpty, followAdvice } from "./advice.js";
 import { servicesThatWait } from "./checks/deviations.js";
@@ -33,7 +34,8 @@ async function play(workload: WorkloadName, steps: (stage: Stage) => Promise<voi
   const volumes = allVolumes(world.view);
   const first = volumes.find(({ slots }) => slots.includes(`${workload}.1`)) ?? volumes[0];
   const complete: Stage["complete"] = async (operation, flags) => {
-    const ended = await scene.user.carryOut({ operation, volumes: [first!.key], ...flags });
+    const request = { operation, volumes: [first!.key], ...flags } as OperationRequest;
+    const ended = await scene.user.carryOut(request);
     expect(world.violation).toBeUndefined();
     expect(ended?.result, ended?.message).toBe("completed");
   };
@@ -168,7 +170,7 @@ describe("a move", () => {
       await user.begin(moveTo(other, "plain"));
       const reconnects: (() => void)[] = [];
       world.cluster.store.watch(() => {
-        if (allOperations(world.view)[0]?.committed)
+        if (isCommitted(allOperations(world.view)[0]))
           reconnects.push(cutHost(world.cluster, home.name));
       });
       await world.advance(16 * 60_000);

@@ -10,9 +10,10 @@ import type { LeaderLoop } from "../../../manager/loops/loop.js";
 import { recordChange } from "../../../manager/records/core/read-records.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
-import type { OperationRequest } from "../../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
 import { volumeOperationKeeper } from "../../../manager/volume-operations/volume-operations.js";
 import { backupLogOf } from "../../../manager/volumes/core/lookup/read-volumes.js";
+import { isAutomatic, isCommitted } from "../../../manager/volumes/core/model/operation-kinds.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
@@ -148,13 +149,17 @@ export class World {
     if (after?.kind === "volume-operation" && before === undefined)
       this.events.emit("began", after.facts, this.requests.get(after.key));
     if (before?.kind !== "volume-operation") return;
-    if (after?.kind === "volume-operation" && after.facts.committed && !before.facts.committed)
+    if (
+      after?.kind === "volume-operation" &&
+      isCommitted(after.facts) &&
+      !isCommitted(before.facts)
+    )
       this.events.emit("committed", after.facts);
     if (after !== undefined) return;
     const history = before.facts.volumes.flatMap((key) => backupLogOf(this.view, key).history);
     const ended = history.find(({ id }) => id === before.key);
     if (ended === undefined) {
-      if (!before.facts.isAutomatic)
+      if (!isAutomatic(before.facts))
         this.report("every operation has a result", JSON.stringify(before.facts));
       return;
     }

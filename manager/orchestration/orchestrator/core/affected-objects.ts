@@ -16,6 +16,7 @@ import { hasUnreportedNodes } from "../../../volumes/core/lookup/awaited-nodes.j
 import { VolumeIndex } from "../../../volumes/core/lookup/volume-index.js";
 import { servicesOnShare } from "../../../volumes/core/model/distributed.js";
 import { parseSlot } from "../../../volumes/core/model/mounts.js";
+import { isOverwriting } from "../../../volumes/core/model/operation-kinds.js";
 import { holdsOfTasks } from "../../../volumes/core/placement/volume-stops.js";
 import { affectsEligibility, waitsForNetwork } from "./node-eligibility.js";
 import { isRefused, slotKey, tasksOfSlot } from "./slot.js";
@@ -170,7 +171,7 @@ function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
 
 /** The shared volumes whose tasks the record's operation stops. */
 function stoppedShares(record: StoredRecord | undefined): readonly string[] {
-  if (record?.kind !== "volume-operation" || !record.facts.access) return [];
+  if (record?.kind !== "volume-operation" || !isOverwriting(record.facts)) return [];
   return record.facts.stop?.volumes ?? [];
 }
 

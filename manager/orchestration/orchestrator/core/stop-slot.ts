@@ -11,6 +11,7 @@ import { isPlaced, isReady, type Task, waitsForHold } from "../../../../shared/m
 import type { StoreView } from "../../../store/core/view.js";
 import { operationOf } from "../../../volumes/core/lookup/read-volumes.js";
 import { volumesOfSlot } from "../../../volumes/core/lookup/volume-users.js";
+import { isCommitted } from "../../../volumes/core/model/operation-kinds.js";
 import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import type { Action, NewTask } from "./action.js";
 import type { ServiceContext } from "./service-context.js";
@@ -31,8 +32,8 @@ export function isInterrupted({ active, key }: Slot, { service, view }: ServiceC
   return active.some(
     ({ holdId, revision }) =>
       holdId !== undefined ||
-      volumesOfSlot(view, service, key, revision).some(
-        (volume) => operationOf(view, volume.key)?.committed,
+      volumesOfSlot(view, service, key, revision).some((volume) =>
+        isCommitted(operationOf(view, volume.key)),
       ),
   );
 }

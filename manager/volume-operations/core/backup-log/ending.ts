@@ -2,11 +2,18 @@
 import type { VolumeCopy } from "../../../../shared/records/volume.js";
 import type {
   EndedOperation,
+  Overwrite,
   VolumeOperation,
 } from "../../../../shared/records/volume-operation.js";
 import { RepositoryError } from "../../../backups/core/repository-error.js";
 import { revertCommand } from "../../../volumes/core/lookup/advice.js";
 import { backupLogOf, nodeOfCopy } from "../../../volumes/core/lookup/read-volumes.js";
+import {
+  type Committed,
+  isAutomatic,
+  isCommitted,
+  overwriteOf,
+} from "../../../volumes/core/model/operation-kinds.js";
 import { findCopy, volumeOf } from "../copies.js";
 import { change, type ChangeStep, type Run, type VolumePlanningInput } from "../step.js";
 import { nextLastingFromMs } from "./failures.js";
@@ -21,7 +28,7 @@ export function end(
   message: string | ((key: string) => string),
   reason?: EndedOperation["reason"],
 ): ChangeStep {
-  const { by, id, isAutomatic, operation, startedAtMs, volumes } = run.operation;
+  const { by, id, operation, startedAtMs, volumes } = run.operation;
   const logs = volumes.map((key) => {
     const own = typeof message === "string" ? message : message(key);
     // Whatever ends it late, such as a cancellation, the user must learn that the volume is replaced.
@@ -35,7 +42,7 @@ export function end(
       ...(lastingFromMs !== undefined && { lastingFromMs }),
     };
     const history = [{ ...ended, ...failure }, ...log.history];
-    const isFirstVerification = isAutomatic && operation === "verify";
+    const isFirstVerification = isAutomatic(run.operation) && operation === "verify";
     const rest =
       isFirstVerification && result === "failed" ? afterAutomaticFailure(log, reason) : log;
     return [key, withoutNeedless({ ...rest, history })] as const;
@@ -48,34 +55,38 @@ export function reasonOfFailure({ results }: VolumePlanningInput): EndedOperatio
   return causes.some((cause) => cause instanceof RepositoryError) ? "repository" : undefined;
 }
 
-function hasChangedNothing({ committed, operation, overwrite }: VolumeOperation): boolean {
-  const replaces = operation === "restore" || operation === "revert";
-  return replaces && committed === undefined && overwrite === undefined;
+function hasChangedNothing(operation: VolumeOperation): boolean {
+  const replaces = operation.operation === "restore" || operation.operation === "revert";
+  return replaces && !isCommitted(operation) && overwriteOf(operation) === undefined;
 }
 
-function describeFailure(run: Ending, problem: string): string {
-  if (hasChangedNothing(run.operation)) return `${problem}; no data was changed`;
-  const { committed, overwrite, rotatesKey } = run.operation;
-  if (rotatesKey === true)
+function describeFailure({ operation, view }: Ending, problem: string): string {
+  if (hasChangedNothing(operation)) return `${problem}; no data was changed`;
+  if (operation.operation === "set-up" && operation.rotatesKey === true)
     return `${problem}; the former key may still open the repository: run \`skep backup rotate-key\` again`;
-  if (overwrite === undefined) return committed ? describeUnfinished(run, problem) : problem;
+  if (isCommitted(operation)) return describeUnfinished({ operation, view }, problem);
+  const overwrite = overwriteOf(operation);
+  if (overwrite === undefined) return problem;
   const state =
     overwrite.done === undefined
       ? `${problem}; the data may be partly restored`
       : `${overwrite.done}, but ${problem}`;
-  return state + describeKept(run.operation);
+  return state + describeKept(overwrite, operation.volumes);
 }
 
 /** The end of the result of an operation that has overwritten replicated or shared data. */
-export function describeKept({ overwrite: { keptId } = {}, volumes }: VolumeOperation): string {
+export function describeKept({ keptId }: Overwrite, volumes: readonly string[]): string {
   if (keptId === undefined) return "";
   return `; the former content is in backup ${keptId} (to return to it: \`skep volume revert --copy ${keptId} ${volumes.join()}\`)`;
 }
 
 /** The result of an operation that has replaced the current copies, and then met a problem. */
-export function describeUnfinished({ operation, view }: Ending, problem: string): string {
-  const { committed, parts = [] } = operation;
-  const result = `${committed?.message ?? ""}, but ${problem}`;
+export function describeUnfinished(
+  { operation, view }: Pick<Run<Committed>, "operation" | "view">,
+  problem: string,
+): string {
+  const { committed, parts } = operation;
+  const result = `${committed.message}, but ${problem}`;
   const kept: { key: string; former: VolumeCopy }[] = [];
   for (const { formerId, key } of parts) {
     const former = findCopy(view, key, formerId);

@@ -6,7 +6,10 @@ import type { BackupPolicy } from "../../../../shared/model/backup-policy.js";
 import { formatHash, stableHash } from "../../../../shared/model/stable-hash.js";
 import type { BackupLog, FirstVerification, Snapshot } from "../../../../shared/records/backups.js";
 import type {
+  DistributedBackup,
   EndedOperation,
+  LocalBackup,
+  Verification,
   VolumeOperation,
 } from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -55,7 +58,11 @@ export function firstVerificationMs(view: StoreView, key: string): number {
 }
 
 /** The log of a volume whose backup the operation has just stored. */
-export function afterBackup(view: StoreView, operation: VolumeOperation, key: string): BackupLog {
+export function afterBackup(
+  view: StoreView,
+  operation: DistributedBackup | LocalBackup,
+  key: string,
+): BackupLog {
   const log = backupLogOf(view, key);
   const { momentMs } = operation;
   const former = firstVerificationOf(view, key);
@@ -69,7 +76,7 @@ export function afterBackup(view: StoreView, operation: VolumeOperation, key: st
 /** The log of a volume whose snapshot the operation has just verified, at a user's request or not. */
 export function afterVerdict(
   view: StoreView,
-  operation: VolumeOperation,
+  operation: Verification,
   key: string,
   { atMs, check = "failed" }: Snapshot,
 ): BackupLog {

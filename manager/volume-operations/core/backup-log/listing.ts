@@ -2,6 +2,7 @@
 import { CLUSTER_BACKUP, isVolumeName } from "../../../../shared/model/backup.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import type { BackupLog, RepositoryFacts, Snapshot } from "../../../../shared/records/backups.js";
+import type { Listing, SetUp } from "../../../../shared/records/volume-operation.js";
 import type { Snapshots, StoredSnapshot } from "../../../backups/core/snapshots.js";
 import { epochOf } from "../../../store/core/epoch.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -11,6 +12,7 @@ import {
   operationOf,
   repositoryFacts,
 } from "../../../volumes/core/lookup/read-volumes.js";
+import { hasMoment } from "../../../volumes/core/model/operation-kinds.js";
 import {
   change,
   changeOnce,
@@ -27,13 +29,13 @@ import type { SnapshotsOf } from "./moments.js";
 const VOLUMES_MAX = 1_000;
 const INCOMPLETE_MAX = 100;
 
-/** The operations `set-up` and `list`. */
-export function planListing(run: Run): Step {
-  const { nodeId, operation, view } = run;
-  const step =
-    (operation.operation === "set-up"
-      ? perform(run, "set-up", { kind: "set-up", nodeId })
-      : undefined) ?? listRepository(run, "list");
+export function planSetUp(run: Run<SetUp>): Step {
+  return perform(run, "set-up", { kind: "set-up", nodeId: run.nodeId }) ?? planListing(run);
+}
+
+export function planListing(run: Run<Listing | SetUp>): Step {
+  const { view } = run;
+  const step = listRepository(run, "list");
   if (step !== undefined) return step;
   const listing = listingOf(run, "list");
   const found = [...listing.keys()].filter(isVolumeKey).slice(0, VOLUMES_MAX);
@@ -54,7 +56,7 @@ export function planListing(run: Run): Step {
 
 /** A backup that ran during the listing may have stored a snapshot that the listing lacks. */
 function mayHaveNewerBackup({ atMs, operation: listing, view }: Run, key: string): boolean {
-  if (operationOf(view, key)?.momentMs !== undefined) return true;
+  if (hasMoment(operationOf(view, key))) return true;
   return backupLogOf(view, key).history.some(
     ({ endedAtMs, operation, result }) =>
       operation === "backup" &&

@@ -3,6 +3,7 @@ import { SECOND_MS } from "../../../../shared/core/time.js";
 import { isKeptBackup } from "../../../../shared/model/backup.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type { Volume } from "../../../../shared/records/volume.js";
+import type { Verification } from "../../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { fail } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -15,6 +16,10 @@ export interface Backup {
   readonly key: string;
   readonly snapshot: Snapshot;
 }
+
+/** What a request or an operation says about the backups to read. */
+type BackupChoice = Pick<Intent, "named" | "volumes"> &
+  Pick<Verification, "snapshotId" | "untilMs">;
 
 /** The good snapshots of a volume, newest first. */
 export type SnapshotsOf = (key: string) => readonly Snapshot[];
@@ -31,20 +36,20 @@ export function newestMoment(lists: readonly (readonly Snapshot[])[]): number | 
  */
 export function chooseBackups(
   view: StoreView,
-  intent: Intent,
+  choice: BackupChoice,
   snapshotsOf: SnapshotsOf,
 ): readonly Backup[] {
-  const { volumes, named = volumes } = intent;
+  const { volumes, named = volumes } = choice;
   const members = volumes
     .map((key) => ({
       key,
-      fitting: fittingSnapshots(view, intent, key, snapshotsOf(key)),
+      fitting: fittingSnapshots(view, choice, key, snapshotsOf(key)),
       // The old backups of a volume that has lost its policy must not hold the others back.
       decidesMoment: named.includes(key) || policyOf(view, key) !== undefined,
     }))
     .filter(({ fitting }) => fitting.length > 0);
   const deciding = members.filter(({ decidesMoment }) => decidesMoment);
-  const first = members.find(({ key }) => key === firstKey(intent));
+  const first = members.find(({ key }) => key === firstKey(choice));
   const momentMs =
     newestMoment(deciding.map(({ fitting }) => fitting)) ?? first?.fitting[0]?.atMs ?? 0;
 
@@ -62,15 +67,15 @@ export function chooseBackups(
 /** @throws FailedPreconditionError the request names the volume, and no snapshot fits, or several have the id */
 function fittingSnapshots(
   view: StoreView,
-  intent: Intent,
+  choice: BackupChoice,
   key: string,
   snapshots: readonly Snapshot[],
 ): readonly Snapshot[] {
-  const { snapshotId, untilMs = Infinity, volumes, named = volumes } = intent;
+  const { snapshotId, untilMs = Infinity, volumes, named = volumes } = choice;
   const all = snapshots.filter((snapshot) => snapshotId !== undefined || !isKeptBackup(snapshot));
   const wantsNewest = snapshotId === undefined && untilMs === Infinity;
   const ofOwnLineage = wantsNewest ? ofLineage(volumeOf(view, key), all) : [];
-  const id = key === firstKey(intent) ? snapshotId : undefined;
+  const id = key === firstKey(choice) ? snapshotId : undefined;
   const fitting = (ofOwnLineage.length > 0 ? ofOwnLineage : all)
     .filter((snapshot) => snapshot.id.startsWith(id ?? ""))
     // Times are shown in whole seconds, and a time that was shown must select its backup.

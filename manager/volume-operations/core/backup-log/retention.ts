@@ -2,6 +2,11 @@
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import { CLUSTER_BACKUP, isKeptBackup } from "../../../../shared/model/backup.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
+import type {
+  DistributedBackup,
+  LocalBackup,
+  VolumeOperation,
+} from "../../../../shared/records/volume-operation.js";
 import { firstStep } from "../../../operations/core/step.js";
 import {
   allOperations,
@@ -11,6 +16,7 @@ import {
   policyOf,
 } from "../../../volumes/core/lookup/read-volumes.js";
 import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
+import { hasMoment } from "../../../volumes/core/model/operation-kinds.js";
 import { attempt, change, changeOnce, type Run, type Step } from "../step.js";
 import { afterBackup } from "./first-verification.js";
 import { inPresentEpoch } from "./listing.js";
@@ -20,11 +26,12 @@ import { newestMoment, ofLineage } from "./moments.js";
 const STEP = "removing old backups";
 
 /** @param stored the volumes of which this operation has stored a backup */
-export function claimPruning({ operation, view }: Run, stored: readonly string[]): Step {
+export function claimPruning(
+  { operation, view }: Run<DistributedBackup | LocalBackup>,
+  stored: readonly string[],
+): Step {
   const others = allOperations(view).filter(({ id }) => id !== operation.id);
-  const isLast = others.every(
-    ({ momentMs, pruning }) => momentMs === undefined || pruning !== undefined,
-  );
+  const isLast = !others.some(isUploading);
   const waiting = [CLUSTER_BACKUP, ...allVolumes(view).map(({ key }) => key)].filter(
     (key) => backupLogOf(view, key).needsPruning && operationOf(view, key) === undefined,
   );
@@ -32,6 +39,11 @@ export function claimPruning({ operation, view }: Run, stored: readonly string[]
     operation: { ...operation, pruning: isLast ? [...stored, ...waiting] : [] },
     logs: stored.map((key) => [key, { ...afterBackup(view, operation, key), needsPruning: true }]),
   });
+}
+
+function isUploading(operation: VolumeOperation): boolean {
+  const isPruning = operation.operation === "backup" && operation.pruning !== undefined;
+  return hasMoment(operation) && !isPruning;
 }
 
 /** A failure ends the pruning, and not the backup. */

@@ -4,6 +4,7 @@
  */
 import { SECOND_MS } from "../../../../shared/core/time.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import type { LocalBackup } from "../../../../shared/records/volume-operation.js";
 import type { Upload } from "../../../backups/core/transfers.js";
 import { fail, firstStep } from "../../../operations/core/step.js";
 import { backupLogOf, policyOf } from "../../../volumes/core/lookup/read-volumes.js";
@@ -14,15 +15,40 @@ import { claimPruning, prune, pruningProblem } from "../backup-log/retention.js"
 import { copyOfPart, requireHome, volumeOf } from "../copies.js";
 import { stopLimitOf } from "../nodes/choose-node.js";
 import { attempt, change, changeOnce, describeError, type Run, type Step } from "../step.js";
-import { checkParts, copyParts, planParts } from "../steps/parts.js";
+import { checkParts, copyParts, planParts, type RunWithParts } from "../steps/parts.js";
 import { released, whileStopped } from "../steps/stop.js";
 
-export function planBackup(run: Run): Step {
+export function planBackup(run: Run<LocalBackup>): Step {
   const { operation, view } = run;
-  const { momentMs, parts = [], pruning, volumes } = operation;
+  const { momentMs, parts, pruning, volumes } = operation;
   if (pruning !== undefined) return prune(run, pruning) ?? conclude(run);
   if (volumes.some((key) => !policyOf(view, key))) fail("its policy was removed");
-  if (momentMs === undefined) return prepare(run);
+  const stopped = volumes.filter((key) => stopLimitOf(view, key) !== undefined);
+  if (parts === undefined)
+    return (
+      untilRepositoryAnswers(run, stopped) ?? planParts(run, () => stopped.map((key) => ({ key })))
+    );
+  const planned = { ...run, parts };
+  return momentMs === undefined ? prepare(planned, stopped) : store(planned, momentMs);
+}
+
+/** No service is stopped for a repository that does not answer. */
+function untilRepositoryAnswers(run: Run, stopped: readonly string[]): Step | undefined {
+  return stopped.length > 0 ? listRepository(run, "list") : undefined;
+}
+
+function prepare(run: RunWithParts<LocalBackup>, stopped: readonly string[]): Step {
+  checkParts(run);
+  return (
+    untilRepositoryAnswers(run, stopped) ??
+    copyParts(run) ??
+    change({ operation: { ...run.operation, momentMs: newMomentMs(run) } })
+  );
+}
+
+function store(run: RunWithParts<LocalBackup>, momentMs: number): Step {
+  const { operation, parts, view } = run;
+  const { volumes } = operation;
   const hasPart = (key: string): boolean => parts.some((part) => part.key === key);
   // A dump needs a running task, so it precedes the stop.
   const dumped = volumes.filter(
@@ -38,21 +64,12 @@ export function planBackup(run: Run): Step {
   return listRepository(run, "stored") ?? claimPruning(run, stored);
 }
 
-function prepare(run: Run): Step {
-  const { operation, view } = run;
-  const stopped = operation.volumes.filter((key) => stopLimitOf(view, key) !== undefined);
-  checkParts(run);
-  const step =
-    // No service is stopped for a repository that does not answer.
-    (stopped.length > 0 ? listRepository(run, "list") : undefined) ??
-    planParts(run, () => stopped.map((key) => ({ key }))) ??
-    copyParts(run);
-  if (step !== undefined) return step;
-  return change({ operation: { ...operation, momentMs: newMomentMs(run) } });
-}
-
 /** A whole second at which none of the volumes has a backup. */
-export function newMomentMs({ atMs, operation, view }: Run): number {
+export function newMomentMs({
+  atMs,
+  operation,
+  view,
+}: Pick<Run, "atMs" | "operation" | "view">): number {
   const taken = new Set(
     operation.volumes.flatMap((key) =>
       backupLogOf(view, key).snapshots.map((snapshot) => snapshot.atMs),
@@ -63,9 +80,8 @@ export function newMomentMs({ atMs, operation, view }: Run): number {
   return momentMs;
 }
 
-function copyWhileStopped(run: Run): Step | undefined {
-  const { operation, results, view } = run;
-  const { parts = [] } = operation;
+function copyWhileStopped(run: RunWithParts<LocalBackup>): Step | undefined {
+  const { operation, parts, results, view } = run;
   if (parts.length === 0 || results.has("copied")) return undefined;
   checkParts(run);
   const limitsMs = parts.map(({ key }) => stopLimitOf(view, key) ?? fail("its policy has changed"));
@@ -77,14 +93,14 @@ function copyWhileStopped(run: Run): Step | undefined {
   }));
 }
 
-function upload(run: Run, key: string, atMs: number): Step | undefined {
+function upload(run: RunWithParts<LocalBackup>, key: string, atMs: number): Step | undefined {
   const { nodeId, operation, results } = run;
   const name = `upload ${key}`;
   if (!results.has(name)) {
     // An operator can set the schedule that has taken this volume along.
     const isByOperator =
       operation.isByOperator === true ||
-      (operation.by === "schedule" && !operation.named?.includes(key));
+      (operation.by === "schedule" && !operation.named.includes(key));
     return attempt(run, name, {
       kind: "upload",
       nodeId,
@@ -106,11 +122,11 @@ export function rejectIncomplete(run: Run, key: string, name: string): Step | un
 }
 
 function contentOf(
-  { nodeId, operation, view }: Run,
+  { nodeId, parts, view }: RunWithParts<LocalBackup>,
   key: string,
 ): Pick<Upload, "lineage" | "source"> {
   if (key === CLUSTER_BACKUP) return { source: { content: "state" }, lineage: "" };
-  const part = operation.parts?.find((part) => part.key === key);
+  const part = parts.find((part) => part.key === key);
   if (part !== undefined) {
     const { lineage, name } = copyOfPart(view, part);
     return { source: { content: "files", name }, lineage };

@@ -12,7 +12,12 @@ import { serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { formatUtc } from "../../../../shared/model/timestamp.js";
 import type { Archive } from "../../../../shared/records/backups.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type {
+  ArchiveVerification,
+  DistributedRestore,
+  LocalRestore,
+  RestoreBeside,
+} from "../../../../shared/records/volume-operation.js";
 import { findRestoredCopy, restoredCopyName } from "../../../backups/core/restored-copy.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import type { ArchiveRestore } from "../../../backups/core/transfers.js";
@@ -27,8 +32,9 @@ import {
 import { end } from "../backup-log/ending.js";
 import { listedSnapshots, listRepository } from "../backup-log/listing.js";
 import { chooseBackups } from "../backup-log/moments.js";
-import { firstKey, type Intent } from "../nodes/choose-node.js";
+import { firstKey } from "../nodes/choose-node.js";
 import { writingMembers } from "../nodes/distributed-access.js";
+import type { OperationRequest, RequestFor } from "../operation-request.js";
 import {
   attempt,
   change,
@@ -44,18 +50,20 @@ import { newMomentMs } from "./back-up.js";
 const RESTORE = "restore";
 
 /** Checks a request that creates or uses a restored copy. @throws FailedPreconditionError */
-export function checkRestoredCopy(view: StoreView, intent: Intent): void {
-  const { operation, usesRestoredCopy } = intent;
-  if (operation !== "restore-beside" && operation !== "verify-archive" && !usesRestoredCopy) return;
+export function checkRestoredCopy(view: StoreView, request: OperationRequest): void {
+  const { operation } = request;
+  const usesCopy = operation === "restore" && request.usesRestoredCopy === true;
+  if (operation !== "restore-beside" && operation !== "verify-archive" && !usesCopy) return;
   checkReadableByManagers(view, ARCHIVES_FORMAT);
-  const key = firstKey(intent);
-  if (operation === "restore-beside") checkRestoreBeside(view, intent);
-  else if (operation === "verify-archive") checkArchiveHasTime(requireArchive(view, key), intent);
+  const key = firstKey(request);
+  if (operation === "restore-beside") checkRestoreBeside(view, request);
+  else if (operation === "verify-archive")
+    checkArchiveHasTime(requireArchive(view, key), request.untilMs);
   else requireCopy(view, key);
 }
 
 /** @throws FailedPreconditionError if the archive cannot be restored to the requested time */
-function checkArchiveHasTime(archive: Archive, { untilMs }: Intent): void {
+function checkArchiveHasTime(archive: Archive, untilMs: number | undefined): void {
   chooseSpan(archive, untilMs);
 }
 
@@ -79,8 +87,8 @@ function requireCopy(view: StoreView, key: string): Task {
   );
 }
 
-function checkRestoreBeside(view: StoreView, intent: Intent): void {
-  const key = firstKey(intent);
+function checkRestoreBeside(view: StoreView, request: RequestFor<"restore-beside">): void {
+  const key = firstKey(request);
   const { policy, service } = policyOf(view, key) ?? {};
   if (service === undefined || policy?.load === undefined)
     fail(
@@ -90,11 +98,11 @@ function checkRestoreBeside(view: StoreView, intent: Intent): void {
   if (view.serviceByName(name) !== undefined)
     fail(`service ${name} exists already: remove it first with \`skep service rm ${name}\``);
   const { archive } = backupLogOf(view, key);
-  if (archive !== undefined && intent.snapshotId === undefined)
-    checkArchiveHasTime(archive, intent);
+  if (archive !== undefined && request.snapshotId === undefined)
+    checkArchiveHasTime(archive, request.untilMs);
 }
 
-export function planRestoreBeside(run: Run): Step {
+export function planRestoreBeside(run: Run<RestoreBeside>): Step {
   const { nodeId, operation, view } = run;
   const key = firstKey(operation);
   if (backupLogOf(view, key).archive !== undefined && operation.snapshotId === undefined) {
@@ -114,7 +122,7 @@ export function planRestoreBeside(run: Run): Step {
   );
 }
 
-export function planArchiveVerification(run: Run): Step {
+export function planArchiveVerification(run: Run<ArchiveVerification>): Step {
   const { check } = policyOf(run.view, firstKey(run.operation))?.policy ?? {};
   const checked = check === undefined ? "; the policy has no check" : ", and has passed the check";
   return (
@@ -122,12 +130,22 @@ export function planArchiveVerification(run: Run): Step {
   );
 }
 
+export function needsDumpOfCopy({
+  snapshotId,
+  usesRestoredCopy,
+}: DistributedRestore | LocalRestore): boolean {
+  return usesRestoredCopy === true && snapshotId === undefined;
+}
+
 /**
  * Plans the first part of a restore from the restored copy. The copy's dump becomes a backup, and the
  * operation goes on as a restore of that backup. The backup gets a lineage (a series of backups) of
  * its own, so no other backup displaces it and no later restore chooses it.
  */
-export function planDumpOfCopy(input: VolumePlanningInput, operation: VolumeOperation): Step {
+export function planDumpOfCopy(
+  input: VolumePlanningInput,
+  operation: DistributedRestore | LocalRestore,
+): Step {
   const key = firstKey(operation);
   const { id: taskId, nodeId } = requireCopy(input.view, key);
   assert(nodeId !== undefined, "a running task has a node");
@@ -135,7 +153,7 @@ export function planDumpOfCopy(input: VolumePlanningInput, operation: VolumeOper
   // The backup's time is stored first, so that a repeated upload has the same time.
   if (atMs === undefined)
     return change({
-      operation: { ...operation, momentMs: newMomentMs({ ...input, operation, nodeId }) },
+      operation: { ...operation, momentMs: newMomentMs({ ...input, operation }) },
     });
   const lineage = `${KEPT_LINEAGE}${operation.id}-copy`;
   const source = { content: "dump", taskId } as const;
@@ -148,7 +166,10 @@ export function planDumpOfCopy(input: VolumePlanningInput, operation: VolumeOper
     : fail(incomplete);
 }
 
-function restoreArchive(run: Run, purpose: ArchiveRestore["purpose"]): Step | undefined {
+function restoreArchive(
+  run: Run<ArchiveVerification | RestoreBeside>,
+  purpose: ArchiveRestore["purpose"],
+): Step | undefined {
   const { nodeId, operation, results, view } = run;
   if (results.has(RESTORE) && results.get(RESTORE)?.error === undefined) return undefined;
   const { untilMs } = operation;
@@ -167,7 +188,7 @@ function restoreArchive(run: Run, purpose: ArchiveRestore["purpose"]): Step | un
  * Has the primary send its last commits to the archive. If that fails, a restore to the archive's end
  * fails too. A restore to a given time goes on, because that time may be in the archive already.
  */
-function flush(run: Run, key: string): Step | undefined {
+function flush(run: Run<ArchiveVerification | RestoreBeside>, key: string): Step | undefined {
   const { operation, view } = run;
   const data = findDistributed(view, key);
   const [primary] = data === undefined ? [] : writingMembers(view, data);

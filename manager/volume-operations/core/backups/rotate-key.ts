@@ -1,12 +1,13 @@
 /** Replaces the key of the nodes. The cluster has a key that works at every step, so a failure has nothing to undo. */
 import { isBackupOperation } from "../../../../shared/model/backup.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type { SetUp, VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { allOperations, repositoryFacts } from "../../../volumes/core/lookup/read-volumes.js";
+import { isCommitted, isDistributed } from "../../../volumes/core/model/operation-kinds.js";
 import { end } from "../backup-log/ending.js";
 import { perform, type Run, type Step } from "../step.js";
 
-export function planKeyRotation(run: Run): Step {
+export function planKeyRotation(run: Run<SetUp>): Step {
   const { nodeId, operation, results, view } = run;
   const removal = { kind: "remove-former-keys", nodeId } as const;
   const step =
@@ -37,6 +38,7 @@ function untilFormerKeyIsUnused(run: Run): Step | undefined {
   return { kind: "wait", name: "former key", text };
 }
 
-function runsRestic({ access, committed, operation }: VolumeOperation): boolean {
-  return committed === undefined && (isBackupOperation(operation) || access !== undefined);
+function runsRestic(operation: VolumeOperation): boolean {
+  if (isCommitted(operation)) return false;
+  return isBackupOperation(operation.operation) || isDistributed(operation);
 }

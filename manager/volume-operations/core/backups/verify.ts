@@ -2,6 +2,7 @@
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
+import type { Verification } from "../../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { policyOf } from "../../../volumes/core/lookup/read-volumes.js";
 import { end } from "../backup-log/ending.js";
@@ -14,17 +15,18 @@ import { changeOnce, perform, type Run, type Step } from "../step.js";
 import { downloadParts, downloadsOf, planParts } from "../steps/parts.js";
 import { untilRoomForCopies } from "../steps/room.js";
 
-export function planVerification(run: Run): Step {
+export function planVerification(run: Run<Verification>): Step {
   const { nodeId, operation, view } = run;
   const reading = listRepository(run, "list");
   if (reading !== undefined) return reading;
   const choose = (): readonly Backup[] =>
     chooseBackups(view, operation, listedSnapshots(run, "list"));
   // The dump of replicated data is loaded into anonymous volumes, which go with their container.
-  if (firstKey(operation) !== CLUSTER_BACKUP && !firstKey(operation).endsWith(REPLICATED_SUFFIX))
-    return (
-      planParts(run, choose) ?? downloadParts(run, "verify") ?? conclude(run, downloadsOf(run))
-    );
+  if (firstKey(operation) !== CLUSTER_BACKUP && !firstKey(operation).endsWith(REPLICATED_SUFFIX)) {
+    if (operation.parts === undefined) return planParts(run, choose);
+    const planned = { ...run, parts: operation.parts };
+    return downloadParts(planned, "verify") ?? conclude(run, downloadsOf(planned));
+  }
   const downloads = choose().map((backup) => ({ ...backup, into: "" }));
   const loaded = downloads.filter(({ key }) => key !== CLUSTER_BACKUP);
   return (
@@ -34,7 +36,7 @@ export function planVerification(run: Run): Step {
   );
 }
 
-function conclude(run: Run, backups: readonly Backup[]): Step {
+function conclude(run: Run<Verification>, backups: readonly Backup[]): Step {
   const { results, view } = run;
   const { failedChecks = new Map<string, string>() } = results.get("verify") ?? {};
   const marking = changeOnce(run, "mark", () => ({
@@ -72,7 +74,7 @@ function conclude(run: Run, backups: readonly Backup[]): Step {
 
 /** Without a schedule of verifications, the first backup of a policy would be the last verified one for ever. */
 function withVerdict(
-  { operation, view }: Run,
+  { operation, view }: Run<Verification>,
   { key, snapshot: { mayExpire, ...snapshot } }: Backup,
   check: "failed" | "passed",
 ): Snapshot {

@@ -4,7 +4,6 @@ import { FailedPreconditionError } from "../../../../shared/errors/cluster-error
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { NoRoomError } from "../../../backups/core/no-room-error.js";
 import { fail, waitUpTo } from "../../../operations/core/step.js";
 import {
@@ -12,6 +11,7 @@ import {
   findDistributed,
   policyOf,
 } from "../../../volumes/core/lookup/read-volumes.js";
+import type { Distributed } from "../../../volumes/core/model/operation-kinds.js";
 import { untilConnected } from "../copies.js";
 import { firstKey, resticRefusal } from "../nodes/choose-node.js";
 import {
@@ -29,25 +29,25 @@ const FAILURES_MAX = 3;
 /** Enough for a failover, or for members that have just started. */
 const ACCESS_LIMIT_MS = 2 * MINUTE_MS;
 
-export interface Attempt extends Run {
+export interface Attempt<Operation extends Distributed = Distributed> extends Run<Operation> {
   readonly data: DistributedData;
 }
 
 /** The name of a step. An attempt does not use the results of an earlier one. */
-export function stepName({ operation }: Run, name: string): string {
-  return `${name} ${operation.access?.failures.length ?? 0}`;
+export function stepName({ operation }: Attempt, name: string): string {
+  return `${name} ${operation.access.failures.length}`;
 }
 
 /** @throws FailedPreconditionError */
-export function planAttempt(
+export function planAttempt<Operation extends Distributed>(
   input: VolumePlanningInput,
-  operation: VolumeOperation,
-  plan: (attempt: Attempt) => Step,
+  operation: Operation,
+  plan: (attempt: Attempt<Operation>) => Step,
 ): Step {
-  const { access, nodeId } = operation;
+  const { nodeId } = operation;
   const data = findDistributed(input.view, firstKey(operation)) ?? fail("its policy was removed");
   if (data.kind === "shared") checkTasksUseShare(input.view, data.source);
-  if (access === undefined || nodeId === undefined) return chooseAccess(input, operation, data);
+  if (nodeId === undefined) return chooseAccess(input, operation, data);
   return plan({ ...input, operation, nodeId, data });
 }
 
@@ -65,18 +65,18 @@ export function orElsewhere(attempt: Attempt, plan: () => Step | undefined): Ste
     const node = view.node(nodeId);
     const place = `node ${node ? nodeHostname(node) : nodeId}`;
     const message = error.message.includes(place) ? error.message : `on ${place}: ${error.message}`;
-    const failures = [...(access?.failures ?? []), { id: access?.taskId ?? nodeId, message }];
+    const failures = [...access.failures, { id: access.taskId ?? nodeId, message }];
     return change({ operation: { ...rest, access: { failures } } });
   }
 }
 
 function chooseAccess(
   input: VolumePlanningInput,
-  operation: VolumeOperation,
+  operation: Distributed,
   data: DistributedData,
 ): Step {
   const { view } = input;
-  const { failures = [] } = operation.access ?? {};
+  const { failures } = operation.access;
   const hasDump = policyOf(view, data.volume.key)?.policy.dump !== undefined;
   const members = operation.operation === "backup" ? dumpingMembers : writingMembers;
   const all: readonly Access[] = hasDump

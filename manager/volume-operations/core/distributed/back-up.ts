@@ -1,6 +1,7 @@
 /** Backs up replicated or shared data once, whichever task or node reads it. */
 import { MINUTE_MS } from "../../../../shared/core/time.js";
 import { isDown } from "../../../../shared/model/node.js";
+import type { DistributedBackup } from "../../../../shared/records/volume-operation.js";
 import type { LiveData, Upload } from "../../../backups/core/transfers.js";
 import { fail, waitUpTo } from "../../../operations/core/step.js";
 import { mountOf } from "../../../volumes/core/model/distributed.js";
@@ -14,19 +15,20 @@ import { awaitsHolders, lastBackup, presentContent, uncertainContentReason } fro
 
 const REPORT_LIMIT_MS = 2 * MINUTE_MS;
 
-export function planDistributedBackup(attempt: Attempt): Step {
+export function planDistributedBackup(attempt: Attempt<DistributedBackup>): Step {
   const { data, operation } = attempt;
   const { content, key } = data.volume;
   if (operation.pruning !== undefined) return finish(attempt, operation.pruning);
   const wasEmpty = (lastBackup(data)?.bytes ?? 0) === 0;
-  const isDump = operation.access?.taskId !== undefined;
+  const isDump = operation.access.taskId !== undefined;
   const mayBeEmpty = !isDump && (operation.by === "user" || wasEmpty);
+  const { isByOperator = false } = operation;
   return (
     acceptContent(attempt) ??
     orElsewhere(
       attempt,
       () =>
-        store(attempt, { lineage: content?.lineage ?? "", mayBeEmpty }) ??
+        store(attempt, { lineage: content?.lineage ?? "", mayBeEmpty, isByOperator }) ??
         listRepository(attempt, stepName(attempt, "stored")),
     ) ??
     claimPruning(attempt, [key])
@@ -36,15 +38,15 @@ export function planDistributedBackup(attempt: Attempt): Step {
 /** Undefined once the present content is in the repository. @throws FailedPreconditionError */
 export function store(
   attempt: Attempt,
-  options: Pick<Upload, "lineage" | "mayBeEmpty">,
+  options: Pick<Upload, "isByOperator" | "lineage" | "mayBeEmpty">,
 ): Step | undefined {
   const { data, nodeId, operation, results } = attempt;
-  const { isByOperator = false, momentMs: atMs } = operation;
+  const { momentMs: atMs } = operation;
   if (atMs === undefined)
     return change({ operation: { ...operation, momentMs: newMomentMs(attempt) } });
   const { key } = data.volume;
   const name = stepName(attempt, "upload");
-  const upload = { ...options, key, atMs, isByOperator, source: liveSource(attempt) };
+  const upload = { ...options, key, atMs, source: liveSource(attempt) };
   const step =
     perform(attempt, name, { kind: "upload", nodeId, upload }) ??
     rejectIncomplete(attempt, key, name);
@@ -57,7 +59,7 @@ export function storedId(attempt: Attempt): string | undefined {
 }
 
 export function liveSource({ data, operation, view }: Attempt): LiveData {
-  const { taskId } = operation.access ?? {};
+  const { taskId } = operation.access;
   if (taskId !== undefined) return { content: "dump", taskId };
   const share = mountOf(view, data.service, data.source) ?? fail("its policy was removed");
   return { content: "files", name: data.source, share };
@@ -95,7 +97,7 @@ function untilHoldersKnown(attempt: Attempt): Step | undefined {
 function finish(attempt: Attempt, pruning: readonly string[]): Step {
   const node = attempt.view.node(attempt.nodeId);
   const problem = node && !isDown(node) ? pruningProblem(attempt) : "the node is lost";
-  const { failures = [] } = attempt.operation.access ?? {};
+  const { failures } = attempt.operation.access;
   const notes = [
     `backup ${storedId(attempt) ?? ""} is stored`,
     ...failures.map(({ message }) => `an earlier attempt has failed: ${message}`),

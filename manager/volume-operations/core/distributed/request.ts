@@ -6,7 +6,6 @@ import { isSharedMount } from "../../../../shared/model/volumes/shared-volumes.j
 import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
 import type { Volume } from "../../../../shared/records/volume.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { fail } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
 import {
@@ -19,22 +18,12 @@ import {
 import { mountOf } from "../../../volumes/core/model/distributed.js";
 import { spanAt } from "../backups/archive-spans.js";
 import { leavesDataAlone } from "../nodes/choose-node.js";
+import type { OperationRequest } from "../operation-request.js";
 import { uncertainContentReason } from "./content.js";
 
-type Request = Pick<
-  VolumeOperation,
-  | "copy"
-  | "discardsCurrent"
-  | "nodeId"
-  | "operation"
-  | "snapshotId"
-  | "untilMs"
-  | "usesRestoredCopy"
->;
-
 /** @throws FailedPreconditionError, InvalidArgumentError */
-export function checkDistributed(view: StoreView, key: string, request: Request): void {
-  const { copy, discardsCurrent, nodeId, operation } = request;
+export function checkDistributed(view: StoreView, key: string, request: OperationRequest): void {
+  const { nodeId, operation } = request;
   const data = findDistributed(view, key);
   if (data !== undefined) {
     if (nodeId !== undefined && !leavesDataAlone(request))
@@ -44,7 +33,7 @@ export function checkDistributed(view: StoreView, key: string, request: Request)
     if (operation === "restore") checkNotInArchive(data.volume, request.untilMs);
     if (operation !== "revert") return;
     if (repositoryFacts(view).settings === undefined) fail(NO_REPOSITORY);
-    keptBackup(data.volume, copy);
+    keptBackup(data.volume, request.copy);
     return;
   }
   if (key.endsWith(REPLICATED_SUFFIX))
@@ -64,7 +53,7 @@ export function checkDistributed(view: StoreView, key: string, request: Request)
     fail(
       `service ${serviceName(user.frame)} mounts ${key} from shared storage: give the volume a backup policy first`,
     );
-  if (discardsCurrent === true)
+  if (request.discardsCurrent === true)
     throw new InvalidArgumentError(
       `--discard-current is for replicated and shared data: the present copy of ${key} is always kept`,
     );
@@ -83,7 +72,11 @@ function checkNotInArchive(
 }
 
 /** Replicated data has its backups as a whole, and the key of one member never stands for the others. */
-function checkNoMember(view: StoreView, key: string, operation: Request["operation"]): void {
+function checkNoMember(
+  view: StoreView,
+  key: string,
+  operation: OperationRequest["operation"],
+): void {
   const { memberOf } = findVolume(view, key) ?? {};
   if (memberOf === undefined) return;
   const reason = `volume ${key} is one member of replicated data, and has no backups of its own`;
@@ -100,7 +93,7 @@ function checkNoMember(view: StoreView, key: string, operation: Request["operati
 export function distributedWarnings(
   view: StoreView,
   data: DistributedData,
-  request: Request,
+  request: OperationRequest,
 ): string[] {
   const { key } = data.volume;
   if (request.operation === "backup")
@@ -109,16 +102,16 @@ export function distributedWarnings(
       : [
           `${key} may be empty or partly restored, and this becomes its newest backup; the earlier ones stay`,
         ];
-  if (request.discardsCurrent === true)
+  if (request.operation === "restore" && request.discardsCurrent === true)
     return [`the present content of ${key} is overwritten without a backup`];
   if (policyOf(view, key)?.policy.dump === undefined) return [];
   const clients = `service ${serviceName(data.service.frame)} keeps running, and what its clients write during the ${request.operation} may be lost`;
+  if (request.operation !== "restore") return [clients];
   const isDumpChosen =
     request.snapshotId !== undefined ||
     request.untilMs !== undefined ||
     request.usesRestoredCopy === true;
-  if (data.volume.backups.archive === undefined || request.operation !== "restore" || isDumpChosen)
-    return [clients];
+  if (data.volume.backups.archive === undefined || isDumpChosen) return [clients];
   return [
     clients,
     `this restores a dump, and the archive has later commits: \`skep backup restore --beside ${key}\` restores these`,

@@ -9,11 +9,12 @@ import { isJob, serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import { REPLICATED_SUFFIX } from "../../../../shared/model/volumes/volume-key.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type { Overwrite } from "../../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { UnchangedError } from "../../../backups/core/unchanged-error.js";
 import { fail, waitUpTo } from "../../../operations/core/step.js";
 import { mountOf, servicesOnShare } from "../../../volumes/core/model/distributed.js";
+import type { Overwriting } from "../../../volumes/core/model/operation-kinds.js";
 import { haveStopped } from "../../../volumes/core/placement/volume-stops.js";
 import { describeKept, end } from "../backup-log/ending.js";
 import { listedSnapshots, listRepository } from "../backup-log/listing.js";
@@ -34,14 +35,12 @@ const START_LIMIT_MS = 10 * MINUTE_MS;
 /** A load gets signals for 6 seconds, and is then killed. */
 export const CANCEL_LIMIT_MS = 15 * SECOND_MS;
 
-type Overwrite = NonNullable<VolumeOperation["overwrite"]>;
-
-export function planDistributedRestore(attempt: Attempt): Step {
+export function planDistributedRestore(attempt: Attempt<Overwriting>): Step {
   const { cancelledAtMs, overwrite } = attempt.operation;
   if (overwrite?.done !== undefined)
     return (
       untilStarted(attempt) ??
-      end(attempt, "completed", overwrite.done + describeKept(attempt.operation))
+      end(attempt, "completed", overwrite.done + describeKept(overwrite, attempt.operation.volumes))
     );
   if (overwrite !== undefined)
     return cancelledAtMs === undefined
@@ -63,7 +62,7 @@ export function planDistributedRestore(attempt: Attempt): Step {
 }
 
 /** An id can also name a dump from the time before the volume was replicated. */
-function chooseBackup(attempt: Attempt): Snapshot {
+function chooseBackup(attempt: Attempt<Overwriting>): Snapshot {
   const { data, operation, view } = attempt;
   const { key } = data.volume;
   const keys =
@@ -83,25 +82,29 @@ function chooseBackup(attempt: Attempt): Snapshot {
 }
 
 /** The nodes get no hold, which would start the tasks at its limit, on files that are half restored. */
-function untilStopped(attempt: Attempt): Step | undefined {
+function untilStopped(attempt: Attempt<Overwriting>): Step | undefined {
   const { operation, results, view } = attempt;
-  if (operation.access?.taskId !== undefined || results.has("stopped")) return undefined;
+  if (operation.access.taskId !== undefined || results.has("stopped")) return undefined;
   if (operation.stop === undefined) {
     const stop = { holdId: holdIdOf(operation), volumes: operation.volumes };
     return change({ operation: { ...operation, stop, step: "stopping the services" } });
   }
-  if (haveStopped(view, operation)) return { kind: "change", name: "stopped" };
+  if (haveStopped(view, operation.stop)) return { kind: "change", name: "stopped" };
   return waitUpTo(attempt, "stop", STOP_LIMIT_MS) ?? fail("the services have not stopped");
 }
 
-function keepPresent(attempt: Attempt, snapshot: Snapshot): Step | undefined {
-  const { discardsCurrent, id, momentMs = 0 } = attempt.operation;
+function keepPresent(attempt: Attempt<Overwriting>, snapshot: Snapshot): Step | undefined {
+  const { operation } = attempt;
+  const { id, momentMs = 0 } = operation;
   if (!mayWrite(attempt)) fail("the task is no longer ready, or no longer the primary");
-  if (discardsCurrent === true) return undefined;
+  if (operation.operation === "restore" && operation.discardsCurrent === true) return undefined;
   try {
     return (
-      store(attempt, { lineage: `${keptLineageOf(id)}${momentMs}`, mayBeEmpty: true }) ??
-      listRepository(attempt, stepName(attempt, "stored"))
+      store(attempt, {
+        lineage: `${keptLineageOf(id)}${momentMs}`,
+        mayBeEmpty: true,
+        isByOperator: false,
+      }) ?? listRepository(attempt, stepName(attempt, "stored"))
     );
   } catch (error) {
     if (!(error instanceof FailedPreconditionError)) throw error;
@@ -113,7 +116,7 @@ function keepPresent(attempt: Attempt, snapshot: Snapshot): Step | undefined {
 }
 
 /** Until an overwrite succeeds, a revert goes on meaning the last content that was whole. */
-function beginWriting(attempt: Attempt, snapshot: Snapshot): Step {
+function beginWriting(attempt: Attempt<Overwriting>, snapshot: Snapshot): Step {
   const { data, operation, view } = attempt;
   const { momentMs: _, ...rest } = operation;
   const formerContent = data.volume.content;
@@ -136,7 +139,7 @@ function beginWriting(attempt: Attempt, snapshot: Snapshot): Step {
 }
 
 /** Files can be restored twice. A load may add to the data, and that of a former leader may still run. */
-function write(attempt: Attempt, overwrite: Overwrite): Step {
+function write(attempt: Attempt<Overwriting>, overwrite: Overwrite): Step {
   const { data, nodeId, operation, results, view } = attempt;
   const { key } = data.volume;
   const target = liveSource(attempt);
@@ -179,7 +182,11 @@ function write(attempt: Attempt, overwrite: Overwrite): Step {
 }
 
 /** The effect ends its load when it sees the cancellation. */
-function untilLoadEnds(attempt: Attempt, overwrite: Overwrite, cancelledAtMs: number): Step {
+function untilLoadEnds(
+  attempt: Attempt<Overwriting>,
+  overwrite: Overwrite,
+  cancelledAtMs: number,
+): Step {
   const { atMs, results } = attempt;
   const result = results.get("write");
   if (result?.error?.cause instanceof UnchangedError && results.has("overwrite"))
@@ -193,7 +200,7 @@ function untilLoadEnds(attempt: Attempt, overwrite: Overwrite, cancelledAtMs: nu
 }
 
 /** The content is as it was, so its scheduled backups go on. */
-function endUnchanged(attempt: Attempt, problem: string, reason?: "cancelled"): Step {
+function endUnchanged(attempt: Attempt<Overwriting>, problem: string, reason?: "cancelled"): Step {
   const { formerContent, overwrite: _overwrite, ...operation } = attempt.operation;
   const { content: _content, ...volume } = attempt.data.volume;
   return {
@@ -202,14 +209,14 @@ function endUnchanged(attempt: Attempt, problem: string, reason?: "cancelled"): 
   };
 }
 
-function mayWrite({ data, operation, view }: Attempt): boolean {
-  const { taskId } = operation.access ?? {};
+function mayWrite({ data, operation, view }: Attempt<Overwriting>): boolean {
+  const { taskId } = operation.access;
   return taskId === undefined || writingMembers(view, data).some(({ task }) => task.id === taskId);
 }
 
-function untilStarted(attempt: Attempt): Step | undefined {
+function untilStarted(attempt: Attempt<Overwriting>): Step | undefined {
   const { data, operation, view } = attempt;
-  const stopped = operation.access?.taskId === undefined ? servicesOnShare(view, data.source) : [];
+  const stopped = operation.access.taskId === undefined ? servicesOnShare(view, data.source) : [];
   const waiting = stopped.find(
     (service) =>
       !isJob(service.frame) &&

@@ -40,21 +40,10 @@ import {
 /** How many nodes a refusal describes. */
 const REASONS_SHOWN = 3;
 
-/** An operation, or the request for one. */
-export type Intent = Pick<
-  VolumeOperation,
-  | "by"
-  | "copy"
-  | "mayChangeNode"
-  | "mayStop"
-  | "named"
-  | "nodeId"
-  | "operation"
-  | "snapshotId"
-  | "untilMs"
-  | "usesRestoredCopy"
-  | "volumes"
->;
+/** What an operation of any kind has, and so has the request for one. */
+export interface Intent extends Pick<VolumeOperation, "by" | "nodeId" | "operation" | "volumes"> {
+  readonly named?: string[];
+}
 
 /** Whether the operation only fills a copy of the service, which any node can run. */
 export function leavesDataAlone({ operation }: Pick<Intent, "operation">): boolean {
@@ -62,7 +51,13 @@ export function leavesDataAlone({ operation }: Pick<Intent, "operation">): boole
 }
 
 /** The volume that an id or a name in the request refers to. */
-export function firstKey({ named, volumes }: Pick<Intent, "named" | "volumes">): string {
+export function firstKey({
+  named,
+  volumes,
+}: {
+  readonly named?: readonly string[];
+  readonly volumes: readonly string[];
+}): string {
   return (named ?? volumes)[0] ?? "";
 }
 

@@ -16,7 +16,7 @@ import { slotName } from "../../../volumes/core/model/mounts.js";
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
 import { liveNodeOf, reportsCopy, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
 import { roomRefusal } from "../nodes/service-fit.js";
-import { newOperation } from "../request.js";
+import { initialFields } from "../request.js";
 import { change, type Step, type VolumePlanningInput } from "../step.js";
 
 /** Without a health check, a program that crashes on its data also runs for a moment. */
@@ -119,7 +119,7 @@ function beginRevert(
   };
   return change({
     volumes: group.map((volume) => withUnstarted(volume, [])),
-    operation: newOperation(input, { ...request, operation: "revert", by: "recovery" }),
+    operation: { ...request, operation: "revert", by: "recovery", ...initialFields(input) },
   });
 }
 

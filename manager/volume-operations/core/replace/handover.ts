@@ -6,10 +6,11 @@ import { MINUTE_MS, NS_PER_MS } from "../../../../shared/core/time.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isJob, serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import type { Part, VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type { Part } from "../../../../shared/records/volume-operation.js";
 import { fail, firstStep, hasSucceeded, waitUpTo } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { VolumeUser } from "../../../volumes/core/model/mounts.js";
+import type { Committed } from "../../../volumes/core/model/operation-kinds.js";
 import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { describeUnfinished, end } from "../backup-log/ending.js";
 import {
@@ -37,12 +38,10 @@ const ERROR_LENGTH_MAX = 400;
 /** The worst state of any slot counts. A slot without tasks matters only if no other has started. */
 const WORST_FIRST = ["failed", "blocked", "starting", "running", "idle"] as const;
 
-export function planHandover(
-  run: Run,
-  { message, sequence }: NonNullable<VolumeOperation["committed"]>,
-): Step {
+export function planHandover(run: Run<Committed>): Step {
   const { nodeId, operation, view } = run;
-  const { parts = [] } = operation;
+  const { committed, parts } = operation;
+  const { message, sequence } = committed;
   const step = untilConnected(run, nodeId) ?? firstStep(parts, (part) => untilRenamed(run, part));
   if (step !== undefined) return step;
   const lost = lostVolumes(view, operation, parts).find(({ isAwaited }) => isAwaited);
@@ -76,12 +75,11 @@ function untilRenamed(run: Run, part: Part): Step | undefined {
 }
 
 /** The node refuses unless its hold has lasted since the last pass. */
-function discardOriginals(run: Run, message: string): Step {
+function discardOriginals(run: Run<Committed>, message: string): Step {
   const { operation, results, view } = run;
-  const { parts = [] } = operation;
   const holdId = holdIdOf(operation);
   const problems: string[] = [];
-  const step = firstStep(parts, ({ formerId, key }) => {
+  const step = firstStep(operation.parts, ({ formerId, key }) => {
     const original = findCopy(view, key, formerId);
     if (original === undefined) return undefined;
     const node = liveNodeOf(view, original);

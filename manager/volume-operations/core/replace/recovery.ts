@@ -10,7 +10,7 @@ import { nodeAvailability, nodeHostname } from "../../../../shared/model/node.js
 import { isJob, serviceName } from "../../../../shared/model/service.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../shared/records/volume.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type { Recovery } from "../../../../shared/records/volume-operation.js";
 import { fail, waitUpTo } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { revertCommand } from "../../../volumes/core/lookup/advice.js";
@@ -29,8 +29,8 @@ import { currentCopy, isSpare } from "../../../volumes/core/model/volume-state.j
 import { awaitsListing } from "../backup-log/listing.js";
 import { type Backup, usableBackups } from "../backup-log/moments.js";
 import { hasOptions, homeOf, slotsOf, tasksOfUser } from "../copies.js";
-import { chooseTarget, firstKey, type Intent, refuse } from "../nodes/choose-node.js";
-import { newOperation } from "../request.js";
+import { chooseTarget, firstKey, refuse } from "../nodes/choose-node.js";
+import { initialFields } from "../request.js";
 import { change, type Step, type VolumePlanningInput } from "../step.js";
 import { describeOptions } from "../steps/sources.js";
 import { returnToOriginals } from "./failback.js";
@@ -40,7 +40,7 @@ const RECOVERY_PAUSE_MS = MINUTE_MS;
 /** The end of any task can make room, but the search for a node is too costly to repeat after each. */
 const RECHECK_MS = 5 * SECOND_MS;
 
-export type Recovery =
+export type RecoveryOutlook =
   | {
       readonly kind: "recovers";
       readonly afterMs: number;
@@ -51,7 +51,7 @@ export type Recovery =
   | { readonly kind: "waits"; readonly reason: string; readonly isWanted: boolean };
 
 /** What happens to the volume's group if its host is lost. */
-export function recoveryOf(view: StoreView, key: string): Recovery {
+export function recoveryOf(view: StoreView, key: string): RecoveryOutlook {
   const group = findVolume(view, key) ? groupOf(view, key) : [newVolume(view, key)];
   try {
     refuse(recoveryRefusal(view, group));
@@ -90,12 +90,12 @@ export function planRecovery(input: VolumePlanningInput, key: string): Step | un
   if (recovery?.kind !== "recovers") return { kind: "wait", name: "lost", wakeInMs: RECHECK_MS };
   return (
     returnToOriginals(input, volume) ??
-    change({ operation: newOperation(input, { ...intentOf(group), nodeId: recovery.nodeId }) })
+    change({ operation: { ...intentOf(group), nodeId: recovery.nodeId, ...initialFields(input) } })
   );
 }
 
 /** @throws FailedPreconditionError the recovery is abandoned */
-export function checkStillLost(view: StoreView, operation: VolumeOperation): void {
+export function checkStillLost(view: StoreView, operation: Recovery): void {
   const group = groupOf(view, firstKey(operation));
   if (group.some((volume) => homeOf(view, volume)))
     fail("the volume's node has returned in time, and its content stays");
@@ -104,7 +104,7 @@ export function checkStillLost(view: StoreView, operation: VolumeOperation): voi
   refuse(recoveryRefusal(view, group));
 }
 
-function intentOf(group: readonly Volume[]): Intent {
+function intentOf(group: readonly Volume[]): Pick<Recovery, "by" | "operation" | "volumes"> {
   return { operation: "restore", by: "recovery", volumes: group.map(({ key }) => key) };
 }
 

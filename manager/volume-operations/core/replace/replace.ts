@@ -6,12 +6,12 @@ import { inLargestUnit } from "../../../../shared/core/bytes.js";
 import { MINUTE_MS, NS_PER_MS } from "../../../../shared/core/time.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { fail, waitUpTo } from "../../../operations/core/step.js";
 import { awaitedNodes } from "../../../volumes/core/lookup/awaited-nodes.js";
 import { groupOf } from "../../../volumes/core/lookup/volume-group.js";
 import { keptName } from "../../../volumes/core/model/copy-names.js";
+import { isRecovery, type Replacement } from "../../../volumes/core/model/operation-kinds.js";
 import { end } from "../backup-log/ending.js";
 import { listedSnapshots, listRepository } from "../backup-log/listing.js";
 import { backupWarnings, chooseBackups, usableBackups } from "../backup-log/moments.js";
@@ -25,6 +25,7 @@ import {
   downloadParts,
   downloadsOf,
   planParts,
+  type RunWithParts,
   type Source,
 } from "../steps/parts.js";
 import { checkMayStop, keptSources, withRestOfGroup } from "../steps/sources.js";
@@ -37,23 +38,28 @@ const STOP_LIMIT_MS = 15 * MINUTE_MS;
 /** The significant digits of the size that a move reports. */
 const SIZE_DIGITS = 4;
 
-export function planReplacement(run: Run): Step {
+export function planReplacement(run: Run<Replacement>): Step {
   const { operation, view } = run;
-  const { parts = [] } = operation;
+  const { parts } = operation;
   if (isRecovery(operation)) checkStillLost(view, operation);
-  checkParts(run);
-  const step =
+  if (parts !== undefined) return replaceCopies({ ...run, parts });
+  return (
     (operation.operation === "restore" ? listRepository(run, "list") : undefined) ??
-    planParts(run, () => withRestOfGroup(view, operation, chooseSources(run))) ??
-    downloadParts(run, "download") ??
-    copyParts(run);
+    planParts(run, () => withRestOfGroup(view, operation, chooseSources(run)))
+  );
+}
+
+function replaceCopies(run: RunWithParts<Replacement>): Step {
+  const { operation, parts, view } = run;
+  checkParts(run);
+  const step = downloadParts(run, "download") ?? copyParts(run);
   if (step !== undefined) return step;
   if (parts.length === 0) {
     const home = requireHome(view, volumeOf(view, firstKey(operation)));
     return end(run, "completed", (key) => `volume ${key} is on ${nodeHostname(home)} already`);
   }
   if (operation.stop === undefined) {
-    checkMayStop(view, operation, parts);
+    if (operation.operation === "move") checkMayStop(view, operation, parts);
     checkTarget(run);
   }
   return whileStopped(
@@ -63,11 +69,7 @@ export function planReplacement(run: Run): Step {
   );
 }
 
-function isRecovery({ by, operation }: VolumeOperation): boolean {
-  return by === "recovery" && operation === "restore";
-}
-
-function chooseSources(run: Run): readonly Source[] {
+function chooseSources(run: Run<Replacement>): readonly Source[] {
   const { operation, view } = run;
   if (operation.operation === "move") return [];
   if (operation.operation === "revert") return keptSources(view, operation).sources;
@@ -77,11 +79,11 @@ function chooseSources(run: Run): readonly Source[] {
 }
 
 /** The cluster may have changed while the copies were built. */
-function checkTarget({ nodeId, operation, view }: Run): void {
+function checkTarget({ nodeId, operation, parts, view }: RunWithParts): void {
   chooseNode(view, operation);
   for (const volume of groupOf(view, firstKey(operation))) {
     const home = homeOf(view, volume);
-    if (home && home.id !== nodeId && !operation.parts?.some(({ key }) => key === volume.key))
+    if (home && home.id !== nodeId && !parts.some(({ key }) => key === volume.key))
       fail(
         `its services now also use the volume ${volume.key} on ${nodeHostname(home)}: try again`,
       );
@@ -89,9 +91,8 @@ function checkTarget({ nodeId, operation, view }: Run): void {
 }
 
 /** The last pass reads both copies, which takes at most about twice as long as the first. */
-function stopLimitMs(run: Run): number {
-  const { operation, view } = run;
-  const { parts = [], startedAtMs } = operation;
+function stopLimitMs(run: RunWithParts): number {
+  const { operation, parts, view } = run;
   const volumes = parts.map(({ key }) => volumeOf(view, key));
   const gracesNs = slotsOf(view, volumes).map(
     ({ service }) =>
@@ -101,13 +102,13 @@ function stopLimitMs(run: Run): number {
     ...parts.map(({ key }) => run.results.get(`first pass ${key}`)?.endedMs ?? -Infinity),
   );
   // This includes what former leaders have copied.
-  const firstPassMs = Math.max(0, run.atMs - startedAtMs - (run.nowMs - copiedMs));
+  const firstPassMs = Math.max(0, run.atMs - operation.startedAtMs - (run.nowMs - copiedMs));
   return Math.ceil(STOP_LIMIT_MS + Math.max(0, ...gracesNs) / NS_PER_MS + 2 * firstPassMs);
 }
 
-function untilReported(run: Run): Step | undefined {
-  const { operation, view } = run;
-  const missing = operation.parts?.find((part) => !liveNodeOf(view, copyOfPart(view, part)));
+function untilReported(run: RunWithParts): Step | undefined {
+  const { parts, view } = run;
+  const missing = parts.find((part) => !liveNodeOf(view, copyOfPart(view, part)));
   return (
     missing &&
     (waitUpTo(run, "report", MINUTE_MS) ??
@@ -115,10 +116,10 @@ function untilReported(run: Run): Step | undefined {
   );
 }
 
-function commit(run: Run): Step {
+function commit(run: RunWithParts<Replacement>): Step {
   checkTarget(run);
-  const { atMs, operation, view } = run;
-  const { parts = [], stop } = operation;
+  const { atMs, operation, parts, view } = run;
+  const { stop } = operation;
   const before = parts.flatMap(({ key }) => volumeOf(view, key).copies);
   // A revert finds the copies that were replaced last, also if an earlier leader's clock was ahead.
   const replacedAtMs = Math.max(atMs, ...before.map((copy) => (copy.replacedAtMs ?? 0) + 1));
@@ -171,9 +172,8 @@ function withReplacement(
   return { ...volume, copies };
 }
 
-function describeParts(run: Run): string {
-  const { operation, view } = run;
-  const { parts = [] } = operation;
+function describeParts(run: RunWithParts<Replacement>): string {
+  const { operation, parts, view } = run;
   const backups = downloadsOf(run);
   const done = parts.map((part) => {
     const { hostname, name, origin } = copyOfPart(view, part);

@@ -7,7 +7,11 @@ import type { BackupPolicy } from "../../../../shared/model/backup-policy.js";
 import { type Cron, nextTimeMs } from "../../../../shared/model/cron.js";
 import { canonicalText, formatHash, stableHash } from "../../../../shared/model/stable-hash.js";
 import type { BackupLog } from "../../../../shared/records/backups.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type {
+  Listing,
+  LocalBackup,
+  Verification,
+} from "../../../../shared/records/volume-operation.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { mayBeOutdated } from "../../../volumes/core/lookup/awaited-nodes.js";
 import {
@@ -25,7 +29,7 @@ import { awaitsListing, inPresentEpoch } from "../backup-log/listing.js";
 import { newestBackup } from "../backup-log/log-limits.js";
 import { slotsOf, volumeOf } from "../copies.js";
 import { resticRefusal, stopLimitOf } from "../nodes/choose-node.js";
-import { membersOf, newOperation } from "../request.js";
+import { initialFields, membersOf } from "../request.js";
 import { change, type Step, type VolumePlanningInput } from "../step.js";
 
 /** A scheduled backup that has failed is tried again after these times. */
@@ -117,7 +121,7 @@ export function planSchedule(input: VolumePlanningInput, key: string): Step | un
       : change({ operation });
   }
   // The kind that has waited longer goes first, or backups without a pause would leave verifications no turn.
-  return beginDue(input, key, verifyMs < backupMs ? "verify" : "backup");
+  return verifyMs < backupMs ? beginVerification(input, key) : beginBackup(input, key);
 }
 
 /** Lets a due verification begin in the transaction that ends its backup, so that the backup's client can follow it. */
@@ -145,48 +149,66 @@ export function withVerification(input: VolumePlanningInput, step: Step): Step {
 }
 
 /** The verification names its backup, because the newest moment of the whole group may be older than the policy. */
-function automaticVerification(input: VolumePlanningInput, key: string): VolumeOperation {
+function automaticVerification(input: VolumePlanningInput, key: string): Verification {
   const { view } = input;
   const volumes = membersOf(view, { operation: "verify", volumes: [key] });
   const { id: snapshotId = "" } = newestBackup(backupLogOf(view, key).snapshots) ?? {};
   return {
-    ...newOperation(input, {
-      operation: "verify",
-      by: "schedule",
-      named: [key],
-      volumes,
-      snapshotId,
-    }),
+    operation: "verify",
+    by: "schedule",
+    named: [key],
+    volumes,
+    snapshotId,
+    ...initialFields(input),
     isAutomatic: true,
     policies: hashPolicies(view, volumes),
   };
 }
 
-/** The operation also counts for the other volumes of the group that are due. */
-function beginDue(input: VolumePlanningInput, key: string, operation: "backup" | "verify"): Step {
-  const { atMs, view } = input;
-  const members = membersOf(view, { operation, volumes: [key] });
-  const named = [
-    key,
-    ...members.filter(
-      (member) => member !== key && operation === "backup" && isBackupDue(input, member),
-    ),
-  ];
-  const volumes = operation === "backup" ? withoutFurtherStops(view, members, named) : members;
+function beginBackup(input: VolumePlanningInput, key: string): Step {
+  const { view } = input;
+  const members = membersOf(view, { operation: "backup", volumes: [key] });
+  const named = [key, ...members.filter((member) => member !== key && isBackupDue(input, member))];
+  const volumes = withoutFurtherStops(view, members, named);
   if (volumes.some((member) => operationOf(view, member))) return WAIT_FOR_GROUP;
-  const after = operation === "backup" ? "backupAfterMs" : "verifyAfterMs";
+  return beginDue(input, {
+    operation: "backup",
+    by: "schedule",
+    named,
+    volumes,
+    ...initialFields(input),
+  });
+}
+
+function beginVerification(input: VolumePlanningInput, key: string): Step {
+  const { view } = input;
+  const volumes = membersOf(view, { operation: "verify", volumes: [key] });
+  if (volumes.some((member) => operationOf(view, member))) return WAIT_FOR_GROUP;
+  return beginDue(input, {
+    operation: "verify",
+    by: "schedule",
+    named: [key],
+    volumes,
+    ...initialFields(input),
+  });
+}
+
+/** The operation also counts for the other volumes of the group that are due. */
+function beginDue(
+  { atMs, view }: VolumePlanningInput,
+  operation: LocalBackup | Verification,
+): Step {
+  const isBackup = operation.operation === "backup";
+  const after = isBackup ? "backupAfterMs" : "verifyAfterMs";
   const logs: [key: string, log: BackupLog][] = [];
-  for (const member of volumes) {
+  for (const member of operation.volumes) {
     const log = backupLogOf(view, member);
     const policy = policyOf(view, member)?.policy;
-    const cron = operation === "backup" ? policy?.schedule : policy?.verify;
+    const cron = isBackup ? policy?.schedule : policy?.verify;
     if (log.plan !== undefined && dueAfter(cron, log.plan[after]) <= atMs)
       logs.push([member, { ...log, plan: { ...log.plan, [after]: atMs } }]);
   }
-  return change({
-    logs,
-    operation: newOperation(input, { operation, by: "schedule", named, volumes }),
-  });
+  return change({ logs, operation });
 }
 
 function isBackupDue({ atMs, view }: VolumePlanningInput, key: string): boolean {
@@ -219,11 +241,12 @@ function beginListing(input: VolumePlanningInput): Step | undefined {
     last.result === "failed" &&
     atMs >= last.endedAtMs + backOffMs(LISTING_RETRY, failures);
   if (!(isRetry || awaitsListing(view)) || view.nodes().every(resticRefusal)) return undefined;
-  const operation = newOperation(input, {
+  const operation: Listing = {
     operation: "list",
     by: "schedule",
     volumes: [CLUSTER_BACKUP],
-  });
+    ...initialFields(input),
+  };
   return change({ repository: inPresentEpoch(input), operation });
 }
 

@@ -4,6 +4,7 @@ import type { BackupPolicy } from "../../../../shared/model/backup-policy.js";
 import { nextTimeMs } from "../../../../shared/model/cron.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import type { Archive, BackupLog } from "../../../../shared/records/backups.js";
+import type { ArchiveVerification } from "../../../../shared/records/volume-operation.js";
 import {
   backupLogOf,
   type DistributedData,
@@ -17,7 +18,7 @@ import { hashPolicies } from "../backup-log/first-verification.js";
 import { openSpan } from "../backups/archive-spans.js";
 import { planIdentity } from "../distributed/content.js";
 import { writingMembers } from "../nodes/distributed-access.js";
-import { newOperation } from "../request.js";
+import { initialFields } from "../request.js";
 import { change, type Step, type VolumePlanningInput } from "../step.js";
 
 const POLL_MS = MINUTE_MS;
@@ -76,14 +77,16 @@ function beginVerification(
   const { atMs, view } = input;
   if (repositoryFacts(view).settings === undefined || operationOf(view, key)) return undefined;
   if (nextVerificationMs(backups, policy) > atMs) return undefined;
-  const operation = newOperation(input, {
+  const operation: ArchiveVerification = {
     operation: "verify-archive",
     by: "schedule",
     volumes: [key],
-  });
-  // A user who needs the archive now must not wait for it.
-  const policies = hashPolicies(view, [key]);
-  return change({ operation: { ...operation, isAutomatic: true, policies } });
+    ...initialFields(input),
+    // A user who needs the archive now must not wait for it.
+    isAutomatic: true,
+    policies: hashPolicies(view, [key]),
+  };
+  return change({ operation });
 }
 
 /** Each new span is verified at once, and then on the policy's schedule. */

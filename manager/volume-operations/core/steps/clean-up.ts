@@ -17,6 +17,7 @@ import { epochOf } from "../../../store/core/epoch.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findVolume, nodeOfCopy, operationOf } from "../../../volumes/core/lookup/read-volumes.js";
 import { usersOf } from "../../../volumes/core/lookup/volume-users.js";
+import { isCommitted, partsOf } from "../../../volumes/core/model/operation-kinds.js";
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
 import { reportsCopy, tasksOfUser } from "../copies.js";
 import { orderRefusal } from "../nodes/choose-node.js";
@@ -56,7 +57,7 @@ function discard(input: VolumePlanningInput, volume: Volume, copy: VolumeCopy): 
   const { id, name } = copy;
   const { operationId = "" } = copy.origin;
   const operation = operationOf(view, volume.key);
-  if (operation?.parts?.some(({ copyId }) => copyId === id)) return undefined;
+  if (operation && partsOf(operation).some(({ copyId }) => copyId === id)) return undefined;
   const node = nodeOfCopy(view, copy);
   if (node === undefined || (hasSucceeded(input, `discard ${id}`) && !reportsCopy(node, copy)))
     return dropCopy(volume, copy);
@@ -76,9 +77,13 @@ function rename(input: VolumePlanningInput, volume: Volume, copy: VolumeCopy): S
   const { id, name, renameTo: to, role } = copy;
   const node = to === undefined ? undefined : nodeOfCopy(view, copy);
   if (to === undefined || node === undefined || !takesOrders(node)) return undefined;
-  const { committed, operation, parts = [] } = operationOf(view, volume.key) ?? {};
+  const running = operationOf(view, volume.key);
   // A move removes its original instead.
-  if (committed && operation === "move" && parts.some(({ formerId }) => formerId === id))
+  if (
+    isCommitted(running) &&
+    running.operation === "move" &&
+    running.parts.some(({ formerId }) => formerId === id)
+  )
     return undefined;
   const isTaken = volume.copies.some(
     (copy) =>

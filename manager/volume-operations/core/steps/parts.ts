@@ -10,6 +10,7 @@ import type { Download } from "../../../backups/core/transfers.js";
 import { fail, firstStep, waitUpTo } from "../../../operations/core/step.js";
 import { nodeOfCopy } from "../../../volumes/core/lookup/read-volumes.js";
 import { scratchName } from "../../../volumes/core/model/copy-names.js";
+import type { Copying } from "../../../volumes/core/model/operation-kinds.js";
 import { reportOf } from "../../../volumes/core/model/reports.js";
 import { currentCopy } from "../../../volumes/core/model/volume-state.js";
 import { listedSnapshots } from "../backup-log/listing.js";
@@ -35,9 +36,14 @@ export interface Source {
   readonly kept?: VolumeCopy;
 }
 
-export function planParts(run: Run, choose: () => readonly Source[]): Step | undefined {
+/** The planner's input for an operation that has stored its parts. */
+export interface RunWithParts<Operation extends Copying = Copying> extends Run<Operation> {
+  readonly parts: readonly Part[];
+}
+
+/** The steps of an operation that has no parts yet. The last one stores them. */
+export function planParts(run: Run<Copying>, choose: () => readonly Source[]): Step {
   const { operation, view } = run;
-  if (operation.parts !== undefined) return undefined;
   const unsettled = untilSettled(run);
   if (unsettled !== undefined) return unsettled;
   const sources = choose();
@@ -60,16 +66,16 @@ export function planParts(run: Run, choose: () => readonly Source[]): Step | und
 }
 
 /** @throws FailedPreconditionError the parts were planned for other current copies */
-export function checkParts({ operation, view }: Run): void {
-  for (const { formerId, key } of operation.parts ?? [])
+export function checkParts({ parts, view }: RunWithParts): void {
+  for (const { formerId, key } of parts)
     if (currentCopy(volumeOf(view, key))?.id !== formerId)
       fail(`another copy of ${key} has become current meanwhile`);
 }
 
 /** Copies the current content. The pass under a hold is the last one. */
-export function copyParts(run: Run, holdId?: string): Step | undefined {
-  const { nodeId, operation, view } = run;
-  return firstStep(operation.parts ?? [], (part) => {
+export function copyParts(run: RunWithParts, holdId?: string): Step | undefined {
+  const { nodeId, parts, view } = run;
+  return firstStep(parts, (part) => {
     if (part.source !== "current") return undefined;
     const volume = volumeOf(view, part.key);
     const from = {
@@ -89,10 +95,10 @@ export function copyParts(run: Run, holdId?: string): Step | undefined {
 }
 
 /** A last pass that has failed may have filled the disk on which the tasks are about to start. */
-export function makeRoom(run: Run): Step | undefined {
-  const { nodeId, operation, results, view } = run;
+export function makeRoom(run: RunWithParts): Step | undefined {
+  const { nodeId, operation, parts, results, view } = run;
   if (operation.operation !== "backup") return undefined;
-  return firstStep(operation.parts ?? [], (part) => {
+  return firstStep(parts, (part) => {
     const error = results.get(`last pass ${part.key}`)?.error;
     if (error === undefined || error.isUnavailable) return undefined;
     const copy = { name: copyOfPart(view, part).name, id: part.copyId };
@@ -104,11 +110,11 @@ export function copiedBytes({ results }: Run, { key }: Part): number {
   return results.get(`last pass ${key}`)?.copiedBytes ?? 0;
 }
 
-export function downloadParts(run: Run, kind: "download" | "verify"): Step | undefined {
-  const { nodeId, operation, view } = run;
+export function downloadParts(run: RunWithParts, kind: "download" | "verify"): Step | undefined {
+  const { nodeId, parts, view } = run;
   const downloads = downloadsOf(run);
   if (downloads.length === 0) return undefined;
-  const creation = firstStep(operation.parts ?? [], (part) => {
+  const creation = firstStep(parts, (part) => {
     if (part.source !== "backup") return undefined;
     const volume = volumeOf(view, part.key);
     const slot = creatorOf(run, volume);
@@ -130,8 +136,8 @@ function creatorOf({ view }: Run, volume: Volume): string | undefined {
   return volume.slots.find((slot) => slot === report?.slot) ?? volume.slots[0];
 }
 
-export function downloadsOf(run: Run): readonly Download[] {
-  const fromBackups = (run.operation.parts ?? []).filter(({ source }) => source === "backup");
+export function downloadsOf(run: RunWithParts): readonly Download[] {
+  const fromBackups = run.parts.filter((part) => part.source === "backup");
   const snapshotsOf = listedSnapshots(run, "list");
   return fromBackups.map((part) => {
     const { key, snapshotId } = part;

@@ -14,10 +14,15 @@ import type { NodeId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
 import { operationNoun } from "../../../../shared/model/operation-noun.js";
 import type { Snapshot } from "../../../../shared/records/backups.js";
+import type {
+  ArchiveVerification,
+  RestoreBeside,
+} from "../../../../shared/records/volume-operation.js";
 import { runningOperations } from "../../../operations/core/read-operations.js";
 import { fail, firstStep } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findDistributed } from "../../../volumes/core/lookup/read-volumes.js";
+import type { Copying } from "../../../volumes/core/model/operation-kinds.js";
 import type { Backup } from "../backup-log/moments.js";
 import { homeOf, volumeOf } from "../copies.js";
 import { chooseNode } from "../nodes/choose-node.js";
@@ -39,13 +44,19 @@ export interface Content {
   readonly bytes?: number;
 }
 
+/** These operations write new copies to the disk of their node. */
+type Filling = ArchiveVerification | Copying | RestoreBeside;
+
 interface MeasuredDisk {
   readonly nodeId: NodeId;
   readonly room: DiskRoom;
 }
 
 /** Undefined once the operation's node has room for new copies. @throws FailedPreconditionError */
-export function untilRoomForCopies(run: Run, contents: readonly Content[]): Step | undefined {
+export function untilRoomForCopies(
+  run: Run<Filling>,
+  contents: readonly Content[],
+): Step | undefined {
   return contents.length === 0 ? undefined : once(run, () => placeCopies(run, contents));
 }
 
@@ -69,7 +80,7 @@ function once(run: Run, check: () => Step | undefined): Step | undefined {
   return check() ?? { kind: "change", name: HAS_ROOM };
 }
 
-function placeCopies(run: Run, contents: readonly Content[]): Step | undefined {
+function placeCopies(run: Run<Filling>, contents: readonly Content[]): Step | undefined {
   const copied = contents.filter(({ bytes, snapshot }) => (snapshot ?? bytes) === undefined);
   const sizing = firstStep(copied, ({ key }) => measurePresent(run, key));
   if (sizing !== undefined) return sizing;
@@ -109,10 +120,11 @@ function checkMembers(run: Run, content: Backup, members: readonly DiskPlace[]):
 }
 
 /** The operation's node, and then the others that it may choose, in the order of `chooseNode`. */
-function* candidates({ nodeId, operation, view }: Run): Iterable<NodeId> {
+function* candidates({ nodeId, operation, view }: Run<Filling>): Iterable<NodeId> {
   yield nodeId;
-  const { by, mayChangeNode, operation: kind, volumes } = operation;
-  if (kind === "backup" || kind === "revert" || (by === "user" && mayChangeNode !== true)) return;
+  const { operation: kind, volumes } = operation;
+  if (kind === "backup" || kind === "revert") return;
+  if (operation.by === "user" && operation.mayChangeNode !== true) return;
   const homes = volumes
     .map((key) => homeOf(view, volumeOf(view, key))?.id)
     .filter((id) => id !== undefined);

@@ -5,6 +5,7 @@ import { isDown, nodeAvailability, nodeHostname } from "../../../../shared/model
 import { isHeldBack } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { VolumeCopy } from "../../../../shared/records/volume.js";
+import type { LocalRevert, Move } from "../../../../shared/records/volume-operation.js";
 import { fail } from "../../../operations/core/step.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -63,7 +64,7 @@ export function describeOptions(key: string, source?: Source): string {
 /** The copy that a revert names comes first, and then those that were replaced with it. @throws FailedPreconditionError */
 export function keptSources(
   view: StoreView,
-  intent: Intent,
+  intent: Intent & Pick<LocalRevert, "copy">,
 ): { readonly nodeId: NodeId; readonly sources: readonly Source[] } {
   const { copy: wanted, nodeId } = intent;
   const key = firstKey(intent);
@@ -168,10 +169,10 @@ export function lostVolumes(
 /** @throws FailedPreconditionError a move would stop tasks, and may not */
 export function checkMayStop(
   view: StoreView,
-  intent: Intent,
+  { mayStop }: Pick<Move, "mayStop">,
   moved: readonly Pick<Source, "key">[],
 ): void {
-  if (intent.operation !== "move" || intent.mayStop === true) return;
+  if (mayStop === true) return;
   for (const { key } of moved) {
     const volume = volumeOf(view, key);
     const home = requireHome(view, volume);

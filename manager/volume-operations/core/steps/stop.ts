@@ -4,23 +4,32 @@ import { minAvailable } from "../../../../shared/model/availability.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import type { HoldOrder } from "../../../../shared/model/volumes/volume-orders.js";
 import type { Volume } from "../../../../shared/records/volume.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type {
+  LocalBackup,
+  Move,
+  VolumeOperation,
+} from "../../../../shared/records/volume-operation.js";
 import { fail, firstStep, waitUpTo, within } from "../../../operations/core/step.js";
 import { minimumViolations } from "../../../orchestration/orchestrator/core/availability.js";
+import type { Replacement } from "../../../volumes/core/model/operation-kinds.js";
 import {
   haveStopped,
-  keepsMinimum,
+  isBoundByMinimums,
   tasksOn,
 } from "../../../volumes/core/placement/volume-stops.js";
 import { homeOf, requireHome, untilConnected, volumeOf } from "../copies.js";
 import { change, orderEffect, perform, type Run, type Step } from "../step.js";
-import { copyParts, makeRoom } from "./parts.js";
+import { copyParts, makeRoom, type RunWithParts } from "./parts.js";
 
 /** Only a few backups run at once, so one that waits delays those of other services. */
 const BACKUP_WAIT_MS = 10 * MINUTE_MS;
 
 /** Stops the tasks, copies for the last time, and then plans `finish`, all within the limit. */
-export function whileStopped(run: Run, limitMs: number, finish: () => Step): Step {
+export function whileStopped(
+  run: RunWithParts<LocalBackup | Replacement>,
+  limitMs: number,
+  finish: () => Step,
+): Step {
   const { operation, view } = run;
   const holdId = holdIdOf(operation);
   const held = heldVolumes(run);
@@ -30,11 +39,12 @@ export function whileStopped(run: Run, limitMs: number, finish: () => Step): Ste
   const admission = untilAdmitted(run, volumes);
   if (admission !== undefined) return admission;
   const untilStopped = (): Step | undefined => {
-    if (operation.stop?.volumes.join() !== volumes.join())
+    const { stop } = operation;
+    if (stop?.volumes.join() !== volumes.join())
       return change({
         operation: { ...operation, stop: { holdId, volumes }, step: "stopping the services" },
       });
-    return haveStopped(view, operation) ? undefined : { kind: "wait", name: "stop" };
+    return haveStopped(view, stop) ? undefined : { kind: "wait", name: "stop" };
   };
   const what = "stopping the services and copying the volume";
   return within(
@@ -48,8 +58,8 @@ export function whileStopped(run: Run, limitMs: number, finish: () => Step): Ste
 /** The claim precedes the holds, so that the wait for a spare task does not count against their limit. */
 function untilAdmitted(run: Run, volumes: string[]): Step | undefined {
   const { operation, view } = run;
-  if (!keepsMinimum(operation) || (operation.stop ?? operation.claimed) !== undefined)
-    return undefined;
+  if (!isBoundByMinimums(operation) || operation.ignoresMinimum === true) return undefined;
+  if ((operation.stop ?? operation.claimed) !== undefined) return undefined;
   const tasks = tasksOn(view, volumes);
   if (tasks.every(({ serviceId }) => minAvailable(view.service(serviceId)?.frame ?? {}) === 0))
     return undefined;
@@ -62,7 +72,7 @@ function untilAdmitted(run: Run, volumes: string[]): Step | undefined {
   );
 }
 
-export function hold(run: Run, limitMs: HoldOrder["limitMs"]): Step | undefined {
+export function hold(run: RunWithParts, limitMs: HoldOrder["limitMs"]): Step | undefined {
   const holdId = holdIdOf(run.operation);
   return firstStep(heldVolumes(run), ([nodeId, volumes]) => {
     const names = volumes.map(({ name }) => name);
@@ -75,12 +85,13 @@ export function hold(run: Run, limitMs: HoldOrder["limitMs"]): Step | undefined 
 }
 
 /** The operation without its stop. Once that is stored, the nodes lose their holds and the tasks start. */
-export function released({
-  claimed: _claimed,
-  stop: _stop,
-  ...operation
-}: VolumeOperation): VolumeOperation {
-  return operation;
+export function released<Operation extends Pick<Move, "claimed" | "stop">>(
+  operation: Operation,
+): Operation {
+  const rest = { ...operation };
+  delete rest.claimed;
+  delete rest.stop;
+  return rest;
 }
 
 /** A hold never begins again, so each attempt has its own. */
@@ -88,9 +99,9 @@ export function holdIdOf({ attempts = 0, id }: VolumeOperation): string {
   return `${id}-${attempts}`;
 }
 
-function heldVolumes({ operation, view }: Run): ReadonlyMap<NodeId, readonly Volume[]> {
+function heldVolumes({ parts, view }: RunWithParts): ReadonlyMap<NodeId, readonly Volume[]> {
   const held = new Map<NodeId, readonly Volume[]>();
-  for (const { key, source } of operation.parts ?? []) {
+  for (const { key, source } of parts) {
     const volume = volumeOf(view, key);
     const home = source === "current" ? requireHome(view, volume) : homeOf(view, volume);
     if (home !== undefined) held.set(home.id, [...(held.get(home.id) ?? []), volume]);

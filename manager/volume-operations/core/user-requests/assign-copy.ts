@@ -6,7 +6,7 @@ import { fail } from "../../../operations/core/step.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findVolume, sameNameVolumes } from "../../../volumes/core/lookup/read-volumes.js";
 import { currentNode } from "../../../volumes/core/model/volume-state.js";
-import type { OperationRequest } from "../request.js";
+import type { RequestFor } from "../operation-request.js";
 import { type CopyChoice, matchingCopies, onlyCopy } from "./choose-copy.js";
 import { checkIdle } from "./volume-checks.js";
 
@@ -14,7 +14,7 @@ export interface Assignment {
   /** The records to store, in which the copy has changed its volume. */
   readonly volumes: readonly Volume[];
   /** It then makes the copy current. */
-  readonly revert: OperationRequest;
+  readonly revert: RequestFor<"revert">;
 }
 
 /** @param slot such as `db.2` @throws NotFoundError, FailedPreconditionError, InvalidArgumentError */

@@ -17,7 +17,7 @@ import {
   findVolume,
 } from "../../../volumes/core/lookup/read-volumes.js";
 import { volumeOf } from "../copies.js";
-import type { OperationRequest } from "../request.js";
+import type { RequestFor } from "../operation-request.js";
 import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
 
 /**
@@ -45,7 +45,7 @@ export function volumeToMove(view: StoreView, choice: CopyChoice, target: Node):
 export function copyToRevertTo(
   view: StoreView,
   choice: CopyChoice,
-): Pick<OperationRequest, "copy" | "volumes"> {
+): Pick<RequestFor<"revert">, "copy" | "volumes"> {
   const data = dataToRevert(view, choice);
   if (data !== undefined)
     return { volumes: [data.key], ...(choice.copy !== undefined && { copy: choice.copy }) };

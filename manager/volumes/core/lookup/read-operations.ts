@@ -3,27 +3,35 @@ import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import type {
   EndedOperation,
+  Stop,
   VolumeOperation,
 } from "../../../../shared/records/volume-operation.js";
 import { epochOf } from "../../../store/core/epoch.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { stopOf } from "../model/operation-kinds.js";
 import { allOperations, allVolumes, findVolume, repositoryFacts } from "./read-volumes.js";
 
-type Stopping = VolumeOperation & Required<Pick<VolumeOperation, "stop">>;
+interface Stopping {
+  readonly operation: VolumeOperation;
+  readonly stop: Stop;
+}
 
 /** A stop in a restored state has no effect, because its operation may have ended long ago. */
 export function operationsWithStop(view: StoreView): readonly Stopping[] {
   const epoch = epochOf(view);
-  return allOperations(view).filter(
-    (operation): operation is Stopping => operation.stop !== undefined && operation.epoch === epoch,
-  );
+  const stopping: Stopping[] = [];
+  for (const operation of allOperations(view)) {
+    const stop = stopOf(operation);
+    if (stop !== undefined && operation.epoch === epoch) stopping.push({ operation, stop });
+  }
+  return stopping;
 }
 
 /** The ids of the holds that each node may keep. */
 export function holdsByNode(view: StoreView): ReadonlyMap<NodeId, readonly string[]> {
   const holds = new Map<NodeId, string[]>();
-  for (const { stop, volumes } of operationsWithStop(view)) {
-    const copies = volumes.flatMap((key) => findVolume(view, key)?.copies ?? []);
+  for (const { operation, stop } of operationsWithStop(view)) {
+    const copies = operation.volumes.flatMap((key) => findVolume(view, key)?.copies ?? []);
     for (const nodeId of new Set(copies.map((copy) => copy.nodeId)))
       holds.set(nodeId, [...(holds.get(nodeId) ?? []), stop.holdId]);
   }

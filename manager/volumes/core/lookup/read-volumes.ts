@@ -9,6 +9,7 @@ import type { Volume, VolumeCopy } from "../../../../shared/records/volume.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { isAutomatic } from "../model/operation-kinds.js";
 import { emptyVolume, NO_BACKUPS, recordNameOf } from "../model/volume-state.js";
 import { takeOverRepository } from "../reconcile/take-over.js";
 import type { SameNameVolumes } from "./same-name-volumes.js";
@@ -126,7 +127,7 @@ export function operationOf(view: StoreView, key: string): VolumeOperation | und
 /** An automatic verification holds nothing up: it uses no copy but its own, and makes way for other operations. */
 export function blockingOperationOf(view: StoreView, key: string): VolumeOperation | undefined {
   const operation = operationOf(view, key);
-  return operation?.isAutomatic ? undefined : operation;
+  return isAutomatic(operation) ? undefined : operation;
 }
 
 /** A volume without copies and backups, which is not stored yet. */

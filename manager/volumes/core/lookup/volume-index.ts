@@ -23,6 +23,7 @@ import type { StateIndex } from "../../../store/core/state-index.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { declaredSources, distributedPolicy } from "../model/distributed.js";
 import { hasPlaceholders, namesOfTask, parseSlot, sourcesOfName } from "../model/mounts.js";
+import { isAutomatic } from "../model/operation-kinds.js";
 import { copyNamesOn, type Report, reportOf } from "../model/reports.js";
 import { hasBackups, recordNameOf } from "../model/volume-state.js";
 import type { VolumeInput } from "../reconcile/draft.js";
@@ -221,8 +222,8 @@ export class VolumeIndex implements StateIndex {
     const view = this.#view;
     const records = takeOverEarlierRelease(view, name, this.stored(name));
     const operations = this.operations().filter(({ epoch }) => epoch === epochOf(view));
-    const blocking = operations.filter(({ isAutomatic }) => !isAutomatic);
-    const verifications = operations.filter(({ isAutomatic }) => isAutomatic);
+    const blocking = operations.filter((operation) => !isAutomatic(operation));
+    const verifications = operations.filter(isAutomatic);
     return {
       name,
       ...records,

@@ -7,7 +7,12 @@ import { type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
 import { sharedVolumes } from "../../../../shared/model/volumes/shared-volumes.js";
 import type { Volume } from "../../../../shared/records/volume.js";
-import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
+import type {
+  LocalBackup,
+  Move,
+  Stop,
+  VolumeOperation,
+} from "../../../../shared/records/volume-operation.js";
 import { isOnDownNode } from "../../../store/core/task-counts.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { operationsWithStop } from "../lookup/read-operations.js";
@@ -15,6 +20,7 @@ import { allOperations, findDistributed, findVolume } from "../lookup/read-volum
 import { tasksOfVolume, volumesOfSlot } from "../lookup/volume-users.js";
 import { tasksOnShare } from "../model/distributed.js";
 import type { VolumeUser } from "../model/mounts.js";
+import { isDistributed, stopOf } from "../model/operation-kinds.js";
 
 /** Why no task of this slot and revision may start now; undefined if they may. */
 export function stopReason(
@@ -40,14 +46,14 @@ export function describeStopped(
 ): string | undefined {
   for (const { operation, stop } of operationsWithStop(view)) {
     const volume = volumes().find(({ key }) => stop.volumes.includes(key));
-    if (volume !== undefined) return `stopped for the ${operation} of volume "${volume.name}"`;
+    if (volume !== undefined)
+      return `stopped for the ${operation.operation} of volume "${volume.name}"`;
   }
   return undefined;
 }
 
 /** Whether the only tasks on the volumes are those that wait for the hold, or whose node is down. */
-export function haveStopped(view: StoreView, { stop }: VolumeOperation): boolean {
-  if (stop === undefined) return false;
+export function haveStopped(view: StoreView, stop: Stop): boolean {
   return tasksOn(view, stop.volumes).every(
     (task) => (task.holdId === stop.holdId && waitsForHold(task)) || isOnDownNode(view, task),
   );
@@ -74,15 +80,26 @@ export function claimsOfTasks(
 ): ReadonlyMap<TaskId, "admitted" | "forced"> {
   const claims = new Map<TaskId, "admitted" | "forced">();
   for (const operation of allOperations(view))
-    for (const task of tasksOn(view, operation.stop?.volumes ?? operation.claimed ?? []))
+    for (const task of tasksOn(view, claimedVolumes(operation)))
       if (task.serviceId === serviceId)
         claims.set(task.id, keepsMinimum(operation) ? "admitted" : "forced");
   return claims;
 }
 
+/** The volumes whose tasks the operation has stopped, or is about to stop. */
+function claimedVolumes(operation: VolumeOperation): readonly string[] {
+  const claimed = isBoundByMinimums(operation) ? operation.claimed : undefined;
+  return stopOf(operation)?.volumes ?? claimed ?? [];
+}
+
+function keepsMinimum(operation: VolumeOperation): boolean {
+  return isBoundByMinimums(operation) && operation.ignoresMinimum !== true;
+}
+
 /** A restore or a revert repairs data, which may be what keeps the other tasks from being ready. */
-export function keepsMinimum({ ignoresMinimum, operation }: VolumeOperation): boolean {
-  return ignoresMinimum !== true && (operation === "backup" || operation === "move");
+export function isBoundByMinimums(operation: VolumeOperation): operation is LocalBackup | Move {
+  if (operation.operation === "backup") return !isDistributed(operation);
+  return operation.operation === "move";
 }
 
 export function tasksOn(view: StoreView, keys: readonly string[]): readonly Task[] {

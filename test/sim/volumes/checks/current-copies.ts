@@ -44,7 +44,7 @@ export class CurrentCopies {
       const data = this.#byRoot.get(copy.content.root);
       if (data !== undefined && !copy.name.includes(".")) this.#replace(data, copy, "the volume");
     });
-    events.on("committed", ({ id, operation, parts = [], volumes: [key = ""] }) => {
+    events.on("committed", ({ id, operation, parts, volumes: [key = ""] }) => {
       if (operation === "move") for (const { copyId } of parts) this.#moved.add(copyId);
       if (operation === "restore" || operation === "revert") this.#choices.add(id);
       if (operation === "revert") this.#chooseKept(key, id);

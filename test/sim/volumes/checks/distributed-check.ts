@@ -37,14 +37,15 @@ export function checkDistributed(world: World, name: WorkloadName): void {
     const isLoad = snapshot.content === "dump";
     if (request !== undefined && leavesDataAlone(request))
       world.report("a restore beside the live data leaves it alone", id);
-    if (request?.usesRestoredCopy && ![...repository.restored.values()].includes(content))
+    const restore = request?.operation === "restore" ? request : undefined;
+    if (restore?.usesRestoredCopy && ![...repository.restored.values()].includes(content))
       world.report("a replacement loads the restored copy", id);
     if (isLoad && begun.has(id)) world.report("a load is not repeated", id);
     if (!isSaved(id, isLoad ? initial : former))
       world.report("a restore keeps what it overwrites", id);
     if (
-      request?.snapshotId === undefined &&
-      !request?.usesRestoredCopy &&
+      restore?.snapshotId === undefined &&
+      !restore?.usesRestoredCopy &&
       isKeptBackup(snapshot) !== (request?.operation === "revert")
     )
       world.report("only a revert chooses a kept backup", id);

@@ -11,8 +11,8 @@ export function checkKeys(world: World): void {
   events.on("keyUsed", (nodeKey, step) => {
     if (!nodeKeys.has(nodeKey)) world.report("no operation loses its key", step);
   });
-  events.on("ended", ({ id, rotatesKey }, { message, result }) => {
-    if (rotatesKey !== true) return;
+  events.on("ended", (ended, { id, message, result }) => {
+    if (ended.operation !== "set-up" || ended.rotatesKey !== true) return;
     if (!nodeKeys.has(presentKey() ?? ""))
       world.report("the cluster's key opens the repository", message);
     const hasFormerKey = formerKeys.get(id)?.some((key) => nodeKeys.has(key)) === true;

@@ -9,9 +9,10 @@ export function checkMinimums(world: World): void {
     if (isRestoringState) return;
     for (const { serviceId, slot } of stoppedBelowMinimum(view, events)) {
       const isExempt = allOperations(view).some(
-        ({ ignoresMinimum, operation, volumes }) =>
-          volumes.some((key) => key.startsWith(`${serviceId}-${slot}`)) &&
-          (ignoresMinimum === true || operation === "restore" || operation === "revert"),
+        (running) =>
+          running.volumes.some((key) => key.startsWith(`${serviceId}-${slot}`)) &&
+          (("ignoresMinimum" in running && running.ignoresMinimum) ||
+            ["restore", "revert"].includes(running.operation)),
       );
       if (!isExempt) world.report(KEEPS_MINIMUM, `${serviceId}.${slot} is stopped`);
     }

@@ -1,5 +1,5 @@
 /** An operation completes only if what it was asked for has happened. */
-import type { OperationRequest } from "../../../../manager/volume-operations/core/request.js";
+import type { OperationRequest } from "../../../../manager/volume-operations/core/operation-request.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { type Backup, type Content, type Copy, missingFrom } from "../facts.js";
@@ -86,8 +86,10 @@ function hasHappened(
     }
     case "move":
       return copies.some(isUpToDate);
-    case "revert":
-      return copies.some((copy) => copy.id === (request?.copy ?? copy.id));
+    case "revert": {
+      const chosenId = request?.operation === "revert" ? request.copy : undefined;
+      return copies.some((copy) => copy.id === (chosenId ?? copy.id));
+    }
     // `checkDistributed` judges these.
     case "restore-beside":
     case "verify-archive":
@@ -111,7 +113,7 @@ function isRightChoice(
   usable: readonly Backup[],
 ): boolean {
   if (quality === "incomplete") return false;
-  if (request?.snapshotId !== undefined) return snapshot.id === request.snapshotId;
+  if (request && "snapshotId" in request) return snapshot.id === request.snapshotId;
   return !usable.some(
     (one) =>
       one.key === key && one.content.root === content.root && one.snapshot.atMs > snapshot.atMs,

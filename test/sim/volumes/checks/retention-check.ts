@@ -1,4 +1,5 @@
 /** Retention keeps the last verified backup, and the last backup of content that an empty copy has replaced. */
+import { isAutomatic } from "../../../../manager/volumes/core/model/operation-kinds.js";
 import type { Backup } from "../facts.js";
 import type { World } from "../world.js";
 
@@ -7,9 +8,9 @@ export function checkRetention(world: World): void {
   const checkedBy = new Map<Backup, string>();
   const verified = new Set<Backup>();
   events.on("verified", (backup, operationId) => checkedBy.set(backup, operationId));
-  events.on("ended", ({ id, isAutomatic }, { result }) => {
+  events.on("ended", (operation, { id, result }) => {
     // The backup of an automatic verification may expire.
-    if (isAutomatic) return;
+    if (isAutomatic(operation)) return;
     for (const [backup, by] of checkedBy)
       if (by === id && result === "completed") verified.add(backup);
   });

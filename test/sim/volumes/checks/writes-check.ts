@@ -46,8 +46,10 @@ function mayBeRemoved(world: World, { name }: Copy, lostHost: string): boolean {
   return (
     name.includes(".scratch-") ||
     allOperations(world.view).some(
-      ({ committed, nodeId, operation }) =>
-        operation === "move" && committed !== undefined && nodeId === target,
+      (running) =>
+        running.operation === "move" &&
+        running.committed !== undefined &&
+        running.nodeId === target,
     )
   );
 }
