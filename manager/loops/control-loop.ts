@@ -7,6 +7,7 @@ import { onAbort, pause } from "../../shared/async/signals.js";
 import { backOffMs } from "../../shared/core/back-off.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { Clock } from "../../shared/ports/clock.js";
+import type { StoreEvent } from "../store/core/change.js";
 import type { KeyedLoop, LeaderLoop, Loop, RunnerContext } from "./loop.js";
 import { WorkQueue } from "./work-queue.js";
 
@@ -52,6 +53,9 @@ function withOneKey(loop: Loop, clock: Clock): KeyedLoop<"all"> {
   const queue = new WorkQueue<"all">(clock);
   const repeat = (): void => queue.enqueue("all");
   const repeatAfter = (delayMs: number): void => queue.enqueueAfter("all", delayMs);
+  const observe = (events: readonly StoreEvent[]): void => {
+    if (events.some((event) => loop.wakesOn?.(event))) repeat();
+  };
   return {
     name,
     queue,
@@ -59,9 +63,7 @@ function withOneKey(loop: Loop, clock: Clock): KeyedLoop<"all"> {
       if (periodMs === undefined) repeat();
       else repeatAfter(periodMs);
     },
-    observe(events) {
-      if (loop.wakesOn !== undefined && events.some((event) => loop.wakesOn?.(event))) repeat();
-    },
+    ...(loop.wakesOn && { observe }),
     pass(_key, signal) {
       if (periodMs !== undefined) repeatAfter(periodMs);
       return loop.pass({ signal, repeat, repeatAfter });
@@ -87,7 +89,7 @@ class ControlLoop {
   async run(signal: AbortSignal): Promise<void> {
     const loop = this.#loop;
     const { concurrency = 1, queue } = loop;
-    const watch = this.#context.store.watch(({ events }) => loop.observe?.(events));
+    const watch = loop.observe && this.#context.store.watch(({ events }) => loop.observe?.(events));
     // One listener for all workers costs less than one for each wait.
     const unlisten = onAbort(signal, () => queue.endWaits());
     try {
@@ -95,7 +97,7 @@ class ControlLoop {
       await Promise.all(Array.from({ length: concurrency }, () => this.#work(signal)));
     } finally {
       unlisten();
-      watch.close();
+      watch?.close();
       queue.cancelTimers();
       await loop.stop?.();
     }

@@ -26,8 +26,8 @@ export interface Loop {
   /** Whether a committed event needs another pass. */
   wakesOn?(event: StoreEvent): boolean;
   /**
-   * A pass is due this long after the start of the term, and after the start of each pass. Without a
-   * period, the first pass runs when the term starts.
+   * A pass is due this long after the start of the one before. With a period, the first pass runs one
+   * period after the start of the term. Without one, it runs at once.
    */
   readonly periodMs?: number;
   pass(pass: Pass): Promise<void>;

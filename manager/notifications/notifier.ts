@@ -13,7 +13,7 @@ interface RunningSender {
   readonly ended: Promise<void>;
 }
 
-/** Unlike the loops, the notifier outlives a term, because followers keep the log, too. */
+/** The notifier outlives a term, because followers keep the log, too. */
 export class Notifier implements Activity {
   readonly name = "notifier";
   readonly #options: SenderOptions;

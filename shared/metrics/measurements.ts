@@ -37,7 +37,7 @@ export class Measurements {
   readonly loopPasses = new Histogram({
     registers: [this.registry],
     name: "skep_loop_pass_duration_seconds",
-    help: "Time for one pass of a loop, such as the scheduler, with its waits; recorded by the leader.",
+    help: "Time for one pass of a leader's loop, including its waits for commits and other hosts.",
     labelNames: ["loop"],
     buckets: PASS_BUCKETS,
   });

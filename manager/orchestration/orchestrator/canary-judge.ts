@@ -18,7 +18,7 @@ interface CanaryJudgeOptions extends LoopContext {
 const PERIOD_MS = 1_000;
 
 export class CanaryJudge implements KeyedLoop<ServiceId> {
-  readonly name = "canaries";
+  readonly name = "canary judge";
   readonly queue: WorkQueue<ServiceId>;
   readonly traffic: TrafficTable;
   readonly #options: CanaryJudgeOptions;

@@ -29,7 +29,7 @@ const RECHECK_MS = 2_000;
 const NODES_AT_ONCE = 256;
 
 export class NodeReconciler implements KeyedLoop<NodeId> {
-  readonly name = "node-reconciler";
+  readonly name = "node reconciler";
   readonly concurrency = NODES_AT_ONCE;
   readonly queue: WorkQueue<NodeId>;
   readonly #options: NodeReconcilerOptions;

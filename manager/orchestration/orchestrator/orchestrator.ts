@@ -82,7 +82,7 @@ export class Orchestrator implements KeyedLoop<ServiceId> {
     });
   }
 
-  /** This loop of the services wakes the loops of the nodes and of the canaries, so all three run together. */
+  /** The loops for services, nodes and canaries. Run all three, because the first enqueues the keys of the others. */
   get loops(): readonly KeyedLoop[] {
     return [this, this.#nodes, this.#canaries];
   }

@@ -19,7 +19,7 @@ import type { OrderOptions } from "./order-results.js";
 const CERTIFICATES_PER_PASS = 20;
 
 export class RenewalPoller implements KeyedLoop<"all"> {
-  readonly name = "renewal information";
+  readonly name = "renewal poller";
   readonly queue: WorkQueue<"all">;
   readonly #options: OrderOptions;
   readonly #onStored: (host: string) => void;
