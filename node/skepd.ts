@@ -9,6 +9,7 @@ import type { ApiHost } from "../manager/api/api-host.js";
 import { notAManager, notInSwarm, swarmLocked } from "../manager/api/core/not-a-manager.js";
 import type { RemoteListener } from "../manager/api/remote-listener.js";
 import { type ApiServer, createApiServer } from "../manager/api/server.js";
+import { API_ROUTES } from "../manager/api-routes.js";
 import type { Manager } from "../manager/manager.js";
 import { EngineClient } from "../shared/engine/engine-client.js";
 import { ClusterError, NoLeaderError } from "../shared/errors/cluster-error.js";
@@ -91,7 +92,14 @@ export class Skepd {
       },
     };
     const apiLogger = logger.child({ part: "api" });
-    const api = createApiServer({ host, clock, random, logger: apiLogger, measurements });
+    const api = createApiServer({
+      routes: API_ROUTES,
+      host,
+      clock,
+      random,
+      logger: apiLogger,
+      measurements,
+    });
     parts.api = api;
     const skepd = new Skepd(options, { membership, api, lock, selection, monitoring });
     try {

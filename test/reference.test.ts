@@ -1,6 +1,6 @@
 /**
- * Writes the pages in `docs/reference/` from what the programs use, and fails if one differs. After a
- * change: `npm test -- test/reference --update`
+ * Writes the pages in `docs/reference/` from what the programs use, and the command line's list of
+ * repeatable writes. It fails if one differs. After a change: `npm test -- test/reference --update`
  */
 import { expect, test } from "vitest";
 
@@ -9,8 +9,11 @@ import type { Flag } from "../cli/flags/flag.js";
 import { commandHelp } from "../cli/help/pages.js";
 import type { Shape } from "../cli/stack/core/shape.js";
 import { composeFile } from "../cli/stack/schema/compose-file.js";
+import type { Route } from "../manager/api/route.js";
+import { API_ROUTES } from "../manager/api-routes.js";
 import { checkSettings } from "../manager/swarm/core/check-settings.js";
 import { flagParser } from "../node/config/flags.js";
+import { splitRoute } from "../shared/docker-api/route-request.js";
 import {
   COMPOSE_SECTIONS,
   type Group,
@@ -20,6 +23,7 @@ import {
 import { GROUPS } from "../shared/model/settings/settings.js";
 import { allCommands } from "./setup/command-lines.js";
 import { emptyScrape } from "./setup/empty-scrape.js";
+import { filesOfRouteTypes } from "./setup/route-types.js";
 
 test.each([
   ["commands", commandsPage],
@@ -28,10 +32,26 @@ test.each([
   ["labels", labelsPage],
   ["compose", composePage],
   ["metrics", metricsPage],
+  ["api-routes", routesPage],
 ])("docs/reference/%s.md is up to date", async (name, page) => {
   const note = "<!-- Written by test/reference.test.ts. Do not edit. -->";
   const text = `${[note, ...(await page())].join("\n\n")}\n`;
   await expect(text).toMatchFileSnapshot(`../docs/reference/${name}.md`);
+});
+
+// The command line cannot import the declarations, which are part of the manager.
+test("cli/daemon/repeatable-writes.ts is up to date", async () => {
+  const lines = [
+    "/** The routes that declare `isRepeatable`. Written by test/reference.test.ts. Do not edit. */",
+    'import type { ApiRoute } from "../../shared/docker-api/api-routes.js";',
+    "",
+    "export const REPEATABLE_WRITES: ReadonlySet<ApiRoute> = new Set<ApiRoute>([",
+    ...routesByPath()
+      .filter(({ isRepeatable }) => isRepeatable)
+      .map(({ name }) => `  "${name}",`),
+    "]);",
+  ];
+  await expect(`${lines.join("\n")}\n`).toMatchFileSnapshot("../cli/daemon/repeatable-writes.ts");
 });
 
 function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -179,5 +199,41 @@ async function metricsPage(): Promise<string[]> {
     "# Metrics",
     "`skepd` [serves](../guides/logs-and-metrics.md#monitoring) these, and the usual metrics of a Node.js process.",
     table(["metric", "type", "meaning"], rows.toSorted()),
+  ];
+}
+
+function routesByPath(): Route[] {
+  const keyOf = ({ name }: Route): string => `${splitRoute(name).path} ${name}`;
+  return API_ROUTES.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+}
+
+function routesPage(): string[] {
+  const prefix = "/skep/v1";
+  const files = filesOfRouteTypes();
+  const own = routesByPath().filter(({ name }) => name.includes(prefix));
+  const others = routesByPath().filter(({ name }) => !name.includes(prefix));
+  const ownTable = (routes: readonly Route[]): string => {
+    const rows = routes.map(({ name, role, summary, upload }) => [
+      `[${code(name.replace(prefix, ""))}](../../shared/docker-api/${files.get(name)!})`,
+      role,
+      (summary ?? expect.fail(`${name} needs a summary`)) + (upload ? ` (${code(upload)})` : ""),
+    ]);
+    return table(["route", "role", "purpose"], rows);
+  };
+  return [
+    "# Routes of the API",
+    "Each route of [the API](cli-and-api.md#the-api) needs at least the [role](roles.md) in its row, and some requests need more. A request that is not listed needs `admin`, except below `/v2/`, where `operator` is enough. `task-operator` means `operator` for the container of a task without [access to its host](roles.md#access-to-hosts), and `admin` for any other container.",
+    "## Routes for scripts",
+    `These paths begin with ${code(prefix)}, and each links to the types of its body and its response. A name can usually stand for \`:id\`.`,
+    ownTable(own.filter(({ isInternal }) => !isInternal)),
+    "## Routes for Skep's own clients",
+    `These are steps of \`skep\` commands and of the dashboard. Their paths begin with ${code(prefix)}, too.`,
+    ownTable(own.filter(({ isInternal }) => isInternal)),
+    "## Other routes",
+    "These are the routes of Docker's API, the registry, the dashboard and the monitoring.",
+    table(
+      ["route", "role"],
+      others.map(({ name, role }) => [code(name), role]),
+    ),
   ];
 }

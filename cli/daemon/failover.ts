@@ -11,6 +11,7 @@ import { ClusterError, OutcomeUnknownError } from "../../shared/errors/cluster-e
 import type { Clock } from "../../shared/ports/clock.js";
 import { DaemonResponseError, DaemonUnreachableError, SshError, TlsError } from "../errors.js";
 import type { Link } from "./endpoint.js";
+import { REPEATABLE_WRITES } from "./repeatable-writes.js";
 
 /** This outlasts the election of a large cluster, and the 45 s in which a login through a lost jump host ends. */
 const FAILOVER_LIMIT_MS = MINUTE_MS;
@@ -26,82 +27,6 @@ const BACK_OFF = { firstMs: 100, limitMs: 1_000 };
 const LOGIN_BACK_OFF = { firstMs: 2_000, limitMs: 16_000 };
 /** A cluster of five managers can lose two. */
 const TRANSFERS_MAX = 3;
-
-/**
- * These writes may be repeated, like reads and plans, because they recognize a request id or
- * because a repetition changes nothing.
- */
-const REPEATABLE: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
-  "POST /swarm/update",
-  "POST /nodes/:id/update",
-  "POST /skep/v1/nodes/:id/drain",
-  "POST /skep/v1/nodes/:id/handover",
-  "POST /skep/v1/drain",
-  "POST /skep/v1/reboot",
-  "POST /services/create",
-  "POST /services/:id/update",
-  "DELETE /services/:id",
-  "POST /skep/v1/services/:id/promote",
-  "POST /skep/v1/services/:id/abort",
-  "POST /skep/v1/services/:id/rebalance",
-  "POST /skep/v1/services/relocate",
-  "POST /skep/v1/services/:id/run",
-  "POST /skep/v1/services/:id/rollback",
-  "POST /skep/v1/routes/maintenance",
-  "POST /skep/v1/routes/retry",
-  "POST /skep/v1/operations/:id/cancel",
-  "POST /skep/v1/problems/:id/silence",
-  "POST /skep/v1/one-offs",
-  "POST /skep/v1/one-offs/:id/renew",
-  "POST /skep/v1/one-offs/:id/start",
-  "DELETE /skep/v1/stacks/:id/releases",
-  "POST /skep/v1/stacks/:id/deployments/:deployment/begin",
-  "POST /skep/v1/stacks/:id/deployments/:deployment/renew",
-  "POST /skep/v1/stacks/:id/deployments/:deployment/files",
-  "POST /skep/v1/stacks/:id/deployments/:deployment/start",
-  "POST /skep/v1/stacks/:id/deployments/:deployment/end",
-  "POST /configs/create",
-  "POST /configs/:id/update",
-  "DELETE /configs/:id",
-  "POST /skep/v1/configs/:id/rotate",
-  "POST /secrets/create",
-  "POST /secrets/:id/update",
-  "DELETE /secrets/:id",
-  "POST /skep/v1/secrets/:id/rotate",
-  "POST /networks/create",
-  "POST /skep/v1/networks/:id/update",
-  "POST /skep/v1/networks/:id/encryption",
-  "DELETE /networks/:id",
-  "POST /auth",
-  "POST /skep/v1/registries/login",
-  "DELETE /skep/v1/registries/:id",
-  "DELETE /skep/v1/images",
-  "POST /skep/v1/webhooks",
-  "DELETE /skep/v1/webhooks/:id",
-  "POST /skep/v1/monitor",
-  "DELETE /skep/v1/monitor",
-  "POST /skep/v1/volumes/:id/move",
-  "POST /skep/v1/volumes/:id/revert",
-  "POST /skep/v1/volumes/:id/assign",
-  "POST /skep/v1/volumes/:id/cancel",
-  "POST /skep/v1/backups/:id/run",
-  "POST /skep/v1/backups/:id/restore",
-  "POST /skep/v1/backups/:id/verify",
-  "POST /skep/v1/backups/:id/restore-beside",
-  "POST /skep/v1/backups/:id/replace",
-  "POST /skep/v1/backups/:id/verify-archive",
-  "POST /skep/v1/backups/:id/archive",
-  "DELETE /skep/v1/backups/:id/archive",
-  "POST /skep/v1/backups/:id/cancel",
-  "POST /skep/v1/backup-repository",
-  "POST /skep/v1/backup-repository/refresh",
-  "POST /skep/v1/backup-repository/rotate-key",
-  "DELETE /skep/v1/backup-repository",
-  "POST /containers/:id/attach",
-  "POST /containers/:id/exec",
-  "POST /skep/v1/containers/:id/connect",
-  "POST /skep/v1/containers/:id/probe",
-]);
 
 /**
  * This read is not repeated. If the manager was lost, a command's output may be incomplete, and its
@@ -172,7 +97,7 @@ export class Failover {
   ): Promise<T> {
     if (waits === "never") return await send();
     const isRead = route.startsWith("GET ") || route.endsWith("/plan");
-    const isRepeatable = (isRead && route !== EXEC_STATUS) || REPEATABLE.has(route);
+    const isRepeatable = (isRead && route !== EXEC_STATUS) || REPEATABLE_WRITES.has(route);
     using wait = new Wait(this.#clock, this.#link ? LOGIN_BACK_OFF : BACK_OFF, notice);
     let isUnknown = false;
     for (;;) {

@@ -14,6 +14,21 @@ export interface ApiContext {
   /** Source of the ids and generated names of new objects. */
   readonly random: Random;
   readonly engine: EngineClient;
+  /** Aborted when the server has closed. */
+  readonly closed: AbortSignal;
+}
+
+/**
+ * For what a route keeps between requests, such as a cache. Declarations are shared by all servers of
+ * a process, so each server gets its own value at its first use.
+ */
+export function perServer<T>(create: (context: ApiContext) => T): (context: ApiContext) => T {
+  const values = new WeakMap<ApiContext, T>();
+  return (context) => {
+    const value = values.get(context) ?? create(context);
+    values.set(context, value);
+    return value;
+  };
 }
 
 /**

@@ -11,6 +11,7 @@ import { systemClock } from "../../shared/ports/system-clock.js";
 import { openRaw } from "../../test/setup/api-client.js";
 import { localClient } from "./access/api-client.js";
 import { ApiFrontend } from "./api-frontend.js";
+import { RouteRules } from "./core/route-rules.js";
 import { PassThrough } from "./engine/pass-through.js";
 
 let made = 0;
@@ -32,6 +33,7 @@ async function openServer(options: {
   const server = new ApiFrontend({
     own: options.own ?? ((_request, response) => response.end("own")),
     passThrough: new PassThrough(engine, silentLogger),
+    rules: new RouteRules([]),
     localClient: localClient("manager1"),
     clock: systemClock,
     logger: silentLogger,

@@ -21,13 +21,13 @@ import type { Logger } from "../../shared/ports/logger.js";
 import { type ApiClient, requireRole } from "../access/core/api-client.js";
 import { clientOf, setClient, unknownClient } from "./access/api-client.js";
 import { forbidScripts, requireSameOrigin } from "./access/browser-requests.js";
-import { isTopWithUnknownOptions } from "./access/core/ps-options.js";
-import { roleOfPath } from "./access/core/route-roles.js";
 import type { MonitoringHandler } from "./api-host.js";
 import type { RequestAudit } from "./audit/request-audit.js";
 import type { AttachmentHandler } from "./containers/attachment-handler.js";
 import { API_VERSION, checkVersion } from "./core/api-version.js";
+import { isTopWithUnknownOptions } from "./core/ps-options.js";
 import { ownerOf } from "./core/route-owner.js";
+import type { RouteRules } from "./core/route-rules.js";
 import type { DiskUsageHandler } from "./engine/disk-usage-handler.js";
 import type { PassThrough } from "./engine/pass-through.js";
 import { toErrorReply } from "./error-reply.js";
@@ -45,6 +45,7 @@ import type {
 export interface ApiFrontendOptions {
   /** Serves the API's own paths; they arrive without their version prefix. */
   readonly own: RequestListener;
+  readonly rules: RouteRules;
   /** The client of the unix socket. */
   readonly localClient: ApiClient;
   readonly passThrough: PassThrough;
@@ -250,10 +251,10 @@ export class ApiFrontend {
    */
   #findTaskRequest(request: IncomingMessage, target: VersionedPath): TaskRequest | undefined {
     if (target.version !== undefined) checkVersion(target.version);
-    const { taskContainers } = this.#options;
+    const { rules, taskContainers } = this.#options;
     const client = this.#identify(request);
     const { method = "GET" } = request;
-    const role = roleOfPath(method, target.path);
+    const role = rules.roleOf(method, target.path);
     const detail = isTopWithUnknownOptions(target.path) ? " with these options of ps" : "";
     const what = `${method} ${target.path.replace(/\?.*/s, "")}${detail}`;
     requireRole(client, role === "task-operator" ? "operator" : role, what);

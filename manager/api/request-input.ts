@@ -1,5 +1,4 @@
 /** Reads the query, headers and JSON body of a request. */
-import type { Static, TSchema } from "@sinclair/typebox";
 import type { FastifyRequest } from "fastify";
 
 import { checkShape } from "../../shared/docker-api/validate.js";
@@ -8,7 +7,7 @@ import { MalformedRequestError } from "../../shared/errors/malformed-request.js"
 import type { RequestOutcome } from "../store/core/request-history.js";
 import type { UpdateOptions } from "../store/store-access.js";
 import type { RawBody } from "./raw-body.js";
-import type { RequestWithBody, RequestWithId, RouteReply } from "./route-handler.js";
+import type { RequestWithBody, RequestWithId, RouteReply } from "./route.js";
 
 /** The first value of a query parameter. */
 export function queryText(request: FastifyRequest, name: string): string | undefined {
@@ -104,17 +103,14 @@ export function idempotent<T>(
 }
 
 /**
- * Parses the request's JSON and checks it against `schema`. As in Docker, an empty body is an empty
- * object.
+ * Parses the request's JSON and checks it against the schema that the route declares. As in Docker,
+ * an empty body is an empty object.
  * @throws MalformedRequestError
  */
-export function readJson<T extends TSchema>(
-  request: RequestWithBody<Static<T>>,
-  schema: T,
-): Static<T> {
+export function readJson<Body>(request: RequestWithBody<Body>): Body {
   const { contentType, text } = (request.body ?? EMPTY_BODY) as RawBody;
   if (contentType !== undefined || text !== "") checkContentType(contentType ?? "");
-  const check = checkShape(schema, text === "" ? {} : parseJson(text));
+  const check = checkShape(request.bodySchema, text === "" ? {} : parseJson(text));
   if (!check.ok) throw new MalformedRequestError(`invalid request: ${check.message}`);
   return check.value;
 }

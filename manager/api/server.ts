@@ -28,59 +28,29 @@ import type { Random } from "../../shared/ports/random.js";
 import type { ApiClient } from "../access/core/api-client.js";
 import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
 import { localClient } from "./access/api-client.js";
-import { serveClientCertificates } from "./access/client-certificate-routes.js";
 import type { ApiContext } from "./api-context.js";
 import { ApiFrontend } from "./api-frontend.js";
 import type { ApiHost } from "./api-host.js";
 import { AuditRecorder } from "./audit/audit-recorder.js";
-import { serveAudit } from "./audit/audit-routes.js";
 import { RequestAudit } from "./audit/request-audit.js";
-import { serveArchives } from "./backups/archive-routes.js";
-import { serveBackups } from "./backups/backup-routes.js";
-import { serveRestore } from "./backups/restore-routes.js";
 import { AttachmentHandler } from "./containers/attachment-handler.js";
-import { serveDashboard } from "./dashboard/dashboard-routes.js";
-import { serveDrill } from "./drill/drill-routes.js";
+import { RouteRules } from "./core/route-rules.js";
 import { DiskUsageHandler } from "./engine/disk-usage-handler.js";
 import { PassThrough } from "./engine/pass-through.js";
 import { sendError, toErrorReply } from "./error-reply.js";
 import { EventsHandler } from "./events/events-handler.js";
-import { serveExplain } from "./explain/explain-routes.js";
 import { assignRequestId, forward, handleForwarded, mustForward } from "./forwarding.js";
 import { ImageHandler } from "./images/image-handler.js";
-import { serveImages } from "./images/image-routes.js";
 import type { ListenAddress } from "./listen.js";
-import { serveLogs } from "./logs/log-routes.js";
-import { serveMaintenance } from "./maintenance/maintenance-routes.js";
-import { serveNetworks } from "./networks/network-routes.js";
-import { serveNodes } from "./nodes/node-routes.js";
-import { serveOneOffs } from "./one-offs/one-off-routes.js";
-import { serveOperationProgress } from "./operations/operation-routes.js";
-import { serveOverview } from "./overview/overview-routes.js";
-import { serveProblems } from "./problems/problem-routes.js";
 import { readRawBody } from "./raw-body.js";
 import { distributionHeaders } from "./registries/distribution-auth.js";
-import { serveRegistries } from "./registries/registry-routes.js";
-import { serveStackPlan } from "./releases/plan-route.js";
-import { serveReleases } from "./releases/release-routes.js";
 import { countEngineRequest, measureRoutes } from "./request-metrics.js";
-import { serveRouteMaintenance } from "./routes/maintenance-route.js";
-import { serveRouteProbe } from "./routes/probe-route.js";
-import { serveCertificateRetry } from "./routes/retry-route.js";
-import { serveSecretsAndConfigs } from "./secrets/file-routes.js";
-import { serveServices } from "./services/service-routes.js";
-import { serveRaft } from "./swarm/raft-routes.js";
-import { serveSwarm } from "./swarm/swarm-routes.js";
-import { serveSystem } from "./system/system-routes.js";
+import { type Route, serveRoutes } from "./route.js";
 import { TaskContainerHandler } from "./task-containers/task-container-handler.js";
-import { serveTasks } from "./tasks/task-routes.js";
 import { asBytes, limitUnread } from "./unread-responses.js";
-import { serveUsage } from "./usage/usage-routes.js";
-import { serveVolumes } from "./volumes/volume-routes.js";
-import { serveMonitor } from "./webhooks/monitor-routes.js";
-import { serveWebhooks } from "./webhooks/webhook-routes.js";
 
 export interface ApiServerOptions {
+  readonly routes: readonly Route[];
   readonly host: ApiHost;
   readonly clock: Clock;
   /** Source of ids, names and join tokens; must be cryptographically secure. */
@@ -117,7 +87,9 @@ const PARAMETER_LENGTH_MAX = 512;
 export function createApiServer(options: ApiServerOptions): ApiServer {
   const { host, clock, logger, measurements = new Measurements() } = options;
   const engine = new EngineClient(() => host.engineSocket, clock, measurements);
-  const context: ApiContext = { ...options, engine };
+  const closing = new AbortController();
+  const context: ApiContext = { ...options, engine, closed: closing.signal };
+  const rules = new RouteRules(options.routes);
   const passThrough = new PassThrough(engine, logger);
   const attachments = new AttachmentHandler(context, passThrough);
   const diskUsage = new DiskUsageHandler(context, passThrough);
@@ -125,9 +97,10 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const recorder = new AuditRecorder(context);
   const taskContainers = new TaskContainerHandler(context);
   const routes: string[] = [];
-  const app = createRoutes(context, ({ method, url }) => {
+  const app = createApp(context, ({ method, url }) => {
     routes.push(...[method].flat().map((name) => `${name} ${url}`));
   });
+  serveRoutes(app, options.routes, context);
   measureRoutes(app, measurements, clock);
   const ready = app.ready();
   const own = app.routing.bind(app);
@@ -143,6 +116,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         diskUsage,
         images: new ImageHandler(context),
         own,
+        rules,
         passThrough,
         attachments,
         taskContainers,
@@ -152,7 +126,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         logger,
         ...(host.monitoring && { monitoring: host.monitoring }),
         localClient: localClient(host.hostname),
-        audit: new RequestAudit(recorder),
+        audit: new RequestAudit(recorder, rules),
         onEngineRequest: (request, response) => countEngineRequest(measurements, request, response),
       });
       await server.listen(address);
@@ -172,6 +146,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       recorder.close();
       await Promise.all(servers.map((server) => server.close()));
       await app.close();
+      closing.abort();
     },
   };
 }
@@ -203,10 +178,7 @@ function noSchemas(): never {
   throw new AssertionError("routes have no schemas");
 }
 
-function createRoutes(
-  context: ApiContext,
-  onRoute: (route: RouteOptions) => void,
-): FastifyInstance {
+function createApp(context: ApiContext, onRoute: (route: RouteOptions) => void): FastifyInstance {
   const app = fastify({
     // No route has a schema: with these, fastify does not load its compilers.
     schemaController: {
@@ -254,42 +226,5 @@ function createRoutes(
   app.setNotFoundHandler(async (_request, reply) => {
     await sendError(reply, toErrorReply(new UnknownRouteError(), context.logger));
   });
-  serveSubjects(app, context);
   return app;
-}
-
-function serveSubjects(app: FastifyInstance, context: ApiContext): void {
-  serveSystem(app, context);
-  serveClientCertificates(app, context);
-  serveAudit(app, context);
-  serveSwarm(app, context);
-  serveMaintenance(app, context);
-  serveNodes(app, context);
-  serveServices(app, context);
-  serveOneOffs(app, context);
-  serveRegistries(app, context);
-  serveOperationProgress(app, context);
-  serveWebhooks(app, context);
-  serveProblems(app, context);
-  serveMonitor(app, context);
-  serveImages(app, context);
-  serveExplain(app, context);
-  serveDrill(app, context);
-  serveRouteProbe(app, context);
-  serveCertificateRetry(app, context);
-  serveRouteMaintenance(app, context);
-  serveStackPlan(app, context);
-  serveReleases(app, context);
-  serveRaft(app, context);
-  serveRestore(app, context);
-  serveTasks(app, context);
-  serveUsage(app, context);
-  serveOverview(app, context);
-  serveDashboard(app, context);
-  serveLogs(app, context);
-  serveNetworks(app, context);
-  serveSecretsAndConfigs(app, context);
-  serveVolumes(app, context);
-  serveBackups(app, context);
-  serveArchives(app, context);
 }

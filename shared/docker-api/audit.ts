@@ -19,3 +19,8 @@ export interface ShownAuditEntry {
   readonly Outcome: AuditOutcome;
   readonly Attempts: number;
 }
+
+export interface AuditRoutes {
+  "GET /skep/v1/audit": { response: readonly ShownAuditEntry[] };
+  "POST /skep/v1/audit": { body: unknown[]; response: undefined };
+}

@@ -1,6 +1,8 @@
 /** The bodies of `/skep/v1/backups…` and `/skep/v1/backup-repository`. Times are RFC 3339. */
 import { type Static, Type } from "@sinclair/typebox";
 
+import type { FileRotateResponse } from "./file-rotation.js";
+
 const text = Type.Optional(Type.String({ maxLength: 65_536 }));
 
 /** What is left out keeps its present value; an empty text returns to the default. */
@@ -147,4 +149,26 @@ export interface BegunOperation {
   /** The keys of all volumes that it concerns. */
   readonly Volumes?: readonly string[];
   readonly Warnings?: readonly string[];
+}
+
+export interface BackupRoutes {
+  "GET /skep/v1/volume-operations/:id": { response: OperationStatus };
+  "GET /skep/v1/backups": { response: BackupList };
+  "POST /skep/v1/backups/:id/run": { response: BegunOperation };
+  "GET /skep/v1/backups/:id/restore/plan": { response: OperationPreview };
+  "POST /skep/v1/backups/:id/restore": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/verify": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/restore-beside": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/replace": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/verify-archive": { response: BegunOperation };
+  "POST /skep/v1/backups/:id/archive": {
+    body: ArchiveRequest;
+    response: FileRotateResponse & { readonly Address: string };
+  };
+  "DELETE /skep/v1/backups/:id/archive": { response: FileRotateResponse };
+  "POST /skep/v1/backups/:id/cancel": { response: undefined };
+  "POST /skep/v1/backup-repository": { body: RepositoryRequest; response: BegunOperation };
+  "POST /skep/v1/backup-repository/refresh": { response: BegunOperation };
+  "POST /skep/v1/backup-repository/rotate-key": { response: BegunOperation };
+  "DELETE /skep/v1/backup-repository": { response: undefined };
 }

@@ -34,3 +34,12 @@ export interface ShownClientCertificate {
   /** Absent unless it was revoked. */
   readonly RevokedAt?: string;
 }
+
+export interface ClientCertificateRoutes {
+  "GET /skep/v1/client-certs": { response: readonly ShownClientCertificate[] };
+  "POST /skep/v1/client-certs": {
+    body: ClientCertificateRequest;
+    response: IssuedClientCertificate;
+  };
+  "DELETE /skep/v1/client-certs/:id": { response: { Revoked: readonly string[] } };
+}

@@ -80,3 +80,8 @@ export interface UsagePoint {
   readonly Cpus: number;
   readonly MemoryBytes: number;
 }
+
+export interface UsageRoutes {
+  "GET /skep/v1/usage": { response: ClusterUsage };
+  "GET /skep/v1/usage/history": { response: readonly UsagePoint[] };
+}

@@ -3,6 +3,12 @@
  * changes what the cluster decides (`stop`, `rm`, `update` …) is missing: services have commands for
  * it.
  */
+import type {
+  ContainerInspect,
+  ExecConfig,
+  ExecInspect,
+  ExecStartConfig,
+} from "./engine-bodies.js";
 
 /** Actions by method. */
 type Actions = Readonly<Record<string, readonly string[]>>;
@@ -81,4 +87,28 @@ function decode(text: string): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+export interface ContainerRoutes {
+  "GET /containers/:id/json": { response: ContainerInspect };
+  "GET /containers/:id/logs": { download: true };
+  "GET /containers/:id/stats": { lines: unknown };
+  "GET /containers/:id/top": { response: unknown };
+  "GET /containers/:id/archive": { download: true };
+  "PUT /containers/:id/archive": { upload: true; response: undefined };
+  "GET /containers/:id/changes": { response: unknown };
+  "GET /containers/:id/export": { download: true };
+  "POST /containers/:id/attach": { connection: true };
+  "POST /containers/:id/exec": { body: ExecConfig; response: { Id: string } };
+  "POST /containers/:id/kill": { response: undefined };
+  "POST /containers/:id/resize": { response: undefined };
+  "POST /containers/:id/restart": { response: undefined };
+  "POST /containers/:id/wait": { response: unknown };
+  "POST /skep/v1/containers/:id/connect": { connection: true };
+  "POST /skep/v1/containers/:id/probe": { response: ProbeResponse };
+  "GET /exec/:id/json": { response: ExecInspect };
+  "POST /exec/:id/resize": { response: undefined };
+  /** With `Detach`, the request does not become a connection to the process. */
+  "POST /exec/:id/start": { body: ExecStartConfig; connection: true; response: undefined };
+  "GET /skep/v1/exec/:id/ws": { connection: true };
 }

@@ -2,6 +2,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import { NetworkCreateRequest } from "./network.js";
+import type { Operation } from "./operation.js";
 import { ReleaseDependency, RollbackRequest } from "./release.js";
 import type { RouteMove } from "./routes.js";
 import { Base64, choice, Flag, reply, struct, Text, TextList } from "./schema.js";
@@ -92,3 +93,15 @@ export const DeploymentStart = struct({
   Undo: UndoPolicy,
 });
 export type DeploymentStart = Static<typeof DeploymentStart>;
+
+export interface DeploymentRoutes {
+  "POST /skep/v1/stacks/:id/deployments/plan": { body: WantedRelease; response: DeploymentPlan };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/files": {
+    body: FileUpload;
+    response: undefined;
+  };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/start": {
+    body: DeploymentStart;
+    response: Operation;
+  };
+}

@@ -176,3 +176,10 @@ export const IsolationRequest = reply(
   },
 );
 export type IsolationRequest = Static<typeof IsolationRequest>;
+
+export interface DrillRoutes {
+  "POST /skep/v1/nodes/:id/isolate": { body: IsolationRequest; response: undefined };
+  "POST /skep/v1/nodes/:id/isolate/plan": { body: IsolationRequest; response: undefined };
+  "GET /skep/v1/drill": { response: readonly Loss[] };
+  "GET /skep/v1/drill/stacks": { response: StackSurvey };
+}

@@ -79,3 +79,14 @@ export interface EngineProgress {
   readonly errorDetail?: { readonly message?: string };
   readonly aux?: { readonly ID?: string };
 }
+
+export interface EngineRoutes {
+  "GET /system/df": { response: unknown };
+  "GET /volumes": { response: unknown };
+  "GET /volumes/:id": { response: unknown };
+  "GET /containers/json": { response: readonly ContainerSummary[] };
+  "GET /distribution/*name/json": { response: DistributionInspect };
+  "GET /images/json": { response: unknown };
+  "GET /images/*name/history": { response: unknown };
+  "GET /images/*name/json": { response: unknown };
+}

@@ -34,3 +34,7 @@ export interface ShownEvent extends Required<Omit<EventMessage, "Actor" | "Type"
   readonly Type: string;
   readonly Actor: Required<EventActor>;
 }
+
+export interface EventRoutes {
+  "GET /events": { lines: ShownEvent };
+}

@@ -31,3 +31,8 @@ export const FileRotateResponse = reply(
   { Warnings: TextList },
 );
 export type FileRotateResponse = Static<typeof FileRotateResponse>;
+
+export interface RotationRoutes {
+  "POST /skep/v1/configs/:id/rotate": { body: FileRotateRequest; response: FileRotateResponse };
+  "POST /skep/v1/secrets/:id/rotate": { body: FileRotateRequest; response: FileRotateResponse };
+}

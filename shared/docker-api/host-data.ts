@@ -47,3 +47,8 @@ export type RelocateRequest = Static<typeof RelocateRequest>;
 
 export const RelocateResponse = reply({ Warnings: TextList }, {});
 export type RelocateResponse = Static<typeof RelocateResponse>;
+
+export interface HostDataRoutes {
+  "GET /skep/v1/host-data": { response: readonly HostData[] };
+  "POST /skep/v1/services/relocate": { body: RelocateRequest; response: RelocateResponse };
+}

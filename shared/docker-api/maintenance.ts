@@ -133,3 +133,11 @@ export const RebootUpdate = reply(
   { Version: Uint64, Progress: RebootProgress },
 );
 export type RebootUpdate = Static<typeof RebootUpdate>;
+
+export interface MaintenanceRoutes {
+  "POST /skep/v1/drain": { body: DrainRequest; response: { readonly ID: string } };
+  "POST /skep/v1/nodes/:id/handover": { body: HandoverRequest; response: { readonly ID: string } };
+  "POST /skep/v1/drain/plan": { body: DrainPlanRequest; response: DrainPlan };
+  "GET /skep/v1/reboot": { response: RebootStatus };
+  "POST /skep/v1/reboot": { body: RebootUpdate; response: undefined };
+}

@@ -7,3 +7,9 @@ export interface ManualFiles {
   /** PNG and SVG files, in base64. */
   readonly pictures: Readonly<Record<string, string>>;
 }
+
+export interface DashboardRoutes {
+  "GET /dashboard": { download: true };
+  "GET /dashboard/manual.json": { response: ManualFiles };
+  "GET /dashboard/:id": { download: true };
+}

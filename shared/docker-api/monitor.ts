@@ -2,6 +2,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import { choice, struct, Text, Timestamp } from "./schema.js";
+import type { WebhookResult } from "./webhook.js";
 
 /** The body of `POST /skep/v1/monitor`. */
 export const MonitorRequest = struct({ URL: Text });
@@ -17,3 +18,10 @@ export const MonitorStatus = Type.Object({
   Message: Text,
 });
 export type MonitorStatus = Static<typeof MonitorStatus>;
+
+export interface MonitorRoutes {
+  "GET /skep/v1/monitor": { response: MonitorStatus };
+  "POST /skep/v1/monitor": { body: MonitorRequest; response: undefined };
+  "DELETE /skep/v1/monitor": { response: undefined };
+  "POST /skep/v1/monitor/test": { response: WebhookResult };
+}

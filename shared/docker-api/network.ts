@@ -183,3 +183,14 @@ export const AttachedNetwork = struct({
   IPAMOptions: ClusterIPAM,
 });
 export type AttachedNetwork = Static<typeof AttachedNetwork>;
+
+export interface NetworkRoutes {
+  "GET /networks": { response: readonly Network[] };
+  "GET /networks/:id": { response: NetworkInspect };
+  "POST /networks/create": { body: NetworkCreateRequest; response: NetworkCreateResponse };
+  "POST /networks/prune": { response: NetworkPruneResponse };
+  "DELETE /networks/:id": { response: undefined };
+  "POST /skep/v1/networks/:id/update": { body: NetworkUpdateRequest; response: undefined };
+  "GET /skep/v1/networks/:id/encryption": { response: NetworkEncryption };
+  "POST /skep/v1/networks/:id/encryption": { body: NetworkEncryptionRequest; response: undefined };
+}

@@ -298,3 +298,11 @@ export const Node = reply(
   { ManagerStatus },
 );
 export type Node = Static<typeof Node>;
+
+export interface NodeRoutes {
+  "GET /nodes": { response: readonly Node[] };
+  "GET /nodes/:id": { response: Node };
+  "POST /nodes/:id/update": { body: UncheckedNodeSpec; response: undefined };
+  "DELETE /nodes/:id": { response: undefined };
+  "POST /skep/v1/nodes/:id/drain": { body: NodeDrainRequest; response: undefined };
+}

@@ -25,3 +25,10 @@ export const OneOffStatus = reply(
   { TaskID: Text, ExitCode: Int64 },
 );
 export type OneOffStatus = Static<typeof OneOffStatus>;
+
+export interface OneOffRoutes {
+  "POST /skep/v1/one-offs": { body: OneOffRequest; response: { ID: string } };
+  "GET /skep/v1/one-offs/:id": { response: OneOffStatus };
+  "POST /skep/v1/one-offs/:id/renew": { response: undefined };
+  "POST /skep/v1/one-offs/:id/start": { response: undefined };
+}

@@ -56,3 +56,9 @@ export type OperationSummary = Omit<Operation, "Log">;
 
 /** `GET /skep/v1/operations/{id}?after=VERSION` waits up to two seconds for another version. */
 export type FollowedOperation = Operation & { readonly Version: string };
+
+export interface OperationRoutes {
+  "GET /skep/v1/operations": { response: readonly OperationSummary[] };
+  "GET /skep/v1/operations/:id": { response: FollowedOperation };
+  "POST /skep/v1/operations/:id/cancel": { response: undefined };
+}

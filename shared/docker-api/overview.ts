@@ -122,3 +122,9 @@ export interface StackSummary {
   /** Some route of the stack shows a maintenance page. */
   readonly HasMaintenance?: boolean;
 }
+
+export interface OverviewRoutes {
+  "GET /skep/v1/overview": { lines: OverviewUpdate };
+  "GET /skep/v1/overview/hosts": { response: readonly HostSummary[] };
+  "GET /skep/v1/overview/stacks": { response: readonly StackSummary[] };
+}

@@ -6,7 +6,7 @@ import { type Static, Type } from "@sinclair/typebox";
 
 import { AutoscalingStatus } from "./autoscaling.js";
 import { choice, Int64, Nanoseconds, reply, Text, TextList, Timestamp } from "./schema.js";
-import { ScheduleStatus } from "./service-spec.js";
+import { ScheduleStatus, type ServiceSpec } from "./service-spec.js";
 
 /** One action on a slot or, for `update` and `rebalance`, on the service as a whole. */
 export const PlannedAction = reply(
@@ -239,3 +239,11 @@ export const TaskExplanation = reply(
   },
 );
 export type TaskExplanation = Static<typeof TaskExplanation>;
+
+export interface ExplainRoutes {
+  "GET /skep/v1/services/:id/explain": { response: ServiceExplanation };
+  "POST /skep/v1/services/plan": { body: ServiceSpec; response: ServicePlan };
+  "POST /skep/v1/services/:id/plan": { body: ServiceSpec; response: ServicePlan };
+  "POST /skep/v1/services/:id/rollback/plan": { response: ServicePlan };
+  "GET /skep/v1/tasks/:id/explain": { response: TaskExplanation };
+}

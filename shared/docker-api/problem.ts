@@ -65,3 +65,12 @@ export interface AdvanceSilence {
   /** Absent if the request has ended the silence. */
   readonly SilencedUntil?: string;
 }
+
+export interface ProblemRoutes {
+  "GET /skep/v1/problems": { response: ProblemList };
+  "GET /skep/v1/problems/history": { response: readonly Problem[] };
+  "POST /skep/v1/problems/:id/silence": {
+    body: SilenceRequest;
+    response: AdvanceSilence | Problem;
+  };
+}

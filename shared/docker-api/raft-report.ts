@@ -33,3 +33,9 @@ export const BACKUP_TYPE = "application/vnd.skep.backup";
  * encrypted, so that it can be restored without a key: encrypt it before it reaches a disk.
  */
 export const BACKUP_SECRETS_HEADER = "x-skep-secrets";
+
+export interface RaftRoutes {
+  "GET /skep/v1/state": { response: { sequence: number; stateHash: string } };
+  "GET /skep/v1/swarm/raft": { response: RaftReport };
+  "GET /skep/v1/swarm/backup": { download: true };
+}

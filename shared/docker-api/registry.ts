@@ -26,3 +26,10 @@ export interface RegistryLogin {
   /** Names of the services with images of this registry. */
   readonly Services: readonly string[];
 }
+
+export interface RegistryRoutes {
+  "GET /skep/v1/registries": { response: readonly RegistryLogin[] };
+  "POST /skep/v1/registries/login": { body: RegistryAuth; response: undefined };
+  "DELETE /skep/v1/registries/:id": { response: undefined };
+  "POST /auth": { body: RegistryAuth; response: { IdentityToken?: string } | undefined };
+}

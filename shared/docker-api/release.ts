@@ -1,7 +1,7 @@
 /** `/skep/v1/stacks/{name}/…`: the releases of a stack, and its one running deployment. An extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
-import type { RouteMove } from "./routes.js";
+import type { RouteMove, RouteSwitch } from "./routes.js";
 import { choice, Flag, reply, struct, Text, TextList, Timestamp, Uint64 } from "./schema.js";
 import type { Difference } from "./stack-plan.js";
 
@@ -208,4 +208,29 @@ export interface RollbackPlan {
   /** The restored secrets of databases, each with the services outside the stack that get it too. */
   readonly Passwords?: readonly { readonly Name: string; readonly Others: string[] }[];
   readonly Warnings: readonly string[];
+}
+
+export interface ReleaseRoutes {
+  /** Oldest first. */
+  "GET /skep/v1/stacks/:id/releases": { response: readonly ShownRelease[] };
+  "DELETE /skep/v1/stacks/:id/releases": { response: undefined };
+  "POST /skep/v1/stacks/:id/rollback/plan": { body: RollbackRequest; response: RollbackPlan };
+  /** The client chooses the id of its deployment, and may repeat each of these. */
+  "POST /skep/v1/stacks/:id/deployments/:deployment/begin": {
+    body: DeploymentBegin;
+    response: DeploymentLease;
+  };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/renew": { response: undefined };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/routes": {
+    body: RouteSwitch;
+    response: undefined;
+  };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/restore": {
+    body: ObjectRestore;
+    response: undefined;
+  };
+  "POST /skep/v1/stacks/:id/deployments/:deployment/end": {
+    body: DeploymentEnd;
+    response: DeploymentResult;
+  };
 }

@@ -186,3 +186,13 @@ export const RouteProbe = reply(
   { Status: Int64, FinalStatus: Int64, Problem: Text },
 );
 export type RouteProbe = Static<typeof RouteProbe>;
+
+export interface RouterRoutes {
+  "GET /skep/v1/routes": { response: RouteList };
+  "POST /skep/v1/routes/maintenance": {
+    body: RouteMaintenanceRequest;
+    response: RouteMaintenanceResponse;
+  };
+  "POST /skep/v1/routes/retry": { body: RouteRetryRequest; response: RouteRetryResponse };
+  "GET /skep/v1/nodes/:id/route-probe": { response: RouteProbe };
+}

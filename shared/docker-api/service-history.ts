@@ -19,3 +19,7 @@ export interface ServiceRevision {
   /** The ports of routes on which its tasks must listen. */
   readonly RoutePorts?: readonly number[];
 }
+
+export interface ServiceHistoryRoutes {
+  "GET /skep/v1/services/:id/history": { response: readonly ServiceRevision[] };
+}

@@ -157,3 +157,16 @@ export type ServiceCreateResponse = Static<typeof ServiceCreateResponse>;
 
 export const ServiceUpdateResponse = struct({ Warnings });
 export type ServiceUpdateResponse = Static<typeof ServiceUpdateResponse>;
+
+export interface ServiceRoutes {
+  "GET /services": { response: readonly Service[] };
+  "GET /services/:id": { response: Service };
+  "GET /services/:id/logs": { download: true };
+  "POST /services/create": { body: ServiceSpec; response: ServiceCreateResponse };
+  "POST /services/:id/update": { body: ServiceSpec; response: ServiceUpdateResponse };
+  "DELETE /services/:id": { response: undefined };
+  "POST /skep/v1/services/:id/promote": { response: undefined };
+  "POST /skep/v1/services/:id/abort": { response: undefined };
+  "POST /skep/v1/services/:id/rebalance": { response: undefined };
+  "POST /skep/v1/services/:id/rollback": { response: ServiceUpdateResponse };
+}

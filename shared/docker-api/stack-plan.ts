@@ -98,3 +98,7 @@ export const StackPlan = reply(
   { LacksRepository: Flag },
 );
 export type StackPlan = Static<typeof StackPlan>;
+
+export interface StackPlanRoutes {
+  "POST /skep/v1/stacks/plan": { body: StackPlanRequest; response: StackPlan };
+}

@@ -1,6 +1,7 @@
 /** `/skep/v1/images`: the images that the cluster keeps. An extension to Docker's API. */
 import { type Static, Type } from "@sinclair/typebox";
 
+import type { EngineProgress, ImageManifest } from "./engine-bodies.js";
 import { Int64, reply, Text, TextList, Timestamp } from "./schema.js";
 
 /** The requests of managers to a node about the images of its engine begin with this. */
@@ -34,3 +35,15 @@ export const ClusterImages = Type.Array(ClusterImage);
 /** `GET /skep/v1/image-hosts`: the host names of the ready nodes, by whether their engines have an image. */
 export const ImageHosts = reply({ Having: TextList, Lacking: TextList }, {});
 export type ImageHosts = Static<typeof ImageHosts>;
+
+export interface ImageRoutes {
+  "GET /skep/v1/images": { response: readonly ClusterImage[] };
+  "DELETE /skep/v1/images": { response: undefined };
+  "GET /skep/v1/image-hosts": { response: ImageHosts };
+  "POST /skep/v1/nodes/:id/build": { upload: true; lines: EngineProgress };
+  "POST /skep/v1/nodes/:id/push": { lines: EngineProgress };
+  "GET /v2/*name/blobs/*digest": { download: true };
+  "POST /v2/*name/blobs/uploads/": { upload: true; response: undefined };
+  "GET /v2/*name/manifests/*reference": { response: ImageManifest };
+  "PUT /v2/*name/manifests/*reference": { upload: true; response: undefined };
+}

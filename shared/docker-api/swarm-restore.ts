@@ -17,7 +17,7 @@ export const RepositoryRestoreRequest = Type.Object({
 export type RepositoryRestoreRequest = Static<typeof RepositoryRestoreRequest>;
 
 /** A route that reads the repository. */
-export interface FromRepository<Response> {
+interface FromRepository<Response> {
   readonly body: RepositoryRestoreRequest;
   readonly response: Response;
 }
@@ -38,4 +38,12 @@ export interface RestoredSwarm {
   readonly MissingImages?: readonly string[];
   /** Present only after a restore from a repository. */
   readonly Backup?: ShownSnapshot;
+}
+
+export interface RestoreRoutes {
+  "POST /skep/v1/swarm/restore": { upload: true; response: RestoredSwarm };
+  "POST /skep/v1/swarm/restore/repository": FromRepository<RestoredSwarm>;
+  "POST /skep/v1/swarm/restore/plan": { upload: true; response: RestorePlan };
+  "POST /skep/v1/swarm/restore/repository/plan": FromRepository<RestorePlan>;
+  "POST /skep/v1/swarm/restore/list": FromRepository<readonly ShownSnapshot[]>;
 }

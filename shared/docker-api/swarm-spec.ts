@@ -189,3 +189,14 @@ export type ClusterInfo = Static<typeof ClusterInfo>;
 /** The cluster as `GET /swarm` shows it. */
 export const Swarm = reply({ ...CLUSTER_FIELDS, JoinTokens }, CLUSTER_DETAILS);
 export type Swarm = Static<typeof Swarm>;
+
+export interface SwarmRoutes {
+  "GET /swarm": { response: Swarm };
+  /** The response is the id of the node. */
+  "POST /swarm/init": { body: SwarmInitRequest; response: string };
+  "POST /swarm/join": { body: SwarmJoinRequest; response: undefined };
+  "POST /swarm/leave": { response: undefined };
+  "POST /swarm/update": { body: SwarmSpec; response: undefined };
+  "GET /swarm/unlockkey": { response: UnlockKeyResponse };
+  "POST /swarm/unlock": { body: SwarmUnlockRequest; response: undefined };
+}

@@ -156,3 +156,12 @@ export const SystemInfo = struct({
   Containerd: ContainerdInfo,
 });
 export type SystemInfo = Static<typeof SystemInfo>;
+
+export interface SystemRoutes {
+  "GET /_ping": { download: true };
+  "GET /version": { response: SystemVersion };
+  "GET /info": { response: SystemInfo };
+  "GET /healthz": { download: true };
+  "GET /readyz": { download: true };
+  "GET /metrics": { download: true };
+}

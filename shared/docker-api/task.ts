@@ -93,3 +93,9 @@ export const Task = reply(
   },
 );
 export type Task = Static<typeof Task>;
+
+export interface TaskRoutes {
+  "GET /tasks": { response: readonly Task[] };
+  "GET /tasks/:id": { response: Task };
+  "GET /tasks/:id/logs": { download: true };
+}

@@ -2,6 +2,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 
 import type {
+  BegunOperation,
   EndedOperationStatus,
   OperationPreview,
   RunningOperation,
@@ -98,4 +99,19 @@ export interface VolumeCreateResponse {
   readonly Hostname: string;
   /** What this copy means for the tasks, if other nodes have one too. */
   readonly Warnings?: readonly string[];
+}
+
+export interface VolumeRoutes {
+  "GET /skep/v1/volumes": { response: readonly ClusterVolume[] };
+  "GET /skep/v1/volumes/:id": { response: VolumeStatus };
+  "GET /skep/v1/volumes/:id/content": { download: true };
+  "POST /skep/v1/volumes/:id/content": { upload: true; response: VolumeCreateResponse };
+  "DELETE /skep/v1/volumes/:id": { response: undefined };
+  "DELETE /skep/v1/volumes/:id/copies/:copy": { response: undefined };
+  "POST /skep/v1/volumes/:id/move": { response: BegunOperation };
+  "GET /skep/v1/volumes/:id/revert/plan": { response: RevertPlan };
+  "POST /skep/v1/volumes/:id/revert": { response: BegunOperation };
+  "POST /skep/v1/volumes/:id/assign": { response: BegunOperation };
+  "POST /skep/v1/volumes/:id/cancel": { response: undefined };
+  "GET /skep/v1/volume-status": { response: readonly VolumeStatus[] };
 }

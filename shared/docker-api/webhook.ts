@@ -30,3 +30,10 @@ export interface WebhookResult {
   /** The status of the response, or why there was none. */
   readonly Message: string;
 }
+
+export interface WebhookRoutes {
+  "GET /skep/v1/webhooks": { response: readonly ShownWebhook[] };
+  "POST /skep/v1/webhooks": { body: WebhookRequest; response: undefined };
+  "DELETE /skep/v1/webhooks/:id": { response: undefined };
+  "POST /skep/v1/webhooks/:id/test": { response: WebhookResult };
+}

@@ -12,6 +12,7 @@ import { Readable } from "node:stream";
 import type { ApiHost, ApiManager, LocalNodeStatus } from "../../manager/api/api-host.js";
 import { notAManager, notInSwarm, swarmLocked } from "../../manager/api/core/not-a-manager.js";
 import { type ApiServer, createApiServer } from "../../manager/api/server.js";
+import { API_ROUTES } from "../../manager/api-routes.js";
 import { EventLog } from "../../manager/monitoring/events/event-log.js";
 import { LogReader, type LogReaderOptions } from "../../manager/node-access/logs/log-reader.js";
 import { UsageReader } from "../../manager/node-access/tunnels/usage-reader.js";
@@ -117,6 +118,7 @@ export class ApiFixture {
     const host = this.#host();
     this.leader = new ReleaseLeader(host, this.store, this.#clock);
     this.server = createApiServer({
+      routes: API_ROUTES,
       host,
       clock: this.#clock,
       random: random.fork("server"),

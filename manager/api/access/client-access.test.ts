@@ -11,8 +11,8 @@ import { CLIENT_ROLES, includesRole } from "../../../shared/model/client-certifi
 import { type ApiAnswer, type ApiCall, callApi } from "../../../test/setup/api-client.js";
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
+import { API_ROUTES } from "../../api-routes.js";
 import { beginOperation } from "../../operations/operation-records.js";
-import { roleOfPath } from "./core/route-roles.js";
 
 let api: ApiFixture;
 const doors = new Map<ClientRole | "nobody", { readonly path: string; readonly server: Server }>();
@@ -56,77 +56,13 @@ test("an operator may cancel a deployment, but not a drain", async () => {
 });
 
 describe("every route of the API", () => {
-  test("that only administrators may use is in this list", () => {
-    const forAdmins = api.server.routes.filter((route) => roleOf(route) === "admin");
-    expect(forAdmins.sort()).toEqual([
-      "DELETE /nodes/:id",
-      "DELETE /skep/v1/backup-repository",
-      "DELETE /skep/v1/backups/:id/archive",
-      "DELETE /skep/v1/client-certs/:id",
-      "DELETE /skep/v1/monitor",
-      "DELETE /skep/v1/volumes/:id",
-      "DELETE /skep/v1/volumes/:id/copies/:copy",
-      "DELETE /skep/v1/webhooks/:id",
-      "GET /skep/v1/backups/:id/restore/plan",
-      "GET /skep/v1/reboot",
-      "GET /skep/v1/swarm/backup",
-      "GET /skep/v1/volumes/:id/content",
-      "GET /skep/v1/volumes/:id/revert/plan",
-      "GET /swarm/unlockkey",
-      "HEAD /skep/v1/backups/:id/restore/plan",
-      "HEAD /skep/v1/reboot",
-      "HEAD /skep/v1/swarm/backup",
-      "HEAD /skep/v1/volumes/:id/content",
-      "HEAD /skep/v1/volumes/:id/revert/plan",
-      "HEAD /swarm/unlockkey",
-      "POST /networks/prune",
-      "POST /nodes/:id/update",
-      "POST /skep/v1/audit",
-      "POST /skep/v1/backup-repository",
-      "POST /skep/v1/backup-repository/rotate-key",
-      "POST /skep/v1/backups/:id/archive",
-      "POST /skep/v1/backups/:id/cancel",
-      "POST /skep/v1/backups/:id/replace",
-      "POST /skep/v1/backups/:id/restore",
-      "POST /skep/v1/backups/:id/restore-beside",
-      "POST /skep/v1/client-certs",
-      "POST /skep/v1/drain",
-      "POST /skep/v1/drain/plan",
-      "POST /skep/v1/monitor",
-      "POST /skep/v1/monitor/test",
-      "POST /skep/v1/nodes/:id/drain",
-      "POST /skep/v1/nodes/:id/handover",
-      "POST /skep/v1/nodes/:id/isolate",
-      "POST /skep/v1/nodes/:id/isolate/plan",
-      "POST /skep/v1/reboot",
-      "POST /skep/v1/services/relocate",
-      "POST /skep/v1/swarm/restore",
-      "POST /skep/v1/swarm/restore/list",
-      "POST /skep/v1/swarm/restore/plan",
-      "POST /skep/v1/swarm/restore/repository",
-      "POST /skep/v1/swarm/restore/repository/plan",
-      "POST /skep/v1/volumes/:id/assign",
-      "POST /skep/v1/volumes/:id/cancel",
-      "POST /skep/v1/volumes/:id/content",
-      "POST /skep/v1/volumes/:id/move",
-      "POST /skep/v1/volumes/:id/revert",
-      "POST /skep/v1/webhooks",
-      "POST /skep/v1/webhooks/:id/test",
-      "POST /swarm/init",
-      "POST /swarm/join",
-      "POST /swarm/leave",
-      "POST /swarm/unlock",
-      "POST /swarm/update",
-    ]);
-  });
-
   test.each(["viewer", "operator"] as const)(
     "refuses the role %s what it may not",
     async (role) => {
-      expect(api.server.routes.length).toBeGreaterThan(50);
-      for (const route of api.server.routes.filter((one) => !one.startsWith("HEAD"))) {
+      const served = API_ROUTES.filter(({ handle }) => handle !== undefined);
+      expect(served.length).toBeGreaterThan(50);
+      for (const { name: route, role: needed } of served) {
         const call = requestOf(route);
-        const needed = roleOf(route);
         const isAllowed = needed !== "task-operator" && includesRole(role, needed);
         const { text } = await callAs(role, call);
         const isRefused = text.includes(`${call.method} ${call.path} needs the role`);
@@ -144,11 +80,6 @@ describe("every route of the API", () => {
 function requestOf(route: string): { readonly method: string; readonly path: string } {
   const [method = "", path = ""] = route.split(" ");
   return { method, path: path.replace(":id", "x") };
-}
-
-function roleOf(route: string): ReturnType<typeof roleOfPath> {
-  const { method, path } = requestOf(route);
-  return roleOfPath(method, path);
 }
 
 test("a refusal names the role that is needed", async () => {

@@ -1,6 +1,4 @@
 /** `/skep/v1/client-certs`: issues, lists and revokes the certificates of clients. */
-import type { FastifyInstance } from "fastify";
-
 import { HOUR_MS, NS_PER_MS } from "../../../shared/core/time.js";
 import {
   ClientCertificateRequest,
@@ -19,42 +17,51 @@ import {
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { pathId, readJson } from "../request-input.js";
-import { type RequestWithBody, serve } from "../route-handler.js";
+import { type RequestWithBody, type Route, route } from "../route.js";
 import { writerFor } from "./client-writer.js";
 
 const YEAR_MS = 365 * 24 * HOUR_MS;
 
-export function serveClientCertificates(app: FastifyInstance, context: ApiContext): void {
-  serve(
-    app,
-    "GET /skep/v1/client-certs",
-    async () =>
+export const clientCertificateRoutes: readonly Route[] = [
+  route("GET /skep/v1/client-certs", {
+    summary: "The certificates of clients",
+    role: "viewer",
+    handle: async (_request, context) =>
       await readCommitted(context, (view) =>
         listedIn(view).map((certificate) => showCertificate(certificate)),
       ),
-  );
+  }),
 
-  serve(app, "POST /skep/v1/client-certs", async (request, reply) => {
-    const issued = await issue(request, context);
-    reply.code(201);
-    return issued;
-  });
+  route("POST /skep/v1/client-certs", {
+    summary: 'Issue a certificate; body `{"Name": "…", "Role": "viewer", "CSR": "PEM"}`',
+    role: "admin",
+    body: ClientCertificateRequest,
+    handle: async (request, context, reply) => {
+      const issued = await issue(request, context);
+      reply.code(201);
+      return issued;
+    },
+  }),
 
-  serve(app, "DELETE /skep/v1/client-certs/:id", async (request) => {
-    const revoked = await writerFor(request, context).update((tx) => {
-      const result = revokeCertificates(listedIn(tx.view), pathId(request), tx.atMs);
-      tx.apply({ kind: "update-cluster", clientCertificates: result.certificates });
-      return result.revoked;
-    });
-    return { Revoked: revoked.map(({ id }) => id) };
-  });
-}
+  route("DELETE /skep/v1/client-certs/:id", {
+    summary: "Revoke a certificate by its id, or all of a name",
+    role: "admin",
+    handle: async (request, context) => {
+      const revoked = await writerFor(request, context).update((tx) => {
+        const result = revokeCertificates(listedIn(tx.view), pathId(request), tx.atMs);
+        tx.apply({ kind: "update-cluster", clientCertificates: result.certificates });
+        return result.revoked;
+      });
+      return { Revoked: revoked.map(({ id }) => id) };
+    },
+  }),
+];
 
 async function issue(
   request: RequestWithBody<ClientCertificateRequest>,
   context: ApiContext,
 ): Promise<IssuedClientCertificate> {
-  const sent = readJson(request, ClientCertificateRequest);
+  const sent = readJson(request);
   const { Name: name = "", Role: role, CSR: csr = "", Expiry: expiry = 0 } = sent;
   checkClientName(name);
   if (role === undefined) throw new MalformedRequestError("a client certificate needs a Role");

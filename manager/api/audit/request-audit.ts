@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { auditedClient, clientOf, isLocalClient } from "../access/api-client.js";
 import { ownerOf } from "../core/route-owner.js";
+import type { RouteRules } from "../core/route-rules.js";
 import type { AuditRecorder } from "./audit-recorder.js";
 import { changingRequest, refusedRequest } from "./core/observed-requests.js";
 
@@ -19,9 +20,11 @@ export interface AnsweredRequest {
 
 export class RequestAudit {
   readonly #recorder: Pick<AuditRecorder, "add">;
+  readonly #rules: RouteRules;
 
-  constructor(recorder: Pick<AuditRecorder, "add">) {
+  constructor(recorder: Pick<AuditRecorder, "add">, rules: RouteRules) {
     this.#recorder = recorder;
+    this.#rules = rules;
   }
 
   observe(request: IncomingMessage, response: ServerResponse, answered: AnsweredRequest): void {
@@ -46,7 +49,8 @@ export class RequestAudit {
     const owner = ownerOf(path);
     // What root does with the engine of its own host, it could do without the API as well.
     if (owner === "engine" && !isForTask && isLocalClient(clientOf(request))) return;
-    const entry = changingRequest(client, { method, path, owner }, status);
+    if (owner === "skep" && !this.#rules.auditsRequest(method, path)) return;
+    const entry = changingRequest(client, { method, path }, status);
     if (entry !== undefined) this.#recorder.add(entry);
   }
 }

@@ -1,6 +1,4 @@
 /** `/skep/v1/backups/{id}/archive`: turns the archive of replicated data on or off, by a rotation of its secret. */
-import type { FastifyInstance } from "fastify";
-
 import { ArchiveRequest } from "../../../shared/docker-api/backups.js";
 import type { FileRotateResponse } from "../../../shared/docker-api/file-rotation.js";
 import { NO_REPOSITORY } from "../../../shared/model/backup.js";
@@ -25,7 +23,7 @@ import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent, pathId, userAgentOf } from "../request-input.js";
-import { type RequestWithId, serve } from "../route-handler.js";
+import { type RequestWithId, type Route, route } from "../route.js";
 import { readBody, readData } from "../secrets/file-routes.js";
 
 /** Any content that is no JSON object turns the archive off. */
@@ -36,39 +34,52 @@ interface ArchivedData {
   readonly secretName: string;
 }
 
-export function serveArchives(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "POST /skep/v1/backups/:id/archive", async (request) => {
-    const { acceptArchive } = await import("../../backups/archive-settings.js");
-    const { tryArchive } = await import("../../backups/archive.js");
-    const sent = readBody(request, SECRET, ArchiveRequest);
-    const { key, primary, secretName } = await readCommitted(context, (view) => {
-      const { data, secretName } = findArchived(view, pathId(request));
-      if (repositoryFacts(view).settings === undefined) fail(NO_REPOSITORY);
-      const [primary] = writingMembers(view, data);
-      if (primary === undefined) fail(describeNoMember(view, data));
-      return { key: data.volume.key, primary, secretName };
-    });
-    const accepted = acceptArchive(sent, key.replace(REPLICATED_SUFFIX, ""), context.random);
-    const { store, tunnels } = context.host.manager();
-    const work = {
-      store,
-      tunnels,
-      clock: context.clock,
-      nodeId: primary.node.id,
-      signal: new AbortController().signal,
-    };
-    await tryArchive(work, { key, taskId: primary.task.id }, accepted);
-    const rotated = await storeSettings(request, context, secretName, accepted.settings);
-    return { ...rotated, Address: accepted.address };
-  });
+export const archiveRoutes: readonly Route[] = [
+  route("POST /skep/v1/backups/:id/archive", {
+    summary: "Turn the archive of replicated data on",
+    isInternal: true,
+    role: "admin",
+    isRepeatable: true,
+    body: ArchiveRequest,
+    handle: async (request, context) => {
+      const { acceptArchive } = await import("../../backups/archive-settings.js");
+      const { tryArchive } = await import("../../backups/archive.js");
+      const sent = readBody(request, SECRET);
+      const { key, primary, secretName } = await readCommitted(context, (view) => {
+        const { data, secretName } = findArchived(view, pathId(request));
+        if (repositoryFacts(view).settings === undefined) fail(NO_REPOSITORY);
+        const [primary] = writingMembers(view, data);
+        if (primary === undefined) fail(describeNoMember(view, data));
+        return { key: data.volume.key, primary, secretName };
+      });
+      const accepted = acceptArchive(sent, key.replace(REPLICATED_SUFFIX, ""), context.random);
+      const { store, tunnels } = context.host.manager();
+      const work = {
+        store,
+        tunnels,
+        clock: context.clock,
+        nodeId: primary.node.id,
+        signal: new AbortController().signal,
+      };
+      await tryArchive(work, { key, taskId: primary.task.id }, accepted);
+      const rotated = await storeSettings(request, context, secretName, accepted.settings);
+      return { ...rotated, Address: accepted.address };
+    },
+  }),
 
-  serve(app, "DELETE /skep/v1/backups/:id/archive", async (request) => {
-    const { secretName } = await readCommitted(context, (view) =>
-      findArchived(view, pathId(request)),
-    );
-    return await storeSettings(request, context, secretName, OFF);
-  });
-}
+  route("DELETE /skep/v1/backups/:id/archive", {
+    summary: "Turn the archive of replicated data off",
+    isInternal: true,
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      const { secretName } = await readCommitted(context, (view) =>
+        findArchived(view, pathId(request)),
+      );
+      return await storeSettings(request, context, secretName, OFF);
+    },
+  }),
+];
 
 /** @throws FailedPreconditionError */
 function findArchived(view: StoreView, volume: string): ArchivedData {

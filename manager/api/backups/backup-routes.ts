@@ -1,7 +1,5 @@
 /** `/skep/v1/backups…` and `/skep/v1/backup-repository`. `operation-routes.ts` shows and cancels what they begin. */
-import type { FastifyInstance } from "fastify";
-
-import { RepositoryRequest } from "../../../shared/docker-api/backups.js";
+import { type BegunOperation, RepositoryRequest } from "../../../shared/docker-api/backups.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../shared/model/backup.js";
@@ -24,111 +22,180 @@ import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent, pathId, queryFlag, queryList, queryText, readJson } from "../request-input.js";
-import { type RequestWithId, serve } from "../route-handler.js";
+import { type RequestWithId, type Route, route } from "../route.js";
 import { begin, writeOnce } from "../volumes/operation-routes.js";
 import { showBackups } from "./core/show-backups.js";
 
-export function serveBackups(app: FastifyInstance, context: ApiContext): void {
-  const { random } = context;
-  serve(
-    app,
-    "GET /skep/v1/backups",
-    async () => await readCommitted(context, (view) => showBackups(view, context.clock.wallMs())),
-  );
+const SET_UP = { operation: "set-up", volume: CLUSTER_BACKUP } as const;
 
-  serveRepository(app, context);
+export const backupRoutes: readonly Route[] = [
+  route("GET /skep/v1/backups", {
+    summary: "The backups and their operations",
+    role: "viewer",
+    handle: async (_request, context) =>
+      await readCommitted(context, (view) => showBackups(view, context.clock.wallMs())),
+  }),
 
-  for (const operation of ["backup", "restore", "verify"] as const) {
-    const verb = operation === "backup" ? "run" : operation;
-    serve(app, `POST /skep/v1/backups/:id/${verb}`, async (request) => {
-      return await writeOnce(request, context, { operation, volume: pathId(request) }, (tx) => {
-        const wanted =
-          operation === "backup"
-            ? readBackupRequest(request, tx.view)
-            : readRequest(request, tx.view, operation);
-        const check = (keys: readonly string[]): void =>
-          checkBackupTasks(tx.view, keys, operation, clientOf(request));
-        check(wanted.volumes);
-        const begun = begin(tx, wanted, random);
-        // The operation also takes the other volumes of their groups.
-        check(begun.Volumes);
-        return begun;
+  route("POST /skep/v1/backup-repository", {
+    summary: "Set up the repository",
+    role: "admin",
+    isRepeatable: true,
+    body: RepositoryRequest,
+    handle: async (request, context) => {
+      const { random } = context;
+      const sent = readJson(request);
+      return await writeOnce(request, context, SET_UP, (tx) => {
+        putRepository(tx, random, "next", acceptRepository(tx.view, sent, random));
+        return begin(tx, { operation: "set-up", volumes: [CLUSTER_BACKUP] }, random);
       });
-    });
-  }
+    },
+  }),
 
-  serveRestoredCopies(app, context);
+  route("POST /skep/v1/backup-repository/rotate-key", {
+    summary: "Replace the key of the nodes",
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      const { random } = context;
+      return await writeOnce(request, context, SET_UP, (tx) => {
+        const present = readRepository(tx.view, "repository");
+        if (present === undefined) throw new FailedPreconditionError(NO_REPOSITORY);
+        // A set-up gives the nodes a new key if theirs does not open the repository.
+        putRepository(tx, random, "next", { ...present, nodeKey: newNodeKey(random) });
+        return begin(
+          tx,
+          { operation: "set-up", volumes: [CLUSTER_BACKUP], rotatesKey: true },
+          random,
+        );
+      });
+    },
+  }),
 
-  serve(app, "GET /skep/v1/backups/:id/restore/plan", async (request) => {
-    const { volumes, warnings } = await readCommitted(context, (view) =>
-      previewOperation(view, readRequest(request, view, "restore")),
-    );
-    return { Volumes: volumes, Warnings: warnings };
-  });
-}
-
-function serveRepository(app: FastifyInstance, context: ApiContext): void {
-  const { random } = context;
-  const setUp = { operation: "set-up", volume: CLUSTER_BACKUP } as const;
-  serve(app, "POST /skep/v1/backup-repository", async (request) => {
-    const sent = readJson(request, RepositoryRequest);
-    return await writeOnce(request, context, setUp, (tx) => {
-      putRepository(tx, random, "next", acceptRepository(tx.view, sent, random));
-      return begin(tx, { operation: "set-up", volumes: [CLUSTER_BACKUP] }, random);
-    });
-  });
-
-  serve(app, "POST /skep/v1/backup-repository/rotate-key", async (request) => {
-    return await writeOnce(request, context, setUp, (tx) => {
-      const present = readRepository(tx.view, "repository");
-      if (present === undefined) throw new FailedPreconditionError(NO_REPOSITORY);
-      // A set-up gives the nodes a new key if theirs does not open the repository.
-      putRepository(tx, random, "next", { ...present, nodeKey: newNodeKey(random) });
-      return begin(
-        tx,
-        { operation: "set-up", volumes: [CLUSTER_BACKUP], rotatesKey: true },
-        random,
+  route("POST /skep/v1/backup-repository/refresh", {
+    summary: "Read which backups the repository has",
+    role: "operator",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      const subject = { operation: "list", volume: CLUSTER_BACKUP } as const;
+      return await writeOnce(request, context, subject, (tx) =>
+        begin(tx, { operation: "list", volumes: [CLUSTER_BACKUP] }, context.random),
       );
-    });
-  });
+    },
+  }),
 
-  serve(app, "POST /skep/v1/backup-repository/refresh", async (request) => {
-    return await writeOnce(request, context, { operation: "list", volume: CLUSTER_BACKUP }, (tx) =>
-      begin(tx, { operation: "list", volumes: [CLUSTER_BACKUP] }, random),
-    );
-  });
+  route("DELETE /skep/v1/backup-repository", {
+    summary: "Forget the repository",
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context, reply) => {
+      const writer = writerFor(request, context, BACKUP_SECRETS);
+      await writer.update(
+        disconnectRepository,
+        idempotent(request, "remove-backup-repository", () => undefined),
+      );
+      reply.code(204);
+    },
+  }),
 
-  serve(app, "DELETE /skep/v1/backup-repository", async (request, reply) => {
-    const writer = writerFor(request, context, BACKUP_SECRETS);
-    await writer.update(
-      disconnectRepository,
-      idempotent(request, "remove-backup-repository", () => undefined),
-    );
-    reply.code(204);
+  route("POST /skep/v1/backups/:id/run", {
+    summary: "Begin a backup of a volume; `?with=NAME` adds volumes",
+    role: "operator",
+    isRepeatable: true,
+    handle: (request, context) => beginOnVolumes(request, context, "backup"),
+  }),
+
+  route("POST /skep/v1/backups/:id/restore", {
+    summary: "Restore a volume; optional are `?node=N`, and `snapshot=ID` or `until=TIME`",
+    role: "admin",
+    isRepeatable: true,
+    handle: (request, context) => beginOnVolumes(request, context, "restore"),
+  }),
+
+  route("POST /skep/v1/backups/:id/verify", {
+    summary: "Verify a backup; optional are `?node=N`, and `snapshot=ID` or `until=TIME`",
+    role: "operator",
+    isRepeatable: true,
+    handle: (request, context) => beginOnVolumes(request, context, "verify"),
+  }),
+
+  route("POST /skep/v1/backups/:id/restore-beside", {
+    summary: "Restore a copy next to the live database",
+    isInternal: true,
+    role: "admin",
+    isRepeatable: true,
+    handle: (request, context) => beginOnArchive(request, context, "restore-beside"),
+  }),
+
+  route("POST /skep/v1/backups/:id/verify-archive", {
+    summary: "Verify the archive by restoring a copy",
+    isInternal: true,
+    role: "operator",
+    isRepeatable: true,
+    handle: (request, context) => beginOnArchive(request, context, "verify-archive"),
+  }),
+
+  route("POST /skep/v1/backups/:id/replace", {
+    summary: "Replace the live data by the restored copy",
+    isInternal: true,
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      const subject = { operation: "restore", volume: pathId(request) } as const;
+      return await writeOnce(request, context, subject, (tx) =>
+        begin(
+          tx,
+          { ...readRequest(request, tx.view, "restore"), usesRestoredCopy: true },
+          context.random,
+        ),
+      );
+    },
+  }),
+
+  route("GET /skep/v1/backups/:id/restore/plan", {
+    summary: "The volumes and the warnings of a restore",
+    role: "admin",
+    handle: async (request, context) => {
+      const { volumes, warnings } = await readCommitted(context, (view) =>
+        previewOperation(view, readRequest(request, view, "restore")),
+      );
+      return { Volumes: volumes, Warnings: warnings };
+    },
+  }),
+];
+
+async function beginOnVolumes(
+  request: RequestWithId,
+  context: ApiContext,
+  operation: "backup" | "restore" | "verify",
+): Promise<BegunOperation> {
+  return await writeOnce(request, context, { operation, volume: pathId(request) }, (tx) => {
+    const wanted =
+      operation === "backup"
+        ? readBackupRequest(request, tx.view)
+        : readRequest(request, tx.view, operation);
+    const check = (keys: readonly string[]): void =>
+      checkBackupTasks(tx.view, keys, operation, clientOf(request));
+    check(wanted.volumes);
+    const begun = begin(tx, wanted, context.random);
+    // The operation also takes the other volumes of their groups.
+    check(begun.Volumes);
+    return begun;
   });
 }
 
-function serveRestoredCopies(app: FastifyInstance, context: ApiContext): void {
-  const { random } = context;
-  for (const operation of ["restore-beside", "verify-archive"] as const) {
-    serve(app, `POST /skep/v1/backups/:id/${operation}`, async (request) => {
-      return await writeOnce(request, context, { operation, volume: pathId(request) }, (tx) => {
-        const wanted = readRequest(request, tx.view, operation);
-        if ((wanted.untilMs ?? 0) > tx.atMs)
-          throw new MalformedRequestError(
-            `that time is in the future: the cluster's clock shows ${formatTime(tx.atMs)}`,
-          );
-        checkBackupTasks(tx.view, wanted.volumes, "verify", clientOf(request));
-        return begin(tx, wanted, random);
-      });
-    });
-  }
-
-  serve(app, "POST /skep/v1/backups/:id/replace", async (request) => {
-    const subject = { operation: "restore", volume: pathId(request) } as const;
-    return await writeOnce(request, context, subject, (tx) =>
-      begin(tx, { ...readRequest(request, tx.view, "restore"), usesRestoredCopy: true }, random),
-    );
+async function beginOnArchive(
+  request: RequestWithId,
+  context: ApiContext,
+  operation: "restore-beside" | "verify-archive",
+): Promise<BegunOperation> {
+  return await writeOnce(request, context, { operation, volume: pathId(request) }, (tx) => {
+    const wanted = readRequest(request, tx.view, operation);
+    if ((wanted.untilMs ?? 0) > tx.atMs)
+      throw new MalformedRequestError(
+        `that time is in the future: the cluster's clock shows ${formatTime(tx.atMs)}`,
+      );
+    checkBackupTasks(tx.view, wanted.volumes, "verify", clientOf(request));
+    return begin(tx, wanted, context.random);
   });
 }
 

@@ -1,7 +1,7 @@
 /** `/skep/v1/swarm/restore…`: makes this host the only manager of a cluster from a file or from a repository. */
 import type { Readable } from "node:stream";
 
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyRequest } from "fastify";
 
 import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
 import {
@@ -20,44 +20,63 @@ import type { RepositoryRestore } from "../../backups/repository-restore.js";
 import type { ApiContext } from "../api-context.js";
 import type { RestoreSteps } from "../api-host.js";
 import { queryText, readJson } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 import { showSnapshot } from "../volumes/core/show-operations.js";
 
-export function serveRestore(app: FastifyInstance, context: ApiContext): void {
-  app.addContentTypeParser(BACKUP_TYPE, (_request, payload, done) => {
-    done(null, payload);
-  });
-  serve(
-    app,
-    "POST /skep/v1/swarm/restore",
-    async (request) => await restore(request, context, uploadedBackup(request)),
-  );
+export const restoreRoutes: readonly Route[] = [
+  route("POST /skep/v1/swarm/restore", {
+    summary: "Restore a backup of the state: `?listenAddr=…&advertiseAddr=…`",
+    role: "admin",
+    audit: "request",
+    upload: BACKUP_TYPE,
+    handle: async (request, context) => await restore(request, context, uploadedBackup(request)),
+  }),
 
-  serve(
-    app,
-    "POST /skep/v1/swarm/restore/plan",
-    async (request) => await planRestore(context, uploadedBackup(request)),
-  );
+  route("POST /skep/v1/swarm/restore/plan", {
+    summary: "The time and the hosts of a backup; it changes nothing",
+    role: "admin",
+    audit: "request",
+    upload: BACKUP_TYPE,
+    handle: async (request, context) => await planRestore(context, uploadedBackup(request)),
+  }),
 
   // The restore goes on if the client disconnects, because images can take longer than a connection lasts.
-  serve(app, "POST /skep/v1/swarm/restore/repository", async (request) => {
-    await using source = await openSource(context, readJson(request, RepositoryRestoreRequest));
-    const restored = await restore(request, context, source.state(), source);
-    return { ...restored, Backup: showSnapshot(source.snapshot) };
-  });
+  route("POST /skep/v1/swarm/restore/repository", {
+    summary: "Restore the state from a repository: `?listenAddr=…&advertiseAddr=…`",
+    role: "admin",
+    audit: "request",
+    body: RepositoryRestoreRequest,
+    handle: async (request, context) => {
+      await using source = await openSource(context, readJson(request));
+      const restored = await restore(request, context, source.state(), source);
+      return { ...restored, Backup: showSnapshot(source.snapshot) };
+    },
+  }),
 
-  serve(app, "POST /skep/v1/swarm/restore/repository/plan", async (request) => {
-    await using source = await openSource(context, readJson(request, RepositoryRestoreRequest));
-    const { Hosts } = await planRestore(context, source.state());
-    const Backup = showSnapshot(source.snapshot);
-    return { Time: Backup.Time, Hosts, Backup };
-  });
+  route("POST /skep/v1/swarm/restore/repository/plan", {
+    summary: "The time and the hosts of a backup in a repository; it changes nothing",
+    role: "admin",
+    audit: "request",
+    body: RepositoryRestoreRequest,
+    handle: async (request, context) => {
+      await using source = await openSource(context, readJson(request));
+      const { Hosts } = await planRestore(context, source.state());
+      const Backup = showSnapshot(source.snapshot);
+      return { Time: Backup.Time, Hosts, Backup };
+    },
+  }),
 
-  serve(app, "POST /skep/v1/swarm/restore/list", async (request) => {
-    await using source = await openSource(context, readJson(request, RepositoryRestoreRequest));
-    return (await source.list()).map(showSnapshot);
-  });
-}
+  route("POST /skep/v1/swarm/restore/list", {
+    summary: "The backups of the state in a repository, whose credentials are in the body",
+    role: "admin",
+    audit: "request",
+    body: RepositoryRestoreRequest,
+    handle: async (request, context) => {
+      await using source = await openSource(context, readJson(request));
+      return (await source.list()).map(showSnapshot);
+    },
+  }),
+];
 
 function uploadedBackup({ body, headers }: FastifyRequest): Readable {
   if (headers["content-type"] === BACKUP_TYPE) return body as Readable;

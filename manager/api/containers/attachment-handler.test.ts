@@ -18,6 +18,7 @@ import { localClient } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";
 import { ApiFrontend } from "../api-frontend.js";
 import type { ContainerNetworks } from "../api-host.js";
+import { RouteRules } from "../core/route-rules.js";
 import { PassThrough } from "../engine/pass-through.js";
 import { AttachmentHandler } from "./attachment-handler.js";
 
@@ -117,11 +118,20 @@ beforeEach(async () => {
   const passThrough = new PassThrough(client, silentLogger);
   const random = seededRandom("attaching");
   const host = { attachments: () => networks } as unknown as ApiContext["host"];
-  const context = { host, clock: systemClock, logger: silentLogger, random, engine: client };
+  const closed = new AbortController().signal;
+  const context = {
+    host,
+    clock: systemClock,
+    logger: silentLogger,
+    random,
+    engine: client,
+    closed,
+  };
   server = new ApiFrontend({
     own: (_request, response) => response.end("own"),
     passThrough,
     attachments: new AttachmentHandler(context, passThrough),
+    rules: new RouteRules([]),
     localClient: localClient("manager1"),
     clock: systemClock,
     logger: silentLogger,

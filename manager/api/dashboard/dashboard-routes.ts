@@ -2,12 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { extname } from "node:path";
 
-import type { FastifyInstance } from "fastify";
-
 import type { ManualFiles } from "../../../shared/docker-api/manual-files.js";
-import type { ApiContext } from "../api-context.js";
 import { pathId } from "../request-input.js";
-import { RawResponse, type RouteReply, serve } from "../route-handler.js";
+import { RawResponse, type Route, route, type RouteReply } from "../route.js";
 
 /** These paths are relative to the bundled `skepd`. */
 const FOLDER = new URL("../dashboard/", import.meta.url);
@@ -26,22 +23,28 @@ const HEADERS = {
   "referrer-policy": "no-referrer",
 };
 
-export function serveDashboard(app: FastifyInstance, { host }: ApiContext): void {
-  serve(app, "GET /dashboard", async (_request, reply) => {
-    // This throws on a host that is not a manager.
-    host.manager();
-    return await sendFile(reply, "index.html", "no-store");
-  });
-  serve(
-    app,
-    "GET /dashboard/manual.json",
-    async () => JSON.parse(await readFile(MANUAL, "utf8")) as ManualFiles,
-  );
+export const dashboardRoutes: readonly Route[] = [
+  route("GET /dashboard", {
+    role: "viewer",
+    handle: async (_request, context, reply) => {
+      // This throws on a host that is not a manager.
+      context.host.manager();
+      return await sendFile(reply, "index.html", "no-store");
+    },
+  }),
+
+  route("GET /dashboard/manual.json", {
+    role: "viewer",
+    handle: async () => JSON.parse(await readFile(MANUAL, "utf8")) as ManualFiles,
+  }),
+
   // The names of these files contain a hash of their content.
-  serve(app, "GET /dashboard/:id", (request, reply) =>
-    sendFile(reply, pathId(request), "private, max-age=31536000, immutable"),
-  );
-}
+  route("GET /dashboard/:id", {
+    role: "viewer",
+    handle: (request, _context, reply) =>
+      sendFile(reply, pathId(request), "private, max-age=31536000, immutable"),
+  }),
+];
 
 async function sendFile(
   reply: RouteReply,

@@ -5,66 +5,83 @@
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { text } from "node:stream/consumers";
 
-import type { FastifyInstance } from "fastify";
-
 import { IsolationRequest, NODE_ISOLATION_PATH } from "../../../shared/docker-api/drill.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { type Node, nodeHostname } from "../../../shared/model/node.js";
 import { cancelIsolation, planIsolation } from "../../drill/core/plan-isolation.js";
 import { findNode } from "../../lookup/core/find-object.js";
 import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { perServer, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { disconnection, pathId, queryList, queryText, readJson } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 import { Predictor } from "./predictor.js";
 
 /** The agent only runs `nft`, and a follower waits little longer for a forwarded request. */
 const AGENT_TIMEOUT_MS = 4_000;
 
-export function serveDrill(app: FastifyInstance, context: ApiContext): void {
-  const predictor = new Predictor(context);
-  serve(app, "GET /skep/v1/drill", async (request, reply) => {
-    const selection = { nodes: queryList(request, "node"), label: queryText(request, "label") };
-    return await predictor.losses(selection, disconnection(reply));
-  });
+const predictorOf = perServer((context) => new Predictor(context));
 
-  serve(app, "GET /skep/v1/drill/stacks", (_request, reply) =>
-    predictor.survey(disconnection(reply)),
-  );
+export const drillRoutes: readonly Route[] = [
+  route("GET /skep/v1/drill", {
+    summary: "What the loss of nodes would do: `?node=N&label=zone`",
+    role: "viewer",
+    handle: async (request, context, reply) => {
+      const selection = { nodes: queryList(request, "node"), label: queryText(request, "label") };
+      return await predictorOf(context).losses(selection, disconnection(reply));
+    },
+  }),
 
-  serve(app, "POST /skep/v1/nodes/:id/isolate/plan", async (request, reply) => {
-    const sent = readJson(request, IsolationRequest);
-    const node = await readCommitted(context, (view, manager) => {
-      const found = findNode(view, pathId(request));
-      const { members } = manager.raftStatus();
-      planIsolation(view, found, sent, { members, atMs: context.clock.wallMs() });
-      return found;
-    });
-    const refusal = await askAgent(context.host.manager(), node, "/plan", sent);
-    if (refusal !== undefined) throw refusal;
-    reply.code(204);
-  });
+  route("GET /skep/v1/drill/stacks", {
+    summary: "The verdict of each stack, as the dashboard shows it",
+    isInternal: true,
+    role: "viewer",
+    handle: (_request, context, reply) => predictorOf(context).survey(disconnection(reply)),
+  }),
+
+  route("POST /skep/v1/nodes/:id/isolate/plan", {
+    summary: "Check that a live drill is possible; body as for the drill",
+    role: "admin",
+    body: IsolationRequest,
+    handle: async (request, context, reply) => {
+      const sent = readJson(request);
+      const node = await readCommitted(context, (view, manager) => {
+        const found = findNode(view, pathId(request));
+        const { members } = manager.raftStatus();
+        planIsolation(view, found, sent, { members, atMs: context.clock.wallMs() });
+        return found;
+      });
+      const refusal = await askAgent(context.host.manager(), node, "/plan", sent);
+      if (refusal !== undefined) throw refusal;
+      reply.code(204);
+    },
+  }),
 
   // A follower cannot write, so it forwards the request to the leader.
-  serve(app, "POST /skep/v1/nodes/:id/isolate", async (request, reply) => {
-    const sent = readJson(request, IsolationRequest);
-    const manager = context.host.manager();
-    const writer = writerFor(request, context);
-    const node = await writer.update((tx) => {
-      const found = findNode(tx.view, pathId(request));
-      const { members } = manager.raftStatus();
-      tx.apply(planIsolation(tx.view, found, sent, { members, atMs: tx.atMs }));
-      return found;
-    });
-    const refusal = await askAgent(manager, node, "", sent);
-    if (refusal !== undefined) {
-      await writer.update((tx) => tx.apply(cancelIsolation(findNode(tx.view, node.id))));
-      throw refusal;
-    }
-    reply.code(204);
-  });
-}
+  route("POST /skep/v1/nodes/:id/isolate", {
+    summary: 'Begin a live drill; body `{"Duration": NANOSECONDS}`',
+    role: "admin",
+    audit: "request",
+    body: IsolationRequest,
+    handle: async (request, context, reply) => {
+      const sent = readJson(request);
+      const manager = context.host.manager();
+      const writer = writerFor(request, context);
+      const node = await writer.update((tx) => {
+        const found = findNode(tx.view, pathId(request));
+        const { members } = manager.raftStatus();
+        tx.apply(planIsolation(tx.view, found, sent, { members, atMs: tx.atMs }));
+        return found;
+      });
+      const refusal = await askAgent(manager, node, "", sent);
+      if (refusal !== undefined) {
+        await writer.update((tx) => tx.apply(cancelIsolation(findNode(tx.view, node.id))));
+        throw refusal;
+      }
+      reply.code(204);
+    },
+  }),
+];
 
 /**
  * @returns an error if the node is certainly not isolated

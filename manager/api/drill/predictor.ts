@@ -10,7 +10,7 @@ import { surveyStacks } from "../../drill/core/survey-stacks.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { findImageHosts } from "../images/image-hosts.js";
-import { SerializedJson } from "../route-handler.js";
+import { SerializedJson } from "../route.js";
 
 /** A survey is kept for this many times as long as it took, however many dashboards are open. */
 const REST_FACTOR = 20;

@@ -1,6 +1,4 @@
 /** `/skep/v1/images`: lists and removes the images of the cluster. An extension to Docker's API. */
-import type { FastifyInstance } from "fastify";
-
 import type { ClusterImage } from "../../../shared/docker-api/stored-images.js";
 import { formatTime } from "../../../shared/model/format-time.js";
 import { nodeHostname } from "../../../shared/model/node.js";
@@ -9,28 +7,42 @@ import { planRemoval } from "../../images/core/image-changes.js";
 import { holdersOf, usersOfImages } from "../../images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
 import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import { idempotent, queryText } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 import { findImageHosts } from "./image-hosts.js";
 
-export function serveImages(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /skep/v1/images", async () => await readCommitted(context, showImages));
+export const imageRoutes: readonly Route[] = [
+  route("GET /skep/v1/images", {
+    summary: "The cluster's images",
+    role: "viewer",
+    handle: async (_request, context) => await readCommitted(context, showImages),
+  }),
 
-  serve(app, "DELETE /skep/v1/images", async (request, reply) => {
-    const reference = queryText(request, "image") ?? "";
-    await writerFor(request, context).update(
-      (tx) => tx.apply(planRemoval(tx.view, reference)),
-      idempotent(request, "remove-image", (): void => undefined),
-    );
-    reply.code(204);
-  });
+  route("DELETE /skep/v1/images", {
+    summary: "Remove an image: `?image=NAME`, which can be a digest",
+    role: "operator",
+    isRepeatable: true,
+    handle: async (request, context, reply) => {
+      const reference = queryText(request, "image") ?? "";
+      await writerFor(request, context).update(
+        (tx) => tx.apply(planRemoval(tx.view, reference)),
+        idempotent(request, "remove-image", (): void => undefined),
+      );
+      reply.code(204);
+    },
+  }),
 
-  serve(app, "GET /skep/v1/image-hosts", async (request) => {
-    const nodes = await readCommitted(context, (view) => view.nodes());
-    return await findImageHosts(context.host.manager(), nodes, queryText(request, "image") ?? "");
-  });
-}
+  route("GET /skep/v1/image-hosts", {
+    summary: "The nodes whose engines have `?image=NAME`, and those that lack it",
+    isInternal: true,
+    role: "operator",
+    handle: async (request, context) => {
+      const nodes = await readCommitted(context, (view) => view.nodes());
+      return await findImageHosts(context.host.manager(), nodes, queryText(request, "image") ?? "");
+    },
+  }),
+];
 
 /** The newest is first. */
 function showImages(view: StoreView): ClusterImage[] {

@@ -2,8 +2,6 @@
  * `GET /services/{id}/logs` and `GET /tasks/{id}/logs`. Tasks that the store has forgotten are included
  * only with `earlier`, because Docker's client fails at a line whose task it cannot inspect.
  */
-import type { FastifyInstance } from "fastify";
-
 import { splitVersion } from "../../../shared/docker-api/core/versioned-path.js";
 import { LOG_SEARCH_HEADER } from "../../../shared/docker-api/log-search.js";
 import { ClusterError, NotFoundError } from "../../../shared/errors/cluster-error.js";
@@ -14,7 +12,7 @@ import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { hasVersion } from "../core/api-version.js";
 import { pathId, queryFlag, queryText } from "../request-input.js";
-import { type RequestWithId, type RouteReply, serve } from "../route-handler.js";
+import { type RequestWithId, type Route, route, type RouteReply } from "../route.js";
 import { logOptions } from "./core/log-query.js";
 import { LogResponse } from "./log-response.js";
 
@@ -29,15 +27,21 @@ interface SelectedLogs {
   readonly hasTerminal: boolean;
 }
 
-export function serveLogs(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /services/:id/logs", async (request, reply) => {
-    await answer(context, request, reply, selectService);
-  });
+export const logRoutes: readonly Route[] = [
+  route("GET /services/:id/logs", {
+    role: "viewer",
+    handle: async (request, context, reply) => {
+      await answer(context, request, reply, selectService);
+    },
+  }),
 
-  serve(app, "GET /tasks/:id/logs", async (request, reply) => {
-    await answer(context, request, reply, selectTask);
-  });
-}
+  route("GET /tasks/:id/logs", {
+    role: "viewer",
+    handle: async (request, context, reply) => {
+      await answer(context, request, reply, selectTask);
+    },
+  }),
+];
 
 function selectService(view: StoreView, request: RequestWithId): SelectedLogs {
   const reference = pathId(request);

@@ -1,6 +1,4 @@
 /** Drains, handovers and reboots of nodes: extensions to Docker's API. */
-import type { FastifyInstance } from "fastify";
-
 import { runInSlices } from "../../../shared/async/run-in-slices.js";
 import {
   DrainPlanRequest,
@@ -17,48 +15,75 @@ import { showReboot } from "../../reboots/core/reboot-lease.js";
 import { updateReboot } from "../../reboots/update-reboot.js";
 import { findRecord } from "../../records/core/read-records.js";
 import { userOf, writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import { disconnection, pathId, readJson } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 
-export function serveMaintenance(app: FastifyInstance, context: ApiContext): void {
-  const { clock } = context;
-  serve(app, "POST /skep/v1/drain/plan", async (request, reply) => {
-    const sent = readJson(request, DrainPlanRequest);
-    const steps = await readCommitted(context, (view) =>
-      predictDrain(view, sent, { nowMs: clock.nowMs(), atMs: clock.wallMs() }),
-    );
-    return await runInSlices(steps, clock, disconnection(reply));
-  });
+export const maintenanceRoutes: readonly Route[] = [
+  route("POST /skep/v1/drain/plan", {
+    summary: 'Plan a drain; body `{"Nodes": ["host2"]}`',
+    role: "admin",
+    body: DrainPlanRequest,
+    handle: async (request, context, reply) => {
+      const sent = readJson(request);
+      const steps = await readCommitted(context, (view) =>
+        predictDrain(view, sent, { nowMs: context.clock.nowMs(), atMs: context.clock.wallMs() }),
+      );
+      return await runInSlices(steps, context.clock, disconnection(reply));
+    },
+  }),
 
   // A repetition of these two requests joins the running operation, or begins one for what is left.
-  serve(app, "POST /skep/v1/drain", async (request) => {
-    const { Nodes, ...options } = readJson(request, DrainRequest);
-    const origin = { id: newId(context.random), by: userOf(request) };
-    return await writerFor(request, context).update((tx) => {
-      const nodes = new Set(Nodes.map((reference) => findNode(tx.view, reference)));
-      return { ID: beginDrain(tx, origin, [...nodes], options) };
-    });
-  });
+  route("POST /skep/v1/drain", {
+    summary: "Move the volumes, then drain",
+    role: "admin",
+    isRepeatable: true,
+    body: DrainRequest,
+    handle: async (request, context) => {
+      const { Nodes, ...options } = readJson(request);
+      const origin = { id: newId(context.random), by: userOf(request) };
+      return await writerFor(request, context).update((tx) => {
+        const nodes = new Set(Nodes.map((reference) => findNode(tx.view, reference)));
+        return { ID: beginDrain(tx, origin, [...nodes], options) };
+      });
+    },
+  }),
 
-  serve(app, "POST /skep/v1/nodes/:id/handover", async (request) => {
-    const { Successor, Volumes } = readJson(request, HandoverRequest);
-    const origin = { id: newId(context.random), by: userOf(request) };
-    return await writerFor(request, context).update((tx) => {
-      const node = findNode(tx.view, pathId(request));
-      const successor = findNode(tx.view, Successor);
-      return { ID: beginHandover(tx, origin, { node, successor, keys: Volumes }) };
-    });
-  });
+  route("POST /skep/v1/nodes/:id/handover", {
+    summary: 'Hand volumes over; body `{"Successor": "host4", "Volumes": ["data"]}`',
+    role: "admin",
+    isRepeatable: true,
+    body: HandoverRequest,
+    handle: async (request, context) => {
+      const { Successor, Volumes } = readJson(request);
+      const origin = { id: newId(context.random), by: userOf(request) };
+      return await writerFor(request, context).update((tx) => {
+        const node = findNode(tx.view, pathId(request));
+        const successor = findNode(tx.view, Successor);
+        return { ID: beginHandover(tx, origin, { node, successor, keys: Volumes }) };
+      });
+    },
+  }),
 
-  serve(app, "GET /skep/v1/reboot", () =>
-    readCommitted(context, (view) =>
-      showReboot(findRecord(view, "reboot", REBOOT_KEY), clock.wallMs()),
-    ),
-  );
+  route("GET /skep/v1/reboot", {
+    summary: "The progress and the lease of `skep cluster reboot`",
+    isInternal: true,
+    role: "admin",
+    handle: (_request, context) =>
+      readCommitted(context, (view) =>
+        showReboot(findRecord(view, "reboot", REBOOT_KEY), context.clock.wallMs()),
+      ),
+  }),
 
-  serve(app, "POST /skep/v1/reboot", async (request) => {
-    const sent = readJson(request, RebootUpdate);
-    await writerFor(request, context).update((tx) => updateReboot(tx, sent));
-  });
-}
+  route("POST /skep/v1/reboot", {
+    summary: "Store the progress and the lease of `skep cluster reboot`",
+    isInternal: true,
+    role: "admin",
+    isRepeatable: true,
+    body: RebootUpdate,
+    handle: async (request, context) => {
+      const sent = readJson(request);
+      await writerFor(request, context).update((tx) => updateReboot(tx, sent));
+    },
+  }),
+];

@@ -2,7 +2,7 @@
  * `POST /networks/prune`: removes the unused networks of the cluster and of this host's engine. A
  * host that is not a manager removes only its own.
  */
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyRequest } from "fastify";
 
 import { NotAManagerError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import {
@@ -18,23 +18,26 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { parseUntil } from "../core/parse-until.js";
 import { requestEngine } from "../engine/request-engine.js";
 import { queryText } from "../request-input.js";
-import { RawResponse, serve } from "../route-handler.js";
+import { RawResponse, type Route, route } from "../route.js";
 
 const FILTERS = ["label", "label!", "until"] as const;
 const REMOVED = 204;
 const SERVER_ERROR_MIN = 500;
 
-export function serveNetworkPrune(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "POST /networks/prune", async (request) => {
-    const filters = parseFilters(queryText(request, "filters"), FILTERS);
-    const ofCluster = await pruneCluster(app, request, await candidates(context, filters));
-    const { status, body } = await pruneEngine(context, filters);
-    if (status !== 200) return new RawResponse({ status, body });
-    const { NetworksDeleted: ofEngine } = body as { NetworksDeleted?: readonly string[] | null };
-    const all = [...(ofEngine ?? []), ...ofCluster];
-    return { NetworksDeleted: all };
-  });
-}
+export const pruneRoutes: readonly Route[] = [
+  route("POST /networks/prune", {
+    role: "admin",
+    handle: async (request, context) => {
+      const filters = parseFilters(queryText(request, "filters"), FILTERS);
+      const ofCluster = await pruneCluster(request, await candidates(context, filters));
+      const { status, body } = await pruneEngine(context, filters);
+      if (status !== 200) return new RawResponse({ status, body });
+      const { NetworksDeleted: ofEngine } = body as { NetworksDeleted?: readonly string[] | null };
+      const all = [...(ofEngine ?? []), ...ofCluster];
+      return { NetworksDeleted: all };
+    },
+  }),
+];
 
 /** The ingress network is removed only by name, as in Docker. */
 async function candidates(context: ApiContext, filters: Filters): Promise<readonly Network[]> {
@@ -66,8 +69,7 @@ async function candidates(context: ApiContext, filters: Filters): Promise<readon
  * the leader from any manager.
  */
 async function pruneCluster(
-  app: FastifyInstance,
-  { headers }: FastifyRequest,
+  { headers, server }: FastifyRequest,
   networks: readonly Network[],
 ): Promise<readonly string[]> {
   const { "user-agent": agent = "", [CLIENT_HEADER]: client = "" } = headers;
@@ -75,7 +77,7 @@ async function pruneCluster(
   const removed = await Promise.all(
     networks.map(async ({ id, spec }) => {
       const url = `/networks/${id}?scope=swarm`;
-      const answer = await app.inject({ method: "DELETE", url, headers: passedOn });
+      const answer = await server.inject({ method: "DELETE", url, headers: passedOn });
       if (answer.statusCode >= SERVER_ERROR_MIN)
         throw new UnavailableError(`network ${networkName(spec)} (${id}): ${answer.body.trim()}`);
       return answer.statusCode === REMOVED ? [networkName(spec)] : [];

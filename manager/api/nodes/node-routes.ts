@@ -1,6 +1,4 @@
 /** `/nodes`: lists, inspects, updates, drains and removes nodes. */
-import type { FastifyInstance } from "fastify";
-
 import {
   type Node as ShownNode,
   NodeDrainRequest,
@@ -25,7 +23,7 @@ import { showNode } from "../../nodes/core/show-node.js";
 import type { StoreView } from "../../store/core/view.js";
 import { waitForState } from "../../store/wait-for-state.js";
 import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import {
   idempotent,
@@ -35,7 +33,7 @@ import {
   queryVersion,
   readJson,
 } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 
 /** A removal often follows a demotion at once, which may first have to move the leadership. */
 const DEMOTION_TIMEOUT_MS = 5_000;
@@ -43,77 +41,97 @@ const DEMOTION_TIMEOUT_MS = 5_000;
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;
 
-export function serveNodes(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /nodes", async (request) => {
-    const filters = parseFilters(queryText(request, "filters"), NODE_FILTERS);
-    return await readCommitted(context, (view, manager) =>
-      selectNodes(view, filters).map((node) => showNodeOf(view, manager, node)),
-    );
-  });
+export const nodeRoutes: readonly Route[] = [
+  route("GET /nodes", {
+    role: "viewer",
+    handle: async (request, context) => {
+      const filters = parseFilters(queryText(request, "filters"), NODE_FILTERS);
+      return await readCommitted(context, (view, manager) =>
+        selectNodes(view, filters).map((node) => showNodeOf(view, manager, node)),
+      );
+    },
+  }),
 
-  serve(
-    app,
-    "GET /nodes/:id",
-    async (request) =>
+  route("GET /nodes/:id", {
+    role: "viewer",
+    handle: async (request, context) =>
       await readCommitted(context, (view, manager) => {
         const node = findNode(view, pathId(request));
         return showNodeOf(view, manager, node);
       }),
-  );
+  }),
 
-  serve(app, "POST /nodes/:id/update", async (request) => {
-    const manager = context.host.manager();
-    const spec = checkNodeSpec(readJson(request, UncheckedNodeSpec));
-    const expectedVersion = queryVersion(request, "node");
-    await writerFor(request, context).update(
-      (tx) => {
-        const node = findNode(tx.view, pathId(request));
-        const change = planNodeUpdate(tx.view, node, spec, expectedVersion);
-        if (isDemotion(node, spec)) {
-          manager.checkDemotion(node);
-          checkCopiesRemain(tx.view, node);
-        }
-        tx.apply(change);
-      },
-      idempotent(request, "update-node", replay),
-    );
-  });
-
-  serve(app, "POST /skep/v1/nodes/:id/drain", async (request) => {
-    const store = writerFor(request, context);
-    const drain = readJson(request, NodeDrainRequest);
-    await store.update(
-      (tx) => {
-        tx.apply(planDrain(findNode(tx.view, pathId(request)), drain, tx.atMs));
-      },
-      idempotent(request, "drain-node", replay),
-    );
-  });
-
-  serve(app, "DELETE /nodes/:id", async (request) => {
-    const { store } = context.host.manager();
-    const writer = writerFor(request, context);
-    const mode = queryFlag(request, "force") ? "forced" : "only-if-down";
-    const { id } = await readCommitted(context, (view) => findNode(view, pathId(request)));
-    const waiting = { type: "node", clock: context.clock, timeoutMs: DEMOTION_TIMEOUT_MS } as const;
-    await waitForState(store, (view) => !isBeingDemoted(view.node(id)), waiting);
-    let complete = false;
-    for (let part = 0; !complete; part++) {
-      complete = await writer.update(
+  route("POST /nodes/:id/update", {
+    role: "admin",
+    isRepeatable: true,
+    body: UncheckedNodeSpec,
+    handle: async (request, context) => {
+      const manager = context.host.manager();
+      const spec = checkNodeSpec(readJson(request));
+      const expectedVersion = queryVersion(request, "node");
+      await writerFor(request, context).update(
         (tx) => {
-          const node = findNode(tx.view, id);
-          const removal = planNodeRemoval(tx.view, node, { mode, atMs: tx.atMs });
-          if (part === 0 && !queryFlag(request, "ignoreMinAvailable"))
-            checkTasksAreSpare(tx.view, node);
-          removal.changes.forEach((change) => tx.apply(change));
-          return removal.complete;
+          const node = findNode(tx.view, pathId(request));
+          const change = planNodeUpdate(tx.view, node, spec, expectedVersion);
+          if (isDemotion(node, spec)) {
+            manager.checkDemotion(node);
+            checkCopiesRemain(tx.view, node);
+          }
+          tx.apply(change);
         },
-        // For a repeated request, the node's absence shows whether this part was the last.
-        idempotent(request, `remove-node.${part}`, () => store.committed.node(id) === undefined),
+        idempotent(request, "update-node", replay),
       );
-    }
-  });
-}
+    },
+  }),
+
+  route("POST /skep/v1/nodes/:id/drain", {
+    summary: 'Drain a node; body `{"Within": NANOSECONDS}` for a deadline',
+    role: "admin",
+    isRepeatable: true,
+    body: NodeDrainRequest,
+    handle: async (request, context) => {
+      const store = writerFor(request, context);
+      const drain = readJson(request);
+      await store.update(
+        (tx) => {
+          tx.apply(planDrain(findNode(tx.view, pathId(request)), drain, tx.atMs));
+        },
+        idempotent(request, "drain-node", replay),
+      );
+    },
+  }),
+
+  route("DELETE /nodes/:id", {
+    role: "admin",
+    handle: async (request, context) => {
+      const { store } = context.host.manager();
+      const writer = writerFor(request, context);
+      const mode = queryFlag(request, "force") ? "forced" : "only-if-down";
+      const { id } = await readCommitted(context, (view) => findNode(view, pathId(request)));
+      const waiting = {
+        type: "node",
+        clock: context.clock,
+        timeoutMs: DEMOTION_TIMEOUT_MS,
+      } as const;
+      await waitForState(store, (view) => !isBeingDemoted(view.node(id)), waiting);
+      let complete = false;
+      for (let part = 0; !complete; part++) {
+        complete = await writer.update(
+          (tx) => {
+            const node = findNode(tx.view, id);
+            const removal = planNodeRemoval(tx.view, node, { mode, atMs: tx.atMs });
+            if (part === 0 && !queryFlag(request, "ignoreMinAvailable"))
+              checkTasksAreSpare(tx.view, node);
+            removal.changes.forEach((change) => tx.apply(change));
+            return removal.complete;
+          },
+          // For a repeated request, the node's absence shows whether this part was the last.
+          idempotent(request, `remove-node.${part}`, () => store.committed.node(id) === undefined),
+        );
+      }
+    },
+  }),
+];
 
 function showNodeOf(view: StoreView, manager: ApiManager, node: Node): ShownNode {
   const status = manager.managerStatus(node.id);

@@ -1,6 +1,4 @@
 /** `/skep/v1/one-offs`: creates and starts one-off tasks, and renews their leases. They are removed as services are. */
-import type { FastifyInstance } from "fastify";
-
 import { OneOffRequest } from "../../../shared/docker-api/one-off.js";
 import { FailedPreconditionError, NotFoundError } from "../../../shared/errors/cluster-error.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
@@ -19,70 +17,92 @@ import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import { idempotent, pathId, queryBoolean, readJson, userAgentOf } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 
-export function serveOneOffs(app: FastifyInstance, context: ApiContext): void {
-  serveCreation(app, context);
+export const oneOffRoutes: readonly Route[] = [
+  route("POST /skep/v1/one-offs", {
+    summary: "Prepare a one-off task; Docker's `DELETE /services/:id` removes it",
+    isInternal: true,
+    role: "operator",
+    isRepeatable: true,
+    body: OneOffRequest,
+    handle: async (request, context, reply) => {
+      const sent = readJson(request);
+      const { Service: name = "" } = sent;
+      const sentAuth = readRegistryAuth(request);
+      const id = newId<ServiceId>(context.random);
+      const created = await writerFor(request, context).update<{ ID: string }>(
+        (tx) => {
+          const { atMs, view } = tx;
+          checkReadableByManagers(view, ONE_OFF_FORMAT);
+          const source = sourceSlot(view, name);
+          // The task gets the service's registry login, so the client must be allowed to change that service.
+          if (source !== undefined) checkService(view, source.service, clientOf(request));
+          const spec = acceptSpec(oneOffSpec(view, id, sent, source), context);
+          tx.apply(createChange(view, id, spec, { atMs, by: userAgentOf(request) }));
+          const auth =
+            sentAuth ?? (source && view.registryCredential(source.service.id)?.auth) ?? "";
+          for (const change of planServiceCredential(view, id, { auth })) tx.apply(change);
+          const facts = { epoch: epochOf(view), slot: `${name}.${source?.slot ?? 1}`, renewals: 0 };
+          createRecord(tx, { kind: "one-off", key: id, facts });
+          return { ID: id };
+        },
+        idempotent(request, "create-one-off", ({ objectId: ID = "" }) => ({ ID })),
+      );
+      reply.code(201);
+      return created;
+    },
+  }),
 
-  serve(app, "GET /skep/v1/one-offs/:id", (request) =>
-    readCommitted(context, (view) => {
-      const { record, service } = findOneOff(view, pathId(request));
-      return showOneOff(view, service, record.facts);
-    }),
-  );
+  route("GET /skep/v1/one-offs/:id", {
+    summary: "The state, the task and the exit status of a one-off task",
+    isInternal: true,
+    role: "viewer",
+    handle: (request, context) =>
+      readCommitted(context, (view) => {
+        const { record, service } = findOneOff(view, pathId(request));
+        return showOneOff(view, service, record.facts);
+      }),
+  }),
 
-  serve(app, "POST /skep/v1/one-offs/:id/start", async (request) => {
-    const started = queryBoolean(request, "detach") ? "detached" : "attached";
-    await writerFor(request, context).update((tx) => {
-      const { record, service } = findOneOff(tx.view, pathId(request));
-      checkService(tx.view, service, clientOf(request));
-      if (record.facts.started !== undefined) return;
-      const { Message, Name, State } = showOneOff(tx.view, service, record.facts);
-      if (State !== "ready")
-        throw new FailedPreconditionError(`${Name} cannot start: ${Message || "it is not ready"}`);
-      updateRecord(tx, record, { started });
-    });
-  });
+  route("POST /skep/v1/one-offs/:id/start", {
+    summary: "Start a one-off task once it is `ready`: `?detach=`",
+    isInternal: true,
+    role: "operator",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      const started = queryBoolean(request, "detach") ? "detached" : "attached";
+      await writerFor(request, context).update((tx) => {
+        const { record, service } = findOneOff(tx.view, pathId(request));
+        checkService(tx.view, service, clientOf(request));
+        if (record.facts.started !== undefined) return;
+        const { Message, Name, State } = showOneOff(tx.view, service, record.facts);
+        if (State !== "ready")
+          throw new FailedPreconditionError(
+            `${Name} cannot start: ${Message || "it is not ready"}`,
+          );
+        updateRecord(tx, record, { started });
+      });
+    },
+  }),
 
-  serve(app, "POST /skep/v1/one-offs/:id/renew", async (request) => {
-    await writerFor(request, context).update((tx) => {
-      const { record, service } = findOneOff(tx.view, pathId(request));
-      checkService(tx.view, service, clientOf(request));
-      updateRecord(tx, record, { renewals: record.facts.renewals + 1 });
-    });
-  });
-}
-
-function serveCreation(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "POST /skep/v1/one-offs", async (request, reply) => {
-    const sent = readJson(request, OneOffRequest);
-    const { Service: name = "" } = sent;
-    const sentAuth = readRegistryAuth(request);
-    const id = newId<ServiceId>(context.random);
-    const created = await writerFor(request, context).update<{ ID: string }>(
-      (tx) => {
-        const { atMs, view } = tx;
-        checkReadableByManagers(view, ONE_OFF_FORMAT);
-        const source = sourceSlot(view, name);
-        // The task gets the service's registry login, so the client must be allowed to change that service.
-        if (source !== undefined) checkService(view, source.service, clientOf(request));
-        const spec = acceptSpec(oneOffSpec(view, id, sent, source), context);
-        tx.apply(createChange(view, id, spec, { atMs, by: userAgentOf(request) }));
-        const auth = sentAuth ?? (source && view.registryCredential(source.service.id)?.auth) ?? "";
-        for (const change of planServiceCredential(view, id, { auth })) tx.apply(change);
-        const facts = { epoch: epochOf(view), slot: `${name}.${source?.slot ?? 1}`, renewals: 0 };
-        createRecord(tx, { kind: "one-off", key: id, facts });
-        return { ID: id };
-      },
-      idempotent(request, "create-one-off", ({ objectId: ID = "" }) => ({ ID })),
-    );
-    reply.code(201);
-    return created;
-  });
-}
+  route("POST /skep/v1/one-offs/:id/renew", {
+    summary: "Keep a one-off task for another minute, unless it is detached",
+    isInternal: true,
+    role: "operator",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      await writerFor(request, context).update((tx) => {
+        const { record, service } = findOneOff(tx.view, pathId(request));
+        checkService(tx.view, service, clientOf(request));
+        updateRecord(tx, record, { renewals: record.facts.renewals + 1 });
+      });
+    },
+  }),
+];
 
 /** @throws NotFoundError */
 function findOneOff(

@@ -1,7 +1,7 @@
 /** Lists, follows and cancels operations. Every manager answers the reads from its own copy of the state. */
 import { createHash } from "node:crypto";
 
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyRequest } from "fastify";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { FollowedOperation } from "../../../shared/docker-api/operation.js";
@@ -15,9 +15,9 @@ import { firstKey } from "../../volume-operations/core/nodes/choose-node.js";
 import { cancelOperation } from "../../volume-operations/requests.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 import { listOperations, resolveOperation, roleToCancel } from "./core/list-operations.js";
 
 /** A long poll is short, because only the next request shows that this manager has lost the others. */
@@ -25,38 +25,52 @@ const LONG_POLL_MS = 2 * SECOND_MS;
 /** The changes of this period share one answer. */
 const CHECK_PERIOD_MS = 50;
 
-export function serveOperationProgress(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /skep/v1/operations", async (request) => {
-    const subject = queryText(request, "subject");
-    const operations = await readCommitted(context, listOperations);
-    return operations
-      .filter(({ State }) => State === "running" || queryFlag(request, "all"))
-      .filter(({ Subject }) => subject === undefined || Subject === subject)
-      .map(({ Log: _log, ...summary }) => summary);
-  });
+export const operationRoutes: readonly Route[] = [
+  route("GET /skep/v1/operations", {
+    summary: "The operations, newest first: `?all=1&subject=NAME`",
+    role: "viewer",
+    handle: async (request, context) => {
+      const subject = queryText(request, "subject");
+      const operations = await readCommitted(context, listOperations);
+      return operations
+        .filter(({ State }) => State === "running" || queryFlag(request, "all"))
+        .filter(({ Subject }) => subject === undefined || Subject === subject)
+        .map(({ Log: _log, ...summary }) => summary);
+    },
+  }),
 
-  serve(app, "GET /skep/v1/operations/:id", async (request, reply) => {
-    const { clock, host } = context;
-    const known = queryText(request, "after");
-    const deadlineMs = clock.nowMs() + LONG_POLL_MS;
-    let shown = await readCommitted(context, (view) => withVersion(view, pathId(request)));
-    let checkedSequence: number | undefined;
-    while (shown.Version === known && clock.nowMs() < deadlineMs && !reply.raw.destroyed) {
-      await clock.sleep(CHECK_PERIOD_MS, new AbortController().signal);
-      const view = host.manager().store.committed;
-      if (view.sequence !== checkedSequence) shown = withVersion(view, shown.ID);
-      checkedSequence = view.sequence;
-    }
-    return shown;
-  });
+  route("GET /skep/v1/operations/:id", {
+    summary: "One operation; `?after=VERSION` waits up to 2 s for a change",
+    role: "viewer",
+    handle: async (request, context, reply) => {
+      const { clock, host } = context;
+      const known = queryText(request, "after");
+      const deadlineMs = clock.nowMs() + LONG_POLL_MS;
+      let shown = await readCommitted(context, (view) => withVersion(view, pathId(request)));
+      let checkedSequence: number | undefined;
+      while (shown.Version === known && clock.nowMs() < deadlineMs && !reply.raw.destroyed) {
+        await clock.sleep(CHECK_PERIOD_MS, new AbortController().signal);
+        const view = host.manager().store.committed;
+        if (view.sequence !== checkedSequence) shown = withVersion(view, shown.ID);
+        checkedSequence = view.sequence;
+      }
+      return shown;
+    },
+  }),
 
-  serve(app, "POST /skep/v1/operations/:id/cancel", async (request) => {
-    await writerFor(request, context, BACKUP_SECRETS).update(
-      (tx) => cancel(tx, request, pathId(request)),
-      idempotent(request, "cancel-operation", () => undefined),
-    );
-  });
-}
+  route("POST /skep/v1/operations/:id/cancel", {
+    summary: "Stop an operation",
+    // Most kinds of operation need an administrator: `cancel` checks that.
+    role: "operator",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      await writerFor(request, context, BACKUP_SECRETS).update(
+        (tx) => cancel(tx, request, pathId(request)),
+        idempotent(request, "cancel-operation", () => undefined),
+      );
+    },
+  }),
+];
 
 function withVersion(view: StoreView, reference: string): FollowedOperation {
   const operation = resolveOperation(view, reference);

@@ -5,15 +5,12 @@
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 
-import type { FastifyInstance } from "fastify";
-
 import type { LineOf } from "../../../shared/docker-api/api-routes.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { clientOf } from "../access/api-client.js";
-import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
 import { queryFlag } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 import { summarizeStacks } from "./core/stack-summaries.js";
 import { UnsentObjects } from "./core/unsent-objects.js";
 import { summarizeHost } from "./host-summaries.js";
@@ -32,39 +29,54 @@ interface OverviewRequest {
   readonly clock: Clock;
 }
 
-export function serveOverview(app: FastifyInstance, { clock, host, logger }: ApiContext): void {
-  serve(app, "GET /skep/v1/overview/hosts", () => {
-    const manager = host.manager();
-    const nodes = manager.store.committed.nodes();
-    return Promise.all(nodes.map((node) => summarizeHost(manager, node, clock)));
-  });
+export const overviewRoutes: readonly Route[] = [
+  route("GET /skep/v1/overview/hosts", {
+    summary: "The hosts, for `skep status` and the dashboard's first page",
+    isInternal: true,
+    role: "viewer",
+    handle: (_request, context) => {
+      const manager = context.host.manager();
+      const nodes = manager.store.committed.nodes();
+      return Promise.all(nodes.map((node) => summarizeHost(manager, node, context.clock)));
+    },
+  }),
 
-  serve(app, "GET /skep/v1/overview/stacks", () => summarizeStacks(host.manager().store.committed));
+  route("GET /skep/v1/overview/stacks", {
+    summary: "The stacks, for `skep status` and the dashboard's first page",
+    isInternal: true,
+    role: "viewer",
+    handle: (_request, context) => summarizeStacks(context.host.manager().store.committed),
+  }),
 
-  serve(app, "GET /skep/v1/overview", async (request, reply) => {
-    const manager = host.manager();
-    const follow = queryFlag(request, "follow") && request.method === "GET";
-    const { role } = clientOf(request);
-    reply.hijack();
-    const response = reply.raw;
-    if (response.destroyed) return;
-    const closed = new AbortController();
-    response.once("close", () => closed.abort());
-    const unfollow = manager.events.follow({
-      onEvents: () => undefined,
-      onEnd: () => closed.abort(),
-    });
-    try {
-      await sendUpdates(response, { manager, role, follow, clock }, closed.signal);
-      response.end();
-    } catch (error) {
-      if (!closed.signal.aborted) logger.error({ error }, "sending the overview failed");
-      response.destroy();
-    } finally {
-      unfollow();
-    }
-  });
-}
+  route("GET /skep/v1/overview", {
+    summary: "Nodes, services and tasks in short, and with `?follow=1` their changes",
+    isInternal: true,
+    role: "viewer",
+    handle: async (request, context, reply) => {
+      const manager = context.host.manager();
+      const follow = queryFlag(request, "follow") && request.method === "GET";
+      const { role } = clientOf(request);
+      reply.hijack();
+      const response = reply.raw;
+      if (response.destroyed) return;
+      const closed = new AbortController();
+      response.once("close", () => closed.abort());
+      const unfollow = manager.events.follow({
+        onEvents: () => undefined,
+        onEnd: () => closed.abort(),
+      });
+      try {
+        await sendUpdates(response, { manager, role, follow, clock: context.clock }, closed.signal);
+        response.end();
+      } catch (error) {
+        if (!closed.signal.aborted) context.logger.error({ error }, "sending the overview failed");
+        response.destroy();
+      } finally {
+        unfollow();
+      }
+    },
+  }),
+];
 
 async function sendUpdates(
   response: ServerResponse,

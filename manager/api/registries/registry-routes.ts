@@ -3,7 +3,6 @@
  * to Docker's API. Secrets are never returned.
  */
 import { Type } from "@sinclair/typebox";
-import type { FastifyInstance } from "fastify";
 
 import type { RegistryAuth } from "../../../shared/docker-api/registry.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
@@ -11,43 +10,57 @@ import type { RegistryCredential } from "../../../shared/model/registry-credenti
 import { isRegistryHost, registryHost } from "../../../shared/model/registry-host.js";
 import { storedAuth } from "../../images/registry-auth.js";
 import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import { idempotent, pathId, readJson } from "../request-input.js";
-import { type RequestWithBody, serve } from "../route-handler.js";
+import { type RequestWithBody, type Route, route } from "../route.js";
 import { showRegistryLogins } from "./core/show-registry-logins.js";
+
+/** `storedAuth` checks the fields, with messages that quote no value. */
+const UncheckedLogin = Type.Unsafe<RegistryAuth>(Type.Unknown());
 
 const replay = (): void => undefined;
 
-export function serveRegistries(app: FastifyInstance, context: ApiContext): void {
-  serve(
-    app,
-    "GET /skep/v1/registries",
-    async () => await readCommitted(context, showRegistryLogins),
-  );
+export const registryRoutes: readonly Route[] = [
+  route("GET /skep/v1/registries", {
+    summary: "The logins, without their secrets",
+    role: "viewer",
+    handle: async (_request, context) => await readCommitted(context, showRegistryLogins),
+  }),
 
-  serve(app, "POST /skep/v1/registries/login", async (request) => {
-    const store = writerFor(request, context);
-    const registryCredential = readLogin(request);
-    await store.update(
-      (tx) => {
-        tx.apply({ kind: "put-registry-credential", registryCredential });
-      },
-      idempotent(request, "login-registry", replay),
-    );
-  });
+  route("POST /skep/v1/registries/login", {
+    summary: "Store a login, unchecked; body as in `POST /auth`",
+    role: "operator",
+    isRepeatable: true,
+    body: UncheckedLogin,
+    handle: async (request, context) => {
+      const store = writerFor(request, context);
+      const registryCredential = readLogin(request);
+      await store.update(
+        (tx) => {
+          tx.apply({ kind: "put-registry-credential", registryCredential });
+        },
+        idempotent(request, "login-registry", replay),
+      );
+    },
+  }),
 
-  serve(app, "DELETE /skep/v1/registries/:id", async (request, reply) => {
-    const store = writerFor(request, context);
-    const credentialId = checkedHost(pathId(request));
-    await store.update(
-      (tx) => {
-        tx.apply({ kind: "remove-registry-credential", credentialId });
-      },
-      idempotent(request, "logout-registry", replay),
-    );
-    reply.code(204);
-  });
-}
+  route("DELETE /skep/v1/registries/:id", {
+    summary: "Remove the login of this server",
+    role: "operator",
+    isRepeatable: true,
+    handle: async (request, context, reply) => {
+      const store = writerFor(request, context);
+      const credentialId = checkedHost(pathId(request));
+      await store.update(
+        (tx) => {
+          tx.apply({ kind: "remove-registry-credential", credentialId });
+        },
+        idempotent(request, "logout-registry", replay),
+      );
+      reply.code(204);
+    },
+  }),
+];
 
 /** @throws MalformedRequestError without the password, which the usual messages might quote */
 function readLogin(request: RequestWithBody<RegistryAuth>): RegistryCredential {
@@ -60,7 +73,7 @@ function readLogin(request: RequestWithBody<RegistryAuth>): RegistryCredential {
 
 function readUnknown(request: RequestWithBody<RegistryAuth>): unknown {
   try {
-    return readJson(request, Type.Unknown());
+    return readJson(request);
   } catch {
     throw new MalformedRequestError("a login must be JSON, with this content type");
   }

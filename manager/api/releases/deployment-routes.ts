@@ -1,6 +1,4 @@
 /** The routes by which a client plans a deployment and hands it to the leader. */
-import type { FastifyInstance } from "fastify";
-
 import {
   DeploymentStart,
   FileUpload,
@@ -19,53 +17,74 @@ import { startDeployment } from "../../releases/start-deployment.js";
 import { checkSize } from "../../secrets/core/file-changes.js";
 import { clientOf } from "../access/api-client.js";
 import { userOf, writerFor } from "../access/client-writer.js";
-import type { ApiContext } from "../api-context.js";
+import { perServer } from "../api-context.js";
 import { checkFreeInEngine } from "../networks/check-name-free.js";
 import { disconnection, pathId, readJson } from "../request-input.js";
-import { type RequestWithId, serve } from "../route-handler.js";
+import { type RequestWithId, type Route, route } from "../route.js";
 import { readBody, readData } from "../secrets/file-routes.js";
 import { dryRunner } from "./request-dry-runner.js";
 
-export function serveDeploymentStart(app: FastifyInstance, context: ApiContext): void {
-  const runDry = dryRunner(context);
+const dryRunnerOf = perServer(dryRunner);
 
-  serve(app, "POST /skep/v1/stacks/:id/deployments/plan", async (request, reply) => {
-    const wanted = readJson(request, WantedRelease);
-    const caller = {
-      stack: pathId(request),
-      wanted,
-      client: clientOf(request),
-      random: context.random,
-    };
-    const plan = await runDry(
-      (input) => planDeployment({ ...input, ...caller }),
-      countWanted(wanted),
-      disconnection(reply),
-    );
-    for (const { Name = "" } of wanted.Networks ?? []) await checkFreeInEngine(context, Name);
-    return plan;
-  });
+export const deploymentRoutes: readonly Route[] = [
+  route("POST /skep/v1/stacks/:id/deployments/plan", {
+    summary: "The dry run of a wanted release",
+    isInternal: true,
+    role: "operator",
+    body: WantedRelease,
+    handle: async (request, context, reply) => {
+      const wanted = readJson(request);
+      const caller = {
+        stack: pathId(request),
+        wanted,
+        client: clientOf(request),
+        random: context.random,
+      };
+      const runDry = dryRunnerOf(context);
+      const plan = await runDry(
+        (input) => planDeployment({ ...input, ...caller }),
+        countWanted(wanted),
+        disconnection(reply),
+      );
+      for (const { Name = "" } of wanted.Networks ?? []) await checkFreeInEngine(context, Name);
+      return plan;
+    },
+  }),
 
-  serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/files", async (request) => {
-    const upload = readBody(request, SECRET, FileUpload);
-    checkSize(kindOf(upload), readData(upload.Data));
-    await writerFor(request, context).update((tx) => {
-      const lease = leaseOf(tx.view, deployerOf(request));
-      if (isStarted(tx.view, lease))
-        throw new FailedPreconditionError("this deployment has already started");
-      putUpload(tx, lease.key, upload);
-    });
-  });
+  route("POST /skep/v1/stacks/:id/deployments/:deployment/files", {
+    summary: "Upload a secret or a config of a deployment",
+    isInternal: true,
+    role: "operator",
+    isRepeatable: true,
+    body: FileUpload,
+    handle: async (request, context) => {
+      const upload = readBody(request, SECRET);
+      checkSize(kindOf(upload), readData(upload.Data));
+      await writerFor(request, context).update((tx) => {
+        const lease = leaseOf(tx.view, deployerOf(request));
+        if (isStarted(tx.view, lease))
+          throw new FailedPreconditionError("this deployment has already started");
+        putUpload(tx, lease.key, upload);
+      });
+    },
+  }),
 
-  serve(app, "POST /skep/v1/stacks/:id/deployments/:deployment/start", async (request) => {
-    const start = readJson(request, DeploymentStart);
-    if ((start.Wanted === undefined) === (start.Rollback === undefined))
-      throw new InvalidArgumentError("a deployment needs either Wanted or Rollback");
-    return await writerFor(request, context).update((tx) =>
-      startDeployment(tx, deployerOf(request), start),
-    );
-  });
-}
+  route("POST /skep/v1/stacks/:id/deployments/:deployment/start", {
+    summary: "Hand a deployment to the leader",
+    isInternal: true,
+    role: "operator",
+    isRepeatable: true,
+    body: DeploymentStart,
+    handle: async (request, context) => {
+      const start = readJson(request);
+      if ((start.Wanted === undefined) === (start.Rollback === undefined))
+        throw new InvalidArgumentError("a deployment needs either Wanted or Rollback");
+      return await writerFor(request, context).update((tx) =>
+        startDeployment(tx, deployerOf(request), start),
+      );
+    },
+  }),
+];
 
 export function deployerOf(
   request: RequestWithId & { readonly params: { readonly deployment: string } },

@@ -1,19 +1,22 @@
 /** `GET /skep/v1/nodes/:id/route-probe?url=URL` lets the node try a route. An extension to Docker's API. */
-import type { FastifyInstance } from "fastify";
-
 import type { RouteProbe } from "../../../shared/docker-api/routes.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { findNode } from "../../lookup/core/find-object.js";
 import { probeRoute } from "../../node-access/tunnels/probe-route.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import { pathId, queryText } from "../request-input.js";
-import { serve } from "../route-handler.js";
+import { type Route, route } from "../route.js";
 
-export function serveRouteProbe(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /skep/v1/nodes/:id/route-probe", async (request): Promise<RouteProbe> => {
-    const url = queryText(request, "url");
-    if (url === undefined) throw new InvalidArgumentError("the parameter url must name a route");
-    const { id } = await readCommitted(context, (view) => findNode(view, pathId(request)));
-    return await probeRoute(context.host.manager().tunnels, id, url);
-  });
-}
+export const probeRoutes: readonly Route[] = [
+  route("GET /skep/v1/nodes/:id/route-probe", {
+    summary: "Let the node try a route: `?url=URL`",
+    isInternal: true,
+    role: "operator",
+    handle: async (request, context): Promise<RouteProbe> => {
+      const url = queryText(request, "url");
+      if (url === undefined) throw new InvalidArgumentError("the parameter url must name a route");
+      const { id } = await readCommitted(context, (view) => findNode(view, pathId(request)));
+      return await probeRoute(context.host.manager().tunnels, id, url);
+    },
+  }),
+];

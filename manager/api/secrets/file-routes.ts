@@ -1,7 +1,4 @@
 /** `/secrets` and `/configs`: lists, creates, inspects, labels, removes and rotates them. */
-import type { Static, TSchema } from "@sinclair/typebox";
-import type { FastifyInstance } from "fastify";
-
 import { ConfigSpec } from "../../../shared/docker-api/config.js";
 import { FileRotateRequest } from "../../../shared/docker-api/file-rotation.js";
 import { SecretSpec } from "../../../shared/docker-api/secret.js";
@@ -16,7 +13,7 @@ import { rotate } from "../../secrets/rotate.js";
 import { releaseFile } from "../../volume-operations/requests.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import {
   idempotent,
   pathId,
@@ -25,115 +22,132 @@ import {
   readJson,
   userAgentOf,
 } from "../request-input.js";
-import { type RequestWithBody, serve } from "../route-handler.js";
+import { type RequestWithBody, type Route, route } from "../route.js";
 
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;
 
-export function serveSecretsAndConfigs(app: FastifyInstance, context: ApiContext): void {
-  for (const kind of [SECRET, CONFIG]) {
-    serveReads(app, context, kind);
-    serveWrites(app, context, kind);
-    serveRotation(app, context, kind);
-  }
-}
+export const secretAndConfigRoutes: readonly Route[] = [SECRET, CONFIG].flatMap((kind) => [
+  ...readRoutes(kind),
+  ...writeRoutes(kind),
+  rotationRoute(kind),
+]);
 
-function serveReads(app: FastifyInstance, context: ApiContext, kind: FileKind): void {
-  serve(app, `GET /${kind.kind}s`, async (request) => {
-    const filters = parseFilters(queryText(request, "filters"), FILE_FILTERS);
-    return await readCommitted(context, (view) =>
-      selectFiles(kind, view, filters).map((file) => showFile(kind, file)),
-    );
-  });
-
-  serve(
-    app,
-    `GET /${kind.kind}s/:id`,
-    async (request) =>
-      await readCommitted(context, (view) =>
-        showFile(kind, findFile(kind.kind, kind.all(view), pathId(request))),
-      ),
-  );
-}
-
-function serveWrites(app: FastifyInstance, context: ApiContext, kind: FileKind): void {
-  serve(app, `POST /${kind.kind}s/create`, async (request, reply) => {
-    const store = writerFor(request, context);
-    const sent = readSpec(request, kind);
-    const data = readData(sent.Data);
-    const spec = checkFileSpec(kind, sent, data);
-    const id = newId<SecretId>(context.random);
-    const ID = await store.update<string>(
-      (tx) => {
-        const times = { createdAtMs: tx.atMs, updatedAtMs: tx.atMs };
-        tx.apply(kind.create({ id, version: 0, ...times, spec, data: data.base64 }));
-        return id;
+/** The answers have no data of secrets, so viewers may read them. */
+function readRoutes(kind: FileKind): Route[] {
+  return [
+    route(`GET /${kind.kind}s`, {
+      role: "viewer",
+      handle: async (request, context) => {
+        const filters = parseFilters(queryText(request, "filters"), FILE_FILTERS);
+        return await readCommitted(context, (view) =>
+          selectFiles(kind, view, filters).map((file) => showFile(kind, file)),
+        );
       },
-      idempotent(request, `create-${kind.kind}`, (outcome) => outcome.objectId ?? ""),
-    );
-    reply.code(201);
-    return { ID };
-  });
+    }),
 
-  serve(app, `POST /${kind.kind}s/:id/update`, async (request) => {
-    const store = writerFor(request, context);
-    const spec = readSpec(request, kind);
-    const sent = { spec, data: readData(spec.Data) };
-    const version = queryVersion(request, kind.kind);
-    await store.update(
-      (tx) => {
-        const file = findFile(kind.kind, kind.all(tx.view), pathId(request));
-        tx.apply(planFileUpdate(kind, file, sent, version));
-      },
-      idempotent(request, `update-${kind.kind}`, replay),
-    );
-  });
-
-  serve(app, `DELETE /${kind.kind}s/:id`, async (request, reply) => {
-    const store = writerFor(request, context);
-    await store.update(
-      (tx) => {
-        const { id } = findFile(kind.kind, kind.all(tx.view), pathId(request));
-        releaseFile(tx, id);
-        tx.apply(kind.remove(id));
-      },
-      idempotent(request, `remove-${kind.kind}`, replay),
-    );
-    reply.code(204);
-  });
+    route(`GET /${kind.kind}s/:id`, {
+      role: "viewer",
+      handle: async (request, context) =>
+        await readCommitted(context, (view) =>
+          showFile(kind, findFile(kind.kind, kind.all(view), pathId(request))),
+        ),
+    }),
+  ];
 }
 
-/** An extension to Docker's API. */
-function serveRotation(app: FastifyInstance, context: ApiContext, kind: FileKind): void {
-  serve(app, `POST /skep/v1/${kind.kind}s/:id/rotate`, async (request) => {
-    const { Data, Except: except = [] } = readBody(request, kind, FileRotateRequest);
-    const { store } = context.host.manager();
-    return await rotate({ random: context.random, store }, kind, {
-      reference: pathId(request),
-      data: readData(Data),
-      except,
-      by: userAgentOf(request),
-      client: clientOf(request),
-      writer: writerFor(request, context),
-      once: (replayed) => idempotent(request, `rotate-${kind.kind}`, replayed),
-    });
-  });
+function writeRoutes(kind: FileKind): Route[] {
+  // A config has no driver; the field is ignored there, as by Docker.
+  const Spec = kind.kind === "secret" ? SecretSpec : ConfigSpec;
+  return [
+    route(`POST /${kind.kind}s/create`, {
+      role: "operator",
+      isRepeatable: true,
+      body: Spec,
+      handle: async (request, context, reply) => {
+        const store = writerFor(request, context);
+        const sent = readBody(request, kind);
+        const data = readData(sent.Data);
+        const spec = checkFileSpec(kind, sent, data);
+        const id = newId<SecretId>(context.random);
+        const ID = await store.update<string>(
+          (tx) => {
+            const times = { createdAtMs: tx.atMs, updatedAtMs: tx.atMs };
+            tx.apply(kind.create({ id, version: 0, ...times, spec, data: data.base64 }));
+            return id;
+          },
+          idempotent(request, `create-${kind.kind}`, (outcome) => outcome.objectId ?? ""),
+        );
+        reply.code(201);
+        return { ID };
+      },
+    }),
+
+    route(`POST /${kind.kind}s/:id/update`, {
+      role: "operator",
+      isRepeatable: true,
+      body: Spec,
+      handle: async (request, context) => {
+        const store = writerFor(request, context);
+        const spec = readBody(request, kind);
+        const sent = { spec, data: readData(spec.Data) };
+        const version = queryVersion(request, kind.kind);
+        await store.update(
+          (tx) => {
+            const file = findFile(kind.kind, kind.all(tx.view), pathId(request));
+            tx.apply(planFileUpdate(kind, file, sent, version));
+          },
+          idempotent(request, `update-${kind.kind}`, replay),
+        );
+      },
+    }),
+
+    route(`DELETE /${kind.kind}s/:id`, {
+      role: "operator",
+      isRepeatable: true,
+      handle: async (request, context, reply) => {
+        const store = writerFor(request, context);
+        await store.update(
+          (tx) => {
+            const { id } = findFile(kind.kind, kind.all(tx.view), pathId(request));
+            releaseFile(tx, id);
+            tx.apply(kind.remove(id));
+          },
+          idempotent(request, `remove-${kind.kind}`, replay),
+        );
+        reply.code(204);
+      },
+    }),
+  ];
 }
 
-/** A config has no driver; the field is ignored there, as by Docker. */
-function readSpec(request: RequestWithBody<ConfigSpec>, kind: FileKind): SecretSpec {
-  return readBody(request, kind, kind.kind === "secret" ? SecretSpec : ConfigSpec);
+function rotationRoute(kind: FileKind): Route {
+  return route(`POST /skep/v1/${kind.kind}s/:id/rotate`, {
+    summary: `Rotate a ${kind.kind}; body \`{"Data": "BASE64"}\``,
+    role: "operator",
+    isRepeatable: true,
+    body: FileRotateRequest,
+    handle: async (request, context) => {
+      const { Data, Except: except = [] } = readBody(request, kind);
+      const { store } = context.host.manager();
+      return await rotate({ random: context.random, store }, kind, {
+        reference: pathId(request),
+        data: readData(Data),
+        except,
+        by: userAgentOf(request),
+        client: clientOf(request),
+        writer: writerFor(request, context),
+        once: (replayed) => idempotent(request, `rotate-${kind.kind}`, replayed),
+      });
+    },
+  });
 }
 
 /** @throws MalformedRequestError without a secret's data, which the usual messages might quote */
-export function readBody<T extends TSchema>(
-  request: RequestWithBody<Static<T>>,
-  { kind }: FileKind,
-  schema: T,
-): Static<T> {
-  if (kind === "config") return readJson(request, schema);
+export function readBody<Body>(request: RequestWithBody<Body>, { kind }: FileKind): Body {
+  if (kind === "config") return readJson(request);
   try {
-    return readJson(request, schema);
+    return readJson(request);
   } catch {
     throw new MalformedRequestError(
       "invalid request: a secret must be JSON, with this content type, and with its data in base64",

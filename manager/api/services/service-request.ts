@@ -4,7 +4,7 @@
  */
 import type { FastifyRequest } from "fastify";
 
-import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
 import { findService } from "../../lookup/core/find-object.js";
@@ -37,14 +37,14 @@ import {
   readJson,
   userAgentOf,
 } from "../request-input.js";
-import type { RequestWithBody, RequestWithId } from "../route-handler.js";
+import type { RequestWithBody, RequestWithId } from "../route.js";
 
 /** @throws MalformedRequestError, InvalidArgumentError */
 export function readServiceCreate(
   request: RequestWithBody<ServiceSpec>,
   context: ApiContext,
 ): ServiceRequest & { readonly id: ServiceId } {
-  const spec = acceptSpec(readJson(request, ServiceSpec), context);
+  const spec = acceptSpec(readJson(request), context);
   const id = newId<ServiceId>(context.random);
   const by = userAgentOf(request);
   const auth = readRegistryAuth(request) ?? "";
@@ -63,7 +63,7 @@ export function readServiceUpdate(
 ): ServiceRequest {
   const expectedVersion = queryVersion(request, "service");
   const rollback = isRollbackRequest(request);
-  const sent = readJson(request, ServiceSpec);
+  const sent = readJson(request);
   const credential = credentialOf(request);
   const id = pathId(request);
   const by = userAgentOf(request);

@@ -1,6 +1,4 @@
 /** `/_ping`, `/version`, `/info`: the requests that clients make first. Every host serves them. */
-import type { FastifyInstance } from "fastify";
-
 import { NotAManagerError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { nodeHostname, nodeRole } from "../../../shared/model/node.js";
 import { routerImageWarnings } from "../../routes/core/router-image.js";
@@ -8,7 +6,7 @@ import { showCluster } from "../../swarm/core/show-cluster.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiHost, ApiManager } from "../api-host.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
-import { type RouteReply, serve } from "../route-handler.js";
+import { type Route, route, type RouteReply } from "../route.js";
 import { ignoredLabels } from "./core/ignored-labels.js";
 import { showSwarmInfo, type SwarmState } from "./core/show-swarm-info.js";
 import { showVersion } from "./core/show-version.js";
@@ -17,30 +15,39 @@ import { hostInfo, VERSION_INFO } from "./host-info.js";
 const UNSEEN_KEY =
   'Managers open without the new unlock key until it has been shown: run "swarm unlock-key".';
 
-export function serveSystem(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /_ping", async (request, reply) => {
-    await setPingHeaders(reply, context);
-    return Buffer.from(request.method === "HEAD" ? "" : "OK");
-  });
+export const systemRoutes: readonly Route[] = [
+  route("GET /_ping", {
+    role: "viewer",
+    handle: async (request, context, reply) => {
+      await setPingHeaders(reply, context);
+      return Buffer.from(request.method === "HEAD" ? "" : "OK");
+    },
+  }),
 
-  serve(app, "GET /version", async () =>
-    showVersion(VERSION_INFO, await getFromEngine(context.engine, "/version")),
-  );
+  route("GET /version", {
+    role: "viewer",
+    handle: async (_request, context) =>
+      showVersion(VERSION_INFO, await getFromEngine(context.engine, "/version")),
+  }),
 
-  serve(app, "GET /info", async () => {
-    const info = (await getFromEngine(context.engine, "/info")) ?? hostInfo(context.host.hostname);
-    const swarm = showSwarmInfo(swarmState(context));
-    const warnings = [...listOf(info["Warnings"]), ...(swarm.Warnings ?? [])];
-    return {
-      ...info,
-      ...(context.host.genericResources && {
-        GenericResources: [...context.host.genericResources],
-      }),
-      Swarm: swarm,
-      Warnings: warnings.length === 0 ? null : warnings,
-    };
-  });
-}
+  route("GET /info", {
+    role: "viewer",
+    handle: async (_request, context) => {
+      const info =
+        (await getFromEngine(context.engine, "/info")) ?? hostInfo(context.host.hostname);
+      const swarm = showSwarmInfo(swarmState(context));
+      const warnings = [...listOf(info["Warnings"]), ...(swarm.Warnings ?? [])];
+      return {
+        ...info,
+        ...(context.host.genericResources && {
+          GenericResources: [...context.host.genericResources],
+        }),
+        Swarm: swarm,
+        Warnings: warnings.length === 0 ? null : warnings,
+      };
+    },
+  }),
+];
 
 async function setPingHeaders(reply: RouteReply, { host, engine }: ApiContext): Promise<void> {
   const { state, role } = host.swarm.status();

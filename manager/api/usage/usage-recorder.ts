@@ -18,7 +18,6 @@ const NODES_AT_ONCE = 8;
 
 export class UsageRecorder {
   readonly #context: ApiContext;
-  readonly #closed = new AbortController();
   /** Set while it records. */
   #history: UsageHistory | undefined;
   #untilMs = 0;
@@ -33,22 +32,17 @@ export class UsageRecorder {
     return this.#history?.of(id) ?? [];
   }
 
-  close(): void {
-    this.#closed.abort();
-  }
-
   async #record(): Promise<void> {
-    const { clock, logger } = this.#context;
-    const { signal } = this.#closed;
+    const { clock, closed, logger } = this.#context;
     this.#history = new UsageHistory();
     try {
       for (let waitMs = FIRST_PERIOD_MS; clock.nowMs() < this.#untilMs;) {
         await this.#sample(this.#history);
-        await clock.sleep(waitMs, signal);
+        await clock.sleep(waitMs, closed);
         waitMs = Math.min(PERIOD_MS, 2 * waitMs);
       }
     } catch (error) {
-      if (!signal.aborted) logger.warn({ error }, "stopped recording usage");
+      if (!closed.aborted) logger.warn({ error }, "stopped recording usage");
     }
     this.#history = undefined;
   }

@@ -1,5 +1,5 @@
 /** Begins, shows and cancels operations on volumes. A request only stores its operation, which the leader carries out. */
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyRequest } from "fastify";
 
 import { onlyOne } from "../../../shared/core/choose.js";
 import type { BegunOperation } from "../../../shared/docker-api/backups.js";
@@ -37,50 +37,78 @@ import { isBeingCancelled } from "../../volumes/core/model/operation-kinds.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent, pathId, queryFlag, queryText } from "../request-input.js";
-import { type RequestWithId, serve } from "../route-handler.js";
+import { type RequestWithId, type Route, route } from "../route.js";
 import { showOperation, showRevertPlan } from "./core/show-operations.js";
 
-export function serveOperations(app: FastifyInstance, context: ApiContext): void {
-  serve(
-    app,
-    "GET /skep/v1/volume-operations/:id",
-    async (request) => await readCommitted(context, (view) => showOperation(view, pathId(request))),
-  );
+export const volumeOperationRoutes: readonly Route[] = [
+  route("GET /skep/v1/volume-operations/:id", {
+    summary: "The progress of an operation on volumes, or its `Result`",
+    role: "viewer",
+    handle: async (request, context) =>
+      await readCommitted(context, (view) => showOperation(view, pathId(request))),
+  }),
 
-  serve(app, "POST /skep/v1/volumes/:id/move", async (request) => {
-    const subject = { operation: "move", volume: pathId(request) } as const;
-    return await writeOnce(request, context, subject, (tx) => move(tx, request, context.random));
-  });
+  route("POST /skep/v1/volumes/:id/move", {
+    summary:
+      "Begin a move, or get the running one: `?to=N&node=N&stop=1`; `ID` is empty if the volume is there",
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      const subject = { operation: "move", volume: pathId(request) } as const;
+      return await writeOnce(request, context, subject, (tx) => move(tx, request, context.random));
+    },
+  }),
 
-  serve(
-    app,
-    "GET /skep/v1/volumes/:id/revert/plan",
-    async (request) =>
+  route("GET /skep/v1/volumes/:id/revert/plan", {
+    summary: "The volumes, the warnings, and the copy or backup of a revert",
+    role: "admin",
+    handle: async (request, context) =>
       await readCommitted(context, (view) => showRevertPlan(planRevert(view, choiceOf(request)))),
-  );
+  }),
 
-  serve(app, "POST /skep/v1/volumes/:id/revert", async (request) => {
-    const operation = "revert";
-    const volume = pathId(request);
-    return await writeOnce(request, context, { operation, volume }, (tx) =>
-      begin(tx, { operation, ...copyToRevertTo(tx.view, choiceOf(request)) }, context.random),
-    );
-  });
+  route("POST /skep/v1/volumes/:id/revert", {
+    summary: "Return to a kept copy: `?copy=ID&node=N`",
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      const operation = "revert";
+      const volume = pathId(request);
+      return await writeOnce(request, context, { operation, volume }, (tx) =>
+        begin(tx, { operation, ...copyToRevertTo(tx.view, choiceOf(request)) }, context.random),
+      );
+    },
+  }),
 
-  serve(app, "POST /skep/v1/volumes/:id/assign", async (request) => {
-    const subject = { operation: "revert", volume: pathId(request) } as const;
-    const slot = queryText(request, "slot") ?? "";
-    if (slot === "") throw new MalformedRequestError("name the replica: ?slot=SERVICE.SLOT");
-    return await writeOnce(request, context, subject, (tx) => {
-      const { revert, volumes } = planAssignment(tx.view, choiceOf(request), slot);
-      write(tx, { volumes });
-      return begin(tx, revert, context.random);
-    });
-  });
+  route("POST /skep/v1/volumes/:id/assign", {
+    summary: "Give a copy of unknown owner to a replica: `?copy=ID&slot=SLOT`",
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context) => {
+      const subject = { operation: "revert", volume: pathId(request) } as const;
+      const slot = queryText(request, "slot") ?? "";
+      if (slot === "") throw new MalformedRequestError("name the replica: ?slot=SERVICE.SLOT");
+      return await writeOnce(request, context, subject, (tx) => {
+        const { revert, volumes } = planAssignment(tx.view, choiceOf(request), slot);
+        write(tx, { volumes });
+        return begin(tx, revert, context.random);
+      });
+    },
+  }),
 
-  for (const subject of ["backups", "volumes"] as const)
-    serve(app, `POST /skep/v1/${subject}/:id/cancel`, (request) => cancel(request, context));
-}
+  route("POST /skep/v1/volumes/:id/cancel", {
+    summary: "End the volume's operation",
+    role: "admin",
+    isRepeatable: true,
+    handle: cancel,
+  }),
+
+  route("POST /skep/v1/backups/:id/cancel", {
+    summary: "End the volume's operation",
+    role: "admin",
+    isRepeatable: true,
+    handle: cancel,
+  }),
+];
 
 /** It answers when the operation has ended, which takes a moment if a load is running. */
 async function cancel(request: RequestWithId, context: ApiContext): Promise<undefined> {

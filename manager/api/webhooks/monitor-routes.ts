@@ -1,6 +1,4 @@
 /** `/skep/v1/monitor`: an extension to Docker's API. The URL is never returned or quoted. */
-import type { FastifyInstance } from "fastify";
-
 import { MonitorRequest } from "../../../shared/docker-api/monitor.js";
 import { NotFoundError } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
@@ -14,9 +12,9 @@ import { checkReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import { writerFor } from "../access/client-writer.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
+import { readCommitted } from "../api-context.js";
 import { idempotent, readJson } from "../request-input.js";
-import { type RequestWithBody, serve } from "../route-handler.js";
+import { type RequestWithBody, type Route, route } from "../route.js";
 import { beginTest, resultOfTest } from "./receiver-test.js";
 import { parseUrl } from "./webhook-request.js";
 
@@ -25,36 +23,53 @@ const MONITOR_FORMAT = 10;
 
 const replay = (): void => undefined;
 
-export function serveMonitor(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /skep/v1/monitor", () =>
-    readCommitted(context, (view) => find(view).facts.status),
-  );
+export const monitorRoutes: readonly Route[] = [
+  route("GET /skep/v1/monitor", {
+    summary: "The status of the outside monitor",
+    role: "viewer",
+    handle: (_request, context) => readCommitted(context, (view) => find(view).facts.status),
+  }),
 
-  serve(app, "POST /skep/v1/monitor", async (request, reply) => {
-    const store = writerFor(request, context);
-    const url = parseUrl(readBody(request).URL ?? "");
-    await store.update((tx) => set(tx, url), idempotent(request, "set-monitor", replay));
-    reply.code(204);
-  });
+  route("POST /skep/v1/monitor", {
+    summary: "Set the URL of the outside monitor",
+    role: "admin",
+    isRepeatable: true,
+    body: MonitorRequest,
+    handle: async (request, context, reply) => {
+      const store = writerFor(request, context);
+      const url = parseUrl(readBody(request).URL ?? "");
+      await store.update((tx) => set(tx, url), idempotent(request, "set-monitor", replay));
+      reply.code(204);
+    },
+  }),
 
-  serve(app, "DELETE /skep/v1/monitor", async (request, reply) => {
-    await writerFor(request, context).update(
-      (tx) => removeRecord(tx, "monitor", find(tx.view).key),
-      idempotent(request, "remove-monitor", replay),
-    );
-    reply.code(204);
-  });
+  route("DELETE /skep/v1/monitor", {
+    summary: "Remove the outside monitor",
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context, reply) => {
+      await writerFor(request, context).update(
+        (tx) => removeRecord(tx, "monitor", find(tx.view).key),
+        idempotent(request, "remove-monitor", replay),
+      );
+      reply.code(204);
+    },
+  }),
 
-  serve(app, "POST /skep/v1/monitor/test", async (request) => {
-    const monitor = await beginTest(request, context, find);
-    const outcome = await ping(monitor, context.clock);
-    return resultOfTest(outcome, context.clock.wallMs());
-  });
-}
+  route("POST /skep/v1/monitor/test", {
+    summary: "Call the monitor, and return the result",
+    role: "admin",
+    handle: async (request, context) => {
+      const monitor = await beginTest(request, context, find);
+      const outcome = await ping(monitor, context.clock);
+      return resultOfTest(outcome, context.clock.wallMs());
+    },
+  }),
+];
 
 function readBody(request: RequestWithBody<MonitorRequest>): MonitorRequest {
   try {
-    return readJson(request, MonitorRequest);
+    return readJson(request);
   } catch {
     throw new MalformedRequestError(
       "the body must be JSON with the string URL, and have that content type",

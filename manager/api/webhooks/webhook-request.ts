@@ -1,12 +1,12 @@
 /** Reads the request for a new webhook. No error quotes the URL, or a value that may be the URL. */
-import { WebhookRequest } from "../../../shared/docker-api/webhook.js";
+import type { WebhookRequest } from "../../../shared/docker-api/webhook.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { storedType, WEBHOOK_EVENTS, WEBHOOK_TYPES } from "../../../shared/model/webhook.js";
 import type { Facts } from "../../../shared/records/record.js";
 import { defaultType } from "../../notifications/core/payload.js";
 import { readJson } from "../request-input.js";
-import type { RequestWithBody } from "../route-handler.js";
+import type { RequestWithBody } from "../route.js";
 
 /** In release 0.3.0 the name, with a prefix, is that of a secret, which has at most 64 characters. */
 const NAME = /^[a-z\d]([\w.-]{0,38}[a-z\d])?$/i;
@@ -38,7 +38,7 @@ export function readWebhook(request: RequestWithBody<WebhookRequest>): NewWebhoo
 
 function readBody(request: RequestWithBody<WebhookRequest>): WebhookRequest {
   try {
-    return readJson(request, WebhookRequest);
+    return readJson(request);
   } catch {
     throw new MalformedRequestError(
       "a webhook must be JSON, with this content type: the strings Name, URL and Type, and the list Events",

@@ -1,7 +1,9 @@
 /** `/skep/v1/webhooks`: an extension to Docker's API. The URLs are never returned. */
-import type { FastifyInstance } from "fastify";
-
-import type { ShownWebhook, WebhookResult } from "../../../shared/docker-api/webhook.js";
+import {
+  type ShownWebhook,
+  WebhookRequest,
+  type WebhookResult,
+} from "../../../shared/docker-api/webhook.js";
 import {
   FailedPreconditionError,
   NameConflictError,
@@ -25,7 +27,7 @@ import type { Transaction } from "../../store/store-access.js";
 import { writerFor } from "../access/client-writer.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { idempotent, pathId } from "../request-input.js";
-import { type RequestWithId, serve } from "../route-handler.js";
+import { type RequestWithId, type Route, route } from "../route.js";
 import { beginTest, resultOfTest } from "./receiver-test.js";
 import { type NewWebhook, readWebhook } from "./webhook-request.js";
 
@@ -38,28 +40,49 @@ type Webhook = StoredRecord<"webhook">;
 
 const replay = (): void => undefined;
 
-export function serveWebhooks(app: FastifyInstance, context: ApiContext): void {
-  serve(app, "GET /skep/v1/webhooks", () =>
-    readCommitted(context, (view) => listRecords(view, "webhook").map(show)),
-  );
+export const webhookRoutes: readonly Route[] = [
+  route("GET /skep/v1/webhooks", {
+    summary: "The webhooks with their last results, and without their URLs",
+    role: "viewer",
+    handle: (_request, context) =>
+      readCommitted(context, (view) => listRecords(view, "webhook").map(show)),
+  }),
 
-  serve(app, "POST /skep/v1/webhooks", async (request, reply) => {
-    const store = writerFor(request, context, WEBHOOK_SECRET_PREFIX);
-    const webhook = readWebhook(request);
-    await store.update((tx) => create(tx, webhook), idempotent(request, "create-webhook", replay));
-    reply.code(201);
-  });
+  route("POST /skep/v1/webhooks", {
+    summary: "Create a webhook",
+    role: "admin",
+    isRepeatable: true,
+    body: WebhookRequest,
+    handle: async (request, context, reply) => {
+      const store = writerFor(request, context, WEBHOOK_SECRET_PREFIX);
+      const webhook = readWebhook(request);
+      await store.update(
+        (tx) => create(tx, webhook),
+        idempotent(request, "create-webhook", replay),
+      );
+      reply.code(201);
+    },
+  }),
 
-  serve(app, "DELETE /skep/v1/webhooks/:id", async (request, reply) => {
-    await writerFor(request, context, WEBHOOK_SECRET_PREFIX).update(
-      (tx) => removeRecord(tx, "webhook", find(tx.view, request).key),
-      idempotent(request, "remove-webhook", replay),
-    );
-    reply.code(204);
-  });
+  route("DELETE /skep/v1/webhooks/:id", {
+    summary: "Remove a webhook",
+    role: "admin",
+    isRepeatable: true,
+    handle: async (request, context, reply) => {
+      await writerFor(request, context, WEBHOOK_SECRET_PREFIX).update(
+        (tx) => removeRecord(tx, "webhook", find(tx.view, request).key),
+        idempotent(request, "remove-webhook", replay),
+      );
+      reply.code(204);
+    },
+  }),
 
-  serve(app, "POST /skep/v1/webhooks/:id/test", (request) => sendTest(request, context));
-}
+  route("POST /skep/v1/webhooks/:id/test", {
+    summary: "Send a test message, and return the result",
+    role: "admin",
+    handle: sendTest,
+  }),
+];
 
 function show({ facts, key }: Webhook): ShownWebhook {
   const { result } = facts;

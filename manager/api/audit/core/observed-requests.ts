@@ -11,10 +11,6 @@ const FOLLOWING_ACTIONS: ReadonlySet<string> = new Set([
   "wait",
 ]);
 
-/** Changes of hosts and volumes by the API's own routes, which do not write to the state. */
-const HOST_ROUTE =
-  /^\/swarm\/(init|join|unlock)$|^\/skep\/v1\/(swarm\/restore|volumes\/[^/]+($|\/content|\/copies)|nodes\/[^/]+\/(build|isolate$))/;
-
 const FAILED_MIN = 400;
 
 /** @param path without version */
@@ -27,19 +23,15 @@ export function refusedRequest(
   return { ...client, ...object, action: method, fields: "", outcome: "refused" };
 }
 
-/**
- * @param owner of the path: the host's engine, or the API's own routes
- * @returns undefined for a request that changes nothing, or is recorded with its changes
- */
+/** @returns undefined for a request that changes nothing, or only continues an earlier one */
 export function changingRequest(
   client: AuditedClient,
-  request: { readonly method: string; readonly path: string; readonly owner: "skep" | "engine" },
+  request: { readonly method: string; readonly path: string },
   status: number,
 ): ObservedRequest | undefined {
-  const { method, owner } = request;
+  const { method } = request;
   const path = withoutQuery(request.path);
   if (["GET", "HEAD", "OPTIONS"].includes(method)) return undefined;
-  if (owner === "skep" && !HOST_ROUTE.test(path)) return undefined;
   const segments = path
     .replace(/^\/skep\/v1/, "")
     .split("/")

@@ -1,6 +1,44 @@
 import { expect, test } from "vitest";
 
-import { roleOfPath } from "./route-roles.js";
+import { splitRoute } from "../shared/docker-api/route-request.js";
+import { filesOfRouteTypes } from "../test/setup/route-types.js";
+import { ownerOf } from "./api/core/route-owner.js";
+import { RouteRules } from "./api/core/route-rules.js";
+import { API_ROUTES } from "./api-routes.js";
+
+const rules = new RouteRules(API_ROUTES);
+
+test("each route that has types is declared, and only once", () => {
+  const declared = API_ROUTES.map(({ name }) => name);
+  expect(declared.toSorted()).toEqual([...filesOfRouteTypes().keys()].toSorted());
+});
+
+test("no route with a handler has a path that goes to the engine", () => {
+  const served = API_ROUTES.filter(({ handle }) => handle !== undefined).map(({ name }) => name);
+  expect(served.filter((name) => ownerOf(splitRoute(name).path) === "engine")).toEqual([]);
+});
+
+test("a request gets the role and the audit of its own route, and not those of a similar one", () => {
+  for (const { audit, name, role } of API_ROUTES) {
+    const { method, path } = splitRoute(name);
+    const sent = path.replace(/[:*]\w+/g, "x");
+    const found = [rules.roleOf(method, sent), rules.auditsRequest(method, sent)];
+    expect(found, name).toEqual([role, audit === "request"]);
+  }
+});
+
+test.each([
+  ["POST", "/swarm/init", true],
+  ["DELETE", "/skep/v1/volumes/data?node=a/b", true],
+  ["DELETE", "/skep/v1/volumes/a%2Fb", true],
+  ["DELETE", "/skep/v1/volumes/data/copies/", true],
+  ["POST", "/skep/v1/nodes/host1/build", true],
+  ["POST", "/skep/v1/nodes/host1/isolate/plan", false],
+  // This request is recorded with its change of the state.
+  ["POST", "/services/create", false],
+])("the audit log has the request %s %s: %s", (method, path, isAudited) => {
+  expect(rules.auditsRequest(method, path)).toBe(isAudited);
+});
 
 test.each([
   ["GET", "/containers/json?all=1", "viewer"],
@@ -40,5 +78,5 @@ test.each([
   ["GET", "/containers/web.1/top?a=b;ps_args=e", "admin"],
   ["PATCH", "/services/x", "admin"],
 ])("%s %s needs the role %s", (method, path, role) => {
-  expect(roleOfPath(method, path)).toBe(role);
+  expect(rules.roleOf(method, path)).toBe(role);
 });
