@@ -77,3 +77,14 @@ test("clients cannot write to the log themselves", async () => {
     { message: "only managers add entries to the audit log" },
   ]);
 });
+
+test.each(["unlock", "unloc%6b", "unlock#1"])(
+  "POST /swarm/%s is executed, and so it is in the log",
+  async (action) => {
+    const answer = await api.post(`/swarm/${action}`, {});
+    expect(answer.json).toEqual({ message: "swarm is not locked" });
+    await expect
+      .poll(async () => (await entries()).at(-1))
+      .toMatchObject({ User: "local", Action: action, Outcome: "failed" });
+  },
+);

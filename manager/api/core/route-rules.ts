@@ -62,7 +62,7 @@ export class RouteRules {
    */
   auditsRequest(method: string, path: string): boolean {
     if (method === "GET") return false;
-    return this.#find(method, withoutQuery(path))?.audit === "request";
+    return this.#find(method, asRouted(path))?.audit === "request";
   }
 
   #find(method: string, path: string): RouteRule | undefined {
@@ -82,4 +82,16 @@ function patternOf(path: string): RegExp {
 function withoutQuery(path: string): string {
   const queryAt = path.indexOf("?");
   return queryAt === -1 ? path : path.slice(0, queryAt);
+}
+
+/** The API's router ignores a fragment, and decodes escapes except those of delimiters. */
+function asRouted(path: string): string {
+  const bare = path.replace(/[?#].*/s, "");
+  if (!bare.includes("%")) return bare;
+  try {
+    return decodeURI(bare);
+  } catch {
+    // The router refuses such a path.
+    return bare;
+  }
 }
