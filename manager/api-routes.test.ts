@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { splitRoute } from "../shared/docker-api/route-request.js";
 import { filesOfRouteTypes } from "../test/setup/route-types.js";
 import { ownerOf } from "./api/core/route-owner.js";
-import { RouteRules } from "./api/core/route-rules.js";
+import { asRouted, RouteRules } from "./api/core/route-rules.js";
 import { API_ROUTES } from "./api-routes.js";
 
 const rules = new RouteRules(API_ROUTES);
@@ -37,7 +37,7 @@ test.each([
   // This request is recorded with its change of the state.
   ["POST", "/services/create", false],
 ])("the audit log has the request %s %s: %s", (method, path, isAudited) => {
-  expect(rules.auditsRequest(method, path)).toBe(isAudited);
+  expect(rules.auditsRequest(method, asRouted(path))).toBe(isAudited);
 });
 
 test.each([

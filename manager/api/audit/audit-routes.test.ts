@@ -78,13 +78,16 @@ test("clients cannot write to the log themselves", async () => {
   ]);
 });
 
-test.each(["unlock", "unloc%6b", "unlock#1"])(
+test.each(["unlock", "unloc%6b", "unlock#1", "unlock#/start"])(
   "POST /swarm/%s is executed, and so it is in the log",
-  async (action) => {
-    const answer = await api.post(`/swarm/${action}`, {});
+  async (spelling) => {
+    const unlocks = async () => (await entries()).filter(({ Action }) => Action === "unlock");
+    // All cases have the same entry, so only a new one counts.
+    const countBefore = (await unlocks()).length;
+    const answer = await api.post(`/swarm/${spelling}`, {});
     expect(answer.json).toEqual({ message: "swarm is not locked" });
     await expect
-      .poll(async () => (await entries()).at(-1))
-      .toMatchObject({ User: "local", Action: action, Outcome: "failed" });
+      .poll(async () => (await unlocks()).slice(countBefore))
+      .toMatchObject([{ User: "local", Outcome: "failed" }]);
   },
 );

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { auditedClient, clientOf, isLocalClient } from "../access/api-client.js";
 import { ownerOf } from "../core/route-owner.js";
-import type { RouteRules } from "../core/route-rules.js";
+import { asRouted, type RouteRules } from "../core/route-rules.js";
 import type { AuditRecorder } from "./audit-recorder.js";
 import { changingRequest, refusedRequest } from "./core/observed-requests.js";
 
@@ -49,8 +49,10 @@ export class RequestAudit {
     const owner = ownerOf(path);
     // What root does with the engine of its own host, it could do without the API as well.
     if (owner === "engine" && !isForTask && isLocalClient(clientOf(request))) return;
-    if (owner === "skep" && !this.#rules.auditsRequest(method, path)) return;
-    const entry = changingRequest(client, { method, path }, status);
+    // The entry's action comes from the path, so it must be the path that was executed.
+    const routedPath = owner === "skep" ? asRouted(path) : path;
+    if (owner === "skep" && !this.#rules.auditsRequest(method, routedPath)) return;
+    const entry = changingRequest(client, { method, path: routedPath }, status);
     if (entry !== undefined) this.#recorder.add(entry);
   }
 }

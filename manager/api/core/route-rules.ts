@@ -58,11 +58,11 @@ export class RouteRules {
 
   /**
    * An ambiguous path counts too, because an administrator's request with it is executed.
-   * @param path without version
+   * @param routedPath without version, and as `asRouted` returns it
    */
-  auditsRequest(method: string, path: string): boolean {
+  auditsRequest(method: string, routedPath: string): boolean {
     if (method === "GET") return false;
-    return this.#find(method, asRouted(path))?.audit === "request";
+    return this.#find(method, routedPath)?.audit === "request";
   }
 
   #find(method: string, path: string): RouteRule | undefined {
@@ -85,7 +85,7 @@ function withoutQuery(path: string): string {
 }
 
 /** The API's router ignores a fragment, and decodes escapes except those of delimiters. */
-function asRouted(path: string): string {
+export function asRouted(path: string): string {
   const bare = path.replace(/[?#].*/s, "");
   if (!bare.includes("%")) return bare;
   try {
