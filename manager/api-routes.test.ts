@@ -18,6 +18,25 @@ test("no route with a handler has a path that goes to the engine", () => {
   expect(served.filter((name) => ownerOf(splitRoute(name).path) === "engine")).toEqual([]);
 });
 
+test("each route of Skep has a handler, except those that the frontend passes on", () => {
+  const proxied = API_ROUTES.filter(({ handle }) => handle === undefined).map(({ name }) => name);
+  const own = proxied.filter((name) => ownerOf(splitRoute(name).path) === "skep");
+  expect(own.toSorted()).toEqual([
+    "GET /healthz",
+    "GET /metrics",
+    "GET /readyz",
+    "GET /skep/v1/exec/:id/ws",
+    "GET /v2/*name/blobs/*digest",
+    "GET /v2/*name/manifests/*reference",
+    "POST /skep/v1/containers/:id/connect",
+    "POST /skep/v1/containers/:id/probe",
+    "POST /skep/v1/nodes/:id/build",
+    "POST /skep/v1/nodes/:id/push",
+    "POST /v2/*name/blobs/uploads/",
+    "PUT /v2/*name/manifests/*reference",
+  ]);
+});
+
 test("a request gets the role and the audit of its own route, and not those of a similar one", () => {
   for (const { audit, name, role } of API_ROUTES) {
     const { method, path } = splitRoute(name);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
+import type { ApiRoute } from "../../../shared/docker-api/api-routes.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { UnauthenticatedError } from "../../../shared/errors/cluster-error.js";
 import { CLIENT_ROLES, includesRole } from "../../../shared/model/client-certificate.js";
@@ -75,6 +76,34 @@ describe("every route of the API", () => {
     for (const route of api.server.routes)
       expect([route, (await callAs("nobody", requestOf(route))).status]).toEqual([route, 401]);
   });
+});
+
+// This list is written by hand, so that a lower role in a declaration fails a test.
+test.each<ApiRoute>([
+  "GET /skep/v1/swarm/backup",
+  "GET /swarm/unlockkey",
+  "POST /swarm/unlock",
+  "POST /swarm/update",
+  "POST /swarm/leave",
+  "POST /nodes/:id/update",
+  "POST /skep/v1/nodes/:id/build",
+  "POST /skep/v1/client-certs",
+  "DELETE /skep/v1/client-certs/:id",
+  "GET /skep/v1/volumes/:id/content",
+  "POST /skep/v1/volumes/:id/content",
+  "DELETE /skep/v1/volumes/:id",
+  "POST /skep/v1/volumes/:id/revert",
+  "POST /skep/v1/backup-repository",
+  "POST /skep/v1/backups/:id/restore",
+  "POST /skep/v1/backups/:id/restore-beside",
+  "POST /skep/v1/backups/:id/replace",
+  "POST /skep/v1/swarm/restore",
+  "POST /skep/v1/swarm/restore/repository",
+])("%s needs an administrator", async (route) => {
+  const call = requestOf(route);
+  expect((await callAs("operator", call)).json).toEqual(
+    refused("operator", `${call.method} ${call.path}`, "admin"),
+  );
 });
 
 function requestOf(route: string): { readonly method: string; readonly path: string } {
