@@ -222,9 +222,9 @@ function routesPage(): string[] {
   };
   return [
     "# Routes of the API",
-    "Each route of [the API](cli-and-api.md#the-api) needs at least the [role](roles.md) in its row, and some requests need more. A request that is not listed needs `admin`, except below `/v2/`, where `operator` is enough. `task-operator` means `operator` for the container of a task without [access to its host](roles.md#access-to-hosts), and `admin` for any other container.",
+    "Each route of [the API](cli-and-api.md#the-api) needs at least the [role](roles.md) in its row, and some requests need more. `HEAD` needs the same role as `GET`. A request that is not listed needs `admin`, except below `/v2/`, where `operator` is enough. `task-operator` means `operator` for the container of a task without [access to its host](roles.md#access-to-hosts), and `admin` for any other container.",
     "## Routes for scripts",
-    `These paths begin with ${code(prefix)}, and each links to the types of its body and its response. A name can usually stand for \`:id\`.`,
+    `These paths begin with ${code(prefix)}, and each links to the types of its body and its response. For a stack, a volume or a webhook, \`:id\` is its name, and for a registry its server. For most other objects it is the id or the name.`,
     ownTable(own.filter(({ isInternal }) => !isInternal)),
     "## Routes for Skep's own clients",
     `These are steps of \`skep\` commands and of the dashboard. Their paths begin with ${code(prefix)}, too.`,

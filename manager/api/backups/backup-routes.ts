@@ -105,14 +105,14 @@ export const backupRoutes: readonly Route[] = [
   }),
 
   route("POST /skep/v1/backups/:id/restore", {
-    summary: "Restore a volume; optional are `?node=N`, and `snapshot=ID` or `until=TIME`",
+    summary: "Restore a volume; `?node=N`, and `snapshot=ID` or `until=TIME`, are optional",
     role: "admin",
     isRepeatable: true,
     handle: (request, context) => beginOnVolumes(request, context, "restore"),
   }),
 
   route("POST /skep/v1/backups/:id/verify", {
-    summary: "Verify a backup; optional are `?node=N`, and `snapshot=ID` or `until=TIME`",
+    summary: "Verify a backup; `?node=N`, and `snapshot=ID` or `until=TIME`, are optional",
     role: "operator",
     isRepeatable: true,
     handle: (request, context) => beginOnVolumes(request, context, "verify"),

@@ -42,7 +42,8 @@ export const restoreRoutes: readonly Route[] = [
 
   // The restore goes on if the client disconnects, because images can take longer than a connection lasts.
   route("POST /skep/v1/swarm/restore/repository", {
-    summary: "Restore the state from a repository: `?listenAddr=…&advertiseAddr=…`",
+    summary:
+      "Restore the state [from a repository](../guides/disaster.md), whose credentials are in the body: `?listenAddr=…&advertiseAddr=…`",
     role: "admin",
     audit: "request",
     body: RepositoryRestoreRequest,

@@ -21,7 +21,7 @@ import { type Route, route } from "../route.js";
 
 export const maintenanceRoutes: readonly Route[] = [
   route("POST /skep/v1/drain/plan", {
-    summary: 'Plan a drain; body `{"Nodes": ["host2"]}`',
+    summary: '[Plan a drain](../guides/reboot.md#the-plan); body `{"Nodes": ["host2"]}`',
     role: "admin",
     body: DrainPlanRequest,
     handle: async (request, context, reply) => {

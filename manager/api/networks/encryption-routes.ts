@@ -12,14 +12,15 @@ import { type Route, route } from "../route.js";
 
 export const encryptionRoutes: readonly Route[] = [
   route("GET /skep/v1/networks/:id/encryption", {
-    summary: "The state of a switch of the encryption",
+    summary: "The state of [a switch of the encryption](../guides/encryption.md#existing-networks)",
     role: "viewer",
     handle: (request, context) =>
       readCommitted(context, (view) => showEncryption(view, findNetwork(view, pathId(request)))),
   }),
 
   route("POST /skep/v1/networks/:id/encryption", {
-    summary: 'Switch the encryption; body `{"Encrypted": true}`',
+    summary:
+      '[Switch the encryption](../guides/encryption.md#existing-networks); body `{"Encrypted": true}`',
     // Only an administrator may switch it off: the handler checks that.
     role: "operator",
     isRepeatable: true,

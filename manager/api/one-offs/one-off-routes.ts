@@ -24,7 +24,7 @@ import { type Route, route } from "../route.js";
 
 export const oneOffRoutes: readonly Route[] = [
   route("POST /skep/v1/one-offs", {
-    summary: "Prepare a one-off task; Docker's `DELETE /services/:id` removes it",
+    summary: "Prepare a one-off task for `skep run`; Docker's `DELETE /services/:id` removes it",
     isInternal: true,
     role: "operator",
     isRepeatable: true,

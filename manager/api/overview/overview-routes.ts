@@ -49,7 +49,8 @@ export const overviewRoutes: readonly Route[] = [
   }),
 
   route("GET /skep/v1/overview", {
-    summary: "Nodes, services and tasks in short, and with `?follow=1` their changes",
+    summary:
+      "Nodes, services and tasks in short, and with `?follow=1` their changes, as JSON lines",
     isInternal: true,
     role: "viewer",
     handle: async (request, context, reply) => {

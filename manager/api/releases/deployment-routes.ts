@@ -52,7 +52,7 @@ export const deploymentRoutes: readonly Route[] = [
   }),
 
   route("POST /skep/v1/stacks/:id/deployments/:deployment/files", {
-    summary: "Upload a secret or a config of a deployment",
+    summary: "Upload a secret or a config of a [deployment](../design/deployments.md)",
     isInternal: true,
     role: "operator",
     isRepeatable: true,
@@ -70,7 +70,7 @@ export const deploymentRoutes: readonly Route[] = [
   }),
 
   route("POST /skep/v1/stacks/:id/deployments/:deployment/start", {
-    summary: "Hand a deployment to the leader",
+    summary: "Hand a [deployment](../design/deployments.md) to the leader",
     isInternal: true,
     role: "operator",
     isRepeatable: true,

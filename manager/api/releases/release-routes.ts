@@ -40,7 +40,7 @@ const dryRunnerOf = perServer(dryRunner);
 
 export const releaseRoutes: readonly Route[] = [
   route("POST /skep/v1/stacks/:id/deployments/:deployment/begin", {
-    summary: "Take the lease of a deployment",
+    summary: "Take the lease of a [deployment](../design/deployments.md)",
     isInternal: true,
     role: "operator",
     isRepeatable: true,
@@ -59,7 +59,7 @@ export const releaseRoutes: readonly Route[] = [
   }),
 
   route("POST /skep/v1/stacks/:id/deployments/:deployment/renew", {
-    summary: "Renew the lease of a deployment",
+    summary: "Renew the lease of a [deployment](../design/deployments.md)",
     isInternal: true,
     role: "operator",
     isRepeatable: true,
@@ -69,7 +69,7 @@ export const releaseRoutes: readonly Route[] = [
   }),
 
   route("POST /skep/v1/stacks/:id/deployments/:deployment/end", {
-    summary: "End the lease of a deployment",
+    summary: "End the lease of a [deployment](../design/deployments.md)",
     isInternal: true,
     role: "operator",
     isRepeatable: true,

@@ -9,7 +9,7 @@ import { type Route, route } from "../route.js";
 
 export const maintenancePageRoutes: readonly Route[] = [
   route("POST /skep/v1/routes/maintenance", {
-    summary: "Turn the maintenance page on or off",
+    summary: "Turn [the maintenance page](../concepts/routes.md#maintenance) on or off",
     role: "operator",
     isRepeatable: true,
     body: RouteMaintenanceRequest,

@@ -9,7 +9,7 @@ import { type Route, route } from "../route.js";
 
 export const probeRoutes: readonly Route[] = [
   route("GET /skep/v1/nodes/:id/route-probe", {
-    summary: "Let the node try a route: `?url=URL`",
+    summary: "Let the node [try a route](../design/stacks.md#the-route-probe): `?url=URL`",
     isInternal: true,
     role: "operator",
     handle: async (request, context): Promise<RouteProbe> => {

@@ -11,7 +11,7 @@ const NEVER = new AbortController().signal;
 
 export const certificateRetryRoutes: readonly Route[] = [
   route("POST /skep/v1/routes/retry", {
-    summary: "Order failed certificates again",
+    summary: "[Order failed certificates again](../guides/certificates.md#after-a-failure)",
     role: "operator",
     isRepeatable: true,
     body: RouteRetryRequest,

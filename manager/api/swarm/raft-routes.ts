@@ -11,7 +11,8 @@ import { RawResponse, type Route, route } from "../route.js";
 export const raftRoutes: readonly Route[] = [
   // Managers with the same sequence number must have the same hash, also after a restart.
   route("GET /skep/v1/state", {
-    summary: "The sequence number and the hash of this manager's state",
+    summary:
+      "The sequence number and the hash of this manager's state; at the same number, the hash is equal on all managers",
     isInternal: true,
     role: "viewer",
     handle: async (_request, context) =>
@@ -40,7 +41,8 @@ export const raftRoutes: readonly Route[] = [
   }),
 
   route("GET /skep/v1/swarm/backup", {
-    summary: "An unencrypted backup of the state (`application/vnd.skep.backup`)",
+    summary:
+      "An [unencrypted](../concepts/security.md#encryption-at-rest) backup of the state (`application/vnd.skep.backup`)",
     role: "admin",
     handle: async (_request, context, reply) => {
       const backup = await readCommitted(context, (_view, manager) => manager.backup());
