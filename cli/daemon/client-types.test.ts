@@ -16,7 +16,7 @@ test("the route gives the type of the response", () => {
   });
 });
 
-test("a request that does not fit the table is refused", () => {
+test("a request that does not fit its route is refused", () => {
   expectTypeOf(async (client: Client) => {
     // @ts-expect-error -- the path is misspelt
     await client.request("GET /node");

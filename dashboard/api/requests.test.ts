@@ -14,7 +14,7 @@ test("a change is sent as JSON to a relative path, also if its route has no body
 });
 
 // The compiler checks this test: `npm run check -- dashboard-types`.
-test("requests have the types of the table", () => {
+test("requests have the types of their routes", () => {
   expectTypeOf(async () => {
     expectTypeOf(await request("GET /nodes/:id", { id: "host1" })).toEqualTypeOf<Node>();
     // @ts-expect-error -- the path is misspelt

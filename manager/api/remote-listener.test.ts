@@ -106,10 +106,10 @@ test.each(["worker", "manager"] as const)(
         keepAlive: true,
       });
       onTestFinished(() => agent.destroy());
-      const { routes } = api.server;
-      expect(routes.length).toBeGreaterThan(50);
-      const ofOther = byTier({ gate: routes.slice(0, 3), release: routes });
-      for (const route of authority === own.authority ? routes : ofOther) {
+      const { routeNames } = api.server;
+      expect(routeNames.length).toBeGreaterThan(50);
+      const ofOther = byTier({ gate: routeNames.slice(0, 3), release: routeNames });
+      for (const route of authority === own.authority ? routeNames : ofOther) {
         const [method, path = ""] = route.split(" ");
         expect([route, (await call(agent, path, method)).status]).toEqual([route, 401]);
       }

@@ -3,7 +3,7 @@ import { describe, expectTypeOf, test } from "vitest";
 import { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { SwarmSpec } from "../../shared/docker-api/swarm-spec.js";
 import { pathId, readJson } from "./request-input.js";
-import { passedRoute, route, type RouteReply, SerializedJson } from "./route.js";
+import { proxiedRoute, route, type RouteReply, SerializedJson } from "./route.js";
 
 const role = "admin";
 const handle = (): undefined => undefined;
@@ -65,6 +65,6 @@ describe("the compiler refuses", () => {
     // @ts-expect-error -- the role is missing
     route("POST /swarm/leave", { handle });
     // @ts-expect-error -- the role is missing
-    passedRoute("GET /events", {});
+    proxiedRoute("GET /events", {});
   });
 });

@@ -30,7 +30,10 @@ export interface Route extends RouteFacts {
   readonly name: ApiRoute;
   /** The schema of a JSON body. */
   readonly body?: TSchema;
-  /** The media type of a body that the handler gets as a stream. */
+  /**
+   * The media type of a body that the handler gets as a stream. Its parser is registered for the
+   * whole server, so every route gets a body of this type as a stream.
+   */
   readonly upload?: string;
   /** A route that `api-frontend.ts` passes on has no handler. */
   readonly handle?: Handler<FastifyRequest, unknown>;
@@ -62,7 +65,7 @@ export function route<R extends ApiRoute>(name: R, declaration: Declaration<NoIn
 }
 
 /** Declares a route that `api-frontend.ts` passes on: to the monitoring, an engine, another node or the registry. */
-export function passedRoute(name: ApiRoute, facts: RouteFacts): Route {
+export function proxiedRoute(name: ApiRoute, facts: RouteFacts): Route {
   return { ...facts, name };
 }
 

@@ -62,7 +62,7 @@ export interface ApiServerOptions {
 
 export interface ApiServer {
   /** The API's own routes: `GET /services/:id`. */
-  readonly routes: readonly string[];
+  readonly routeNames: readonly string[];
   /**
    * Can be called for several addresses.
    * @throws UnavailableError another process listens on this address.
@@ -96,9 +96,9 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const events = new EventsHandler(context);
   const recorder = new AuditRecorder(context);
   const taskContainers = new TaskContainerHandler(context);
-  const routes: string[] = [];
+  const routeNames: string[] = [];
   const app = createApp(context, ({ method, url }) => {
-    routes.push(...[method].flat().map((name) => `${name} ${url}`));
+    routeNames.push(...[method].flat().map((name) => `${name} ${url}`));
   });
   serveRoutes(app, options.routes, context);
   measureRoutes(app, measurements, clock);
@@ -107,7 +107,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const servers: ApiFrontend[] = [];
 
   return {
-    routes,
+    routeNames,
     listen: async (address) => {
       await ready;
       const engineHeaders = (request: IncomingMessage, path: string): OutgoingHttpHeaders =>

@@ -1,4 +1,4 @@
-/** What a client gives for a route of the table, and the method and URL that follow from it. */
+/** What a client gives for a route of the API, and the method and URL that follow from it. */
 import type { ApiRoute, ApiRoutes, PathParameters } from "./api-routes.js";
 
 /** A list gives its parameter once for each item. */

@@ -181,7 +181,7 @@ export class ApiFixture {
   async readEverything(): Promise<string> {
     const view = this.store.committed;
     const objects = [...view.services(), ...view.secrets(), ...view.networks()];
-    const paths = this.server.routes
+    const paths = this.server.routeNames
       .filter((route) => route.startsWith("GET ") && !/\/(?:logs|overview)$/.test(route))
       .map((route) => route.slice("GET ".length))
       .flatMap((path) => [path, ...objects.map(({ id }) => path.replace(":id", id))]);

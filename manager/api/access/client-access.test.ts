@@ -73,7 +73,7 @@ describe("every route of the API", () => {
   );
 
   test("refuses clients without a valid certificate", async () => {
-    for (const route of api.server.routes)
+    for (const route of api.server.routeNames)
       expect([route, (await callAs("nobody", requestOf(route))).status]).toEqual([route, 401]);
   });
 });

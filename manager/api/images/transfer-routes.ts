@@ -1,22 +1,22 @@
 /** Builds, pushes and the cluster's registry, whose streams `image-handler.ts` passes on. */
-import { passedRoute, type Route } from "../route.js";
+import { proxiedRoute, type Route } from "../route.js";
 
 export const imageTransferRoutes: readonly Route[] = [
-  passedRoute("POST /skep/v1/nodes/:id/build", {
+  proxiedRoute("POST /skep/v1/nodes/:id/build", {
     summary: "`POST /build` of that node's engine",
     isInternal: true,
     role: "admin",
     audit: "request",
   }),
-  passedRoute("POST /skep/v1/nodes/:id/push", {
+  proxiedRoute("POST /skep/v1/nodes/:id/push", {
     summary: "Push an image of that node's engine to the cluster: `?image=I&name=NAME`",
     isInternal: true,
     role: "admin",
   }),
 
   // These are the requests of Skep's clients. `RouteRules` gives every path of the registry this role.
-  passedRoute("GET /v2/*name/blobs/*digest", { role: "operator" }),
-  passedRoute("POST /v2/*name/blobs/uploads/", { role: "operator" }),
-  passedRoute("GET /v2/*name/manifests/*reference", { role: "operator" }),
-  passedRoute("PUT /v2/*name/manifests/*reference", { role: "operator" }),
+  proxiedRoute("GET /v2/*name/blobs/*digest", { role: "operator" }),
+  proxiedRoute("POST /v2/*name/blobs/uploads/", { role: "operator" }),
+  proxiedRoute("GET /v2/*name/manifests/*reference", { role: "operator" }),
+  proxiedRoute("PUT /v2/*name/manifests/*reference", { role: "operator" }),
 ];

@@ -1,8 +1,8 @@
 /** Metrics and health, which the host's `MonitoringHandler` answers. */
-import { passedRoute, type Route } from "../route.js";
+import { proxiedRoute, type Route } from "../route.js";
 
 export const monitoringRoutes: readonly Route[] = [
-  passedRoute("GET /healthz", { role: "viewer" }),
-  passedRoute("GET /readyz", { role: "viewer" }),
-  passedRoute("GET /metrics", { role: "viewer" }),
+  proxiedRoute("GET /healthz", { role: "viewer" }),
+  proxiedRoute("GET /readyz", { role: "viewer" }),
+  proxiedRoute("GET /metrics", { role: "viewer" }),
 ];

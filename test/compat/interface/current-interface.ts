@@ -37,7 +37,7 @@ export async function currentInterface(): Promise<unknown> {
   await skepd.kill("SIGTERM");
   Object.assign(exits, await statusesOf(skepd, WITHOUT_DAEMON), await daemonStatuses());
   await using api = await ApiFixture.start({ role: "none" });
-  const routes = [...api.server.routes, ...MONITORING_PATHS.map((path) => `GET ${path}`)];
+  const routes = [...api.server.routeNames, ...MONITORING_PATHS.map((path) => `GET ${path}`)];
   return withSortedKeys({
     commands: await commandsBelow("skep"),
     skepd: { flags: await daemonFlags() },
