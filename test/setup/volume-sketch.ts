@@ -17,6 +17,8 @@ export interface VolumeSketch {
   readonly down?: readonly string[];
   /** The host names that differ from the ids of their nodes. */
   readonly hostnames?: Readonly<Record<string, string>>;
+  /** These nodes were created after the tasks. The others are as old as the recorded copies. */
+  readonly joinedAgain?: readonly string[];
   /** The service `db` mounts the volume. It has one replica by default. */
   readonly replicas?: number;
   readonly labels?: Readonly<Record<string, string>>;
@@ -33,6 +35,9 @@ export interface SlotTask {
   readonly endedAtMs?: number | undefined;
 }
 
+/** The nodes are created at 0, the tasks at this time, and the nodes that have joined again at twice this time. */
+export const TASKS_CREATED_MS = 1_000_000;
+
 const TEMPLATE = {
   ContainerSpec: { Mounts: [{ Type: "volume" as const, Source: "data", Target: "/data" }] },
 };
@@ -40,10 +45,21 @@ const TEMPLATE = {
 export async function buildSketch(
   sketch: VolumeSketch,
 ): Promise<{ view: StoreView; input: VolumeInput }> {
-  const { store } = createMemoryStore({ clock: new ManualClock() });
-  await store.update((tx) => {
-    for (const change of changesOf(sketch)) tx.apply(change);
-  });
+  const clock = new ManualClock(0);
+  const { store } = createMemoryStore({ clock });
+  const { joinedAgain = [] } = sketch;
+  const early = Object.keys(sketch.nodes).filter((id) => !joinedAgain.includes(id));
+  const stages = [
+    newNodes(sketch, early),
+    newServiceAndTasks(sketch),
+    newNodes(sketch, joinedAgain),
+  ];
+  for (const changes of stages) {
+    await store.update((tx) => {
+      for (const change of changes) tx.apply(change);
+    });
+    clock.shiftWall(TASKS_CREATED_MS);
+  }
   const view = store.committed;
   const reports = view
     .nodes()
@@ -61,16 +77,20 @@ export async function buildSketch(
   return { view, input };
 }
 
-function changesOf(sketch: VolumeSketch): Change[] {
-  const { down = [], hostnames = {}, labels = {}, replicas = 1, tasks = [] } = sketch;
+function newNodes(sketch: VolumeSketch, ids: readonly string[]): Change[] {
+  const { down = [], hostnames = {}, nodes } = sketch;
+  return ids.map((id) => {
+    const node = sampleNode({ id, state: down.includes(id) ? "down" : "ready" });
+    const description = { Hostname: hostnames[id] ?? id, ...describeDisk(nodes[id]!) };
+    return { kind: "create-node", node: { ...node, description } };
+  });
+}
+
+function newServiceAndTasks(sketch: VolumeSketch): Change[] {
+  const { labels = {}, replicas = 1, tasks = [] } = sketch;
   const { revision, service } = sampleService({ name: "db", replicas, template: TEMPLATE });
   const frame = { ...service.frame, Labels: labels };
   const changes: Change[] = [{ kind: "create-service", service: { ...service, frame }, revision }];
-  for (const [id, disk] of Object.entries(sketch.nodes)) {
-    const node = sampleNode({ id, state: down.includes(id) ? "down" : "ready" });
-    const description = { Hostname: hostnames[id] ?? id, ...describeDisk(disk) };
-    changes.push({ kind: "create-node", node: { ...node, description } });
-  }
   for (const { endedAtMs, node, slot } of tasks) {
     const state = endedAtMs === undefined ? "running" : "failed";
     const task = sampleTask({ node, slot, state, createdAtMs: endedAtMs ?? 0 });

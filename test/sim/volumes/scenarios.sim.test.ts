@@ -157,6 +157,23 @@ describe("no task starts empty while its volume has a backup", () => {
   );
 });
 
+test("a slot that has started empty during a restore keeps that copy when the removed host joins again", () =>
+  play("site", async ({ home, user, world }) => {
+    const original = home.find("site-cache")!;
+    await user.removeNode(home.worker.nodeId);
+    const id = await user.begin({ operation: "restore", volumes: ["site-uploads"] });
+    const newHost = (): VolumeHost | undefined =>
+      world.hosts.find((host) => host !== home && host.running().length > 0);
+    expect(await world.until(() => newHost() !== undefined, OUTAGE_MS, 10)).toBe(true);
+    const [container] = newHost()!.running();
+    await user.joinAgain(home);
+    expect(allOperations(world.view)).toMatchObject([{ id }]);
+    await world.advance(OUTAGE_MS);
+    expect(servicesThatWait(world)).toEqual([]);
+    expect(newHost()?.running()).toEqual([container]);
+    expect(home.copies).toContain(original);
+  }));
+
 describe("a move", () => {
   test("stops one slot, takes its last writes along, and removes the original", () =>
     play("standby", async ({ complete, home, other }) => {

@@ -13,6 +13,7 @@ import { declaredPolicy } from "../model/volume-policy.js";
 import { currentCopy, currentNode, hasBackups, isSpare } from "../model/volume-state.js";
 import type { Claim } from "./claims.js";
 import type { Draft, DraftVolume } from "./draft.js";
+import { hasStartedEmptyOn } from "./empty-start.js";
 
 /** `db.1`, or `agent.NODE_ID`. Users can set the label `skep.slot` to anything. */
 const SLOT_NAME = /^[\w.-]+\.\w+$/;
@@ -174,7 +175,9 @@ function addCopy(
 
   // Rule 2g. Only a new copy can become current, so this one stays new until the operation has ended.
   const couldBecomeCurrent =
-    report.restoredMs > 0 || currentNode(draft.view, intended) === undefined;
+    report.restoredMs > 0 ||
+    currentNode(draft.view, intended) === undefined ||
+    hasStartedEmptyOn(draft, intended, report);
   if (draft.isBusy(intended) && couldBecomeCurrent) return undefined;
 
   // Rule 2h.

@@ -12,18 +12,19 @@ import {
 } from "../model/volume-state.js";
 import { type Claim, IN_USE } from "./claims.js";
 import type { Candidate, Draft, DraftVolume } from "./draft.js";
+import { hasStartedEmptyOn } from "./empty-start.js";
 
 export function chooseCurrentCopies(draft: Draft): void {
   for (const volume of draft.volumes()) {
     if (draft.isBusy(volume)) continue;
     const node = currentNode(draft.view, volume);
     if (node !== undefined) reviewCurrent(draft, volume, node);
-    else if (volume.candidates.length > 0) chooseAmongCandidates(draft, volume);
+    else if (volume.candidates.length > 0) chooseAmong(draft, volume, volume.candidates);
     else chooseLastSpare(draft, volume);
   }
 }
 
-/** The current copy is on this node. It stays current (rule 3a), with two exceptions. */
+/** The current copy is on this node. It stays current (rule 3a), with three exceptions. */
 function reviewCurrent(draft: Draft, volume: DraftVolume, node: Node): void {
   const current = currentCopy(volume);
   const [firstCandidate] = volume.candidates;
@@ -46,6 +47,12 @@ function reviewCurrent(draft: Draft, volume: DraftVolume, node: Node): void {
   );
   if (current.doubt !== undefined && hasSlotStartedEmpty)
     volume.copies = withCurrent(volume.copies, undefined, firstCandidate.copy.origin.atMs);
+
+  // Rule 3g.
+  const emptyStarts = volume.candidates.filter(({ report }) =>
+    hasStartedEmptyOn(draft, volume, report),
+  );
+  if (emptyStarts.length > 0) chooseAmong(draft, volume, emptyStarts);
 }
 
 /** Rule 3c. A restored state has started a task on the current copy although the newer one existed, so both have writes. */
@@ -66,13 +73,13 @@ function currentSinceMs(current: VolumeCopy, node: Node): number {
 }
 
 /** Rules 3d and 3e. */
-function chooseAmongCandidates(draft: Draft, volume: DraftVolume): void {
+function chooseAmong(draft: Draft, volume: DraftVolume, candidates: readonly Candidate[]): void {
   const lastUseMs = (candidate: Candidate): number =>
     ownClaims(draft, volume, candidate).reduce(
       (latestMs, { usedMs }) => Math.max(latestMs, usedMs),
       candidate.report.restoredMs,
     );
-  const usedLast = latest(volume.candidates, lastUseMs);
+  const usedLast = latest(candidates, lastUseMs);
   // Of two copies that are in use, either may keep the record. Step 4 gives the other one a volume of its own.
   const chosen = usedLast.find((candidate) => lastUseMs(candidate) === IN_USE) ?? onlyOne(usedLast);
   if (chosen !== undefined) promote(draft, volume, chosen);

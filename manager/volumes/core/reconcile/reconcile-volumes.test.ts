@@ -8,6 +8,7 @@ import {
   describeRecord,
   kept,
   record,
+  TASKS_CREATED_MS,
   type VolumeSketch,
 } from "../../../../test/setup/volume-sketch.js";
 import { NO_BACKUPS } from "../model/volume-state.js";
@@ -23,6 +24,13 @@ const TWO_FOR_ONE_SLOT = { n1: disk("a", { slot: "db.1" }), n2: disk("b", { slot
 const WITH_BACKUPS = { backups: { ...NO_BACKUPS, lastGoodMs: 1 } };
 /** The record was written in another epoch than the cluster's. */
 const RESTORED_STATE = { epoch: -1 };
+/** The slot has used a new copy on n2, which is not recorded yet. The host of its former copy has joined again. */
+const EMPTY_START = {
+  nodes: { n1: disk("a"), n2: disk("b", { slot: "db.1" }) },
+  joinedAgain: ["n1"],
+  tasks: [{ slot: 1, node: "n2" }],
+  stored: [DB_ON_N1],
+};
 
 const CASES: [rule: string, sketch: VolumeSketch, records: string[]][] = [
   [
@@ -215,6 +223,36 @@ const CASES: [rule: string, sketch: VolumeSketch, records: string[]][] = [
     "3f: the last spare becomes current when the others are removed",
     { nodes: { n1: {}, n2: disk("b") }, stored: [TWO_SPARES] },
     ["data [db.1] b@n2 current"],
+  ],
+  [
+    "3g: an empty start stays in use when the host of the lost copy joins again",
+    EMPTY_START,
+    ["data [db.1] a@n1 kept, b@n2 current"],
+  ],
+  [
+    "3g: it is left out until an operation has ended",
+    { ...EMPTY_START, busy: ["data"] },
+    ["data [db.1] a@n1 current"],
+  ],
+  [
+    "3g: it does not replace a copy whose host has never left",
+    { ...EMPTY_START, joinedAgain: [] },
+    ["data [db.1] a@n1 current, b@n2 spare"],
+  ],
+  [
+    "3g: it does not replace a copy that an operation has put in place since",
+    {
+      ...EMPTY_START,
+      stored: [
+        record("data", ["db.1"], [current("a", "n1", { restoredMs: TASKS_CREATED_MS + 1 })]),
+      ],
+    },
+    ["data [db.1] a@n1 current, b@n2 spare"],
+  ],
+  [
+    "3g: it does not replace a copy with backups",
+    { ...EMPTY_START, stored: [{ ...DB_ON_N1, ...WITH_BACKUPS }] },
+    ["data [db.1] a@n1 current, b@n2 spare"],
   ],
   [
     "4a: a task that ended before a move does not claim the moved copy",
