@@ -48,6 +48,7 @@ const NAMED_ONLY: Readonly<Record<string, readonly string[]>> = {
   "cli/stack/deploy.ts": ["swarm join"],
   "cli/stack/releases/find-releases.ts": ["service"],
   "manager/access/check-service-changes.ts": ["run"],
+  "manager/api/one-offs/one-off-routes.ts": ["run"],
   "manager/raft/snapshots/snapshot-stream.ts": ["swarm restore"],
   "manager/volume-operations/core/request.ts": ["swarm restore"],
   "node/cluster-node.ts": ["swarm restore"],
