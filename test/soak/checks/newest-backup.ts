@@ -26,7 +26,7 @@ async function restore(site: Site, stack: Stack): Promise<string[]> {
   return lossesIn(restored, evidence);
 }
 
-/** The schedule has one backup in each span of that length. The first may fail by the last fault. */
+/** The schedule begins one backup in each calm. The last fault may fail it, so this also waits for the next one. */
 function getsBackupInCalm({ evidence, managers }: Site, stack: Stack): Promise<boolean> {
   return holdsWithin(CALM_MS + RECOVERY_MS, async () => {
     const { LastBackup } = await managers.read("GET /skep/v1/volumes/:id", { id: stack.volumeKey });
