@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { type Span, TRAFFIC, withFailover } from "../evidence.js";
-import { FAILOVER_MS, NOTICE_MS, RECOVERY_MS } from "../limits.js";
+import { FAILOVER_MS, HANDOVER_MS, NOTICE_MS, RECOVERY_MS } from "../limits.js";
 import { HOSTS } from "../site/hosts.js";
 import { nameOf, ROLES } from "../site/observer.js";
 import { holdsWithin, type Site } from "../site/site.js";
@@ -19,6 +19,8 @@ export interface Fault {
    * the wrong host are refused while it lasts. `all`: Skep promises nothing.
    */
   readonly refuses: "nobody" | "failover" | "some" | "all";
+  /** The containers of its host go on, also when the node is down. */
+  readonly keepsContainers?: true;
   /** If it ends within this time, its node must not count as down, and so keeps its tasks. */
   readonly toleratedS?: number;
   /** The problem that it opens if it lasts, as `KIND SUBJECT`. Without one, it never lasts. */
@@ -62,6 +64,7 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   const span = { hosts: absent, fromMs: Date.now(), untilMs: Infinity };
   evidence.faults.push(span);
   const wasWhole = observer.wholeHosts.includes(host);
+  const hadPrimary = observer.hostOf.primary === host;
   const hadUploads = absent.includes(observer.hostOf.uploads);
 
   const [start, end] = await hosts.alone(absent, async () => {
@@ -85,6 +88,8 @@ async function inject(site: Site, fault: Fault, host: string, length: Length): P
   if (fault.refuses === "failover")
     for (const change of [start, end]) evidence.excuse(TRAFFIC, "some", withFailover(change));
   else if (fault.refuses !== "nobody") evidence.excuse(TRAFFIC, fault.refuses, withFailover(whole));
+  if (fault.keepsContainers && hadPrimary && downMs > whole.fromMs)
+    evidence.excuse(["orders"], "all", { fromMs: downMs, untilMs: downMs + HANDOVER_MS });
 
   const lengthMs = whole.untilMs - whole.fromMs;
   if (lengthMs >= (fault.toleratedS ?? 0) * SECOND_MS) {

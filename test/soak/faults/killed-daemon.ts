@@ -8,6 +8,7 @@ export function killedDaemon(daemon: DaemonName): StepKind {
     faultStep(choices, {
       title: `${daemon} on HOST is killed`,
       refuses: "failover",
+      keepsContainers: true,
       // The session limit is 30 s, and a started daemon needs a moment to connect.
       toleratedS: daemon === "skepd" ? 25 : 0,
       problem: nodeIsDown,

@@ -9,6 +9,7 @@ export function pausedDaemon(daemon: DaemonName): StepKind {
     faultStep(choices, {
       title: `${daemon} on HOST is paused`,
       refuses: "failover",
+      keepsContainers: true,
       // The engine limit is 10 s, and counts from the last answer.
       toleratedS: daemon === "dockerd" ? 6 : 0,
       problem: nodeIsDown,

@@ -26,7 +26,7 @@ export class Observer {
   lookedMs = 0;
   /** The times in which a host was drained, or lacked a ready member of the database or of its etcd. */
   readonly membersAway: Omit<Absence, "cause">[] = [];
-  /** When each host was last seen to be down. */
+  /** When each host last went down. */
   readonly downMs = new Map<string, number>();
   problems: readonly Problem[] = [];
   readonly #managers: Managers;
@@ -72,10 +72,11 @@ export class Observer {
     this.#noteRole("leader", names.get(leader?.ID));
     this.#noteRole("primary", names.get(primary?.NodeID));
     this.#noteRole("uploads", uploads?.Hostname);
-    for (const { ID, Spec, Status } of nodes) {
+    for (const { ID, Spec, Status, UpdatedAt } of nodes) {
       const host = names.get(ID) ?? ID;
+      if (Status.State === "down" && !this.#facts.get(host)?.startsWith("down"))
+        this.downMs.set(host, Date.parse(UpdatedAt));
       this.#noteFact(host, `${Status.State}, ${Spec.Availability ?? ""}`);
-      if (Status.State === "down") this.downMs.set(host, lookedMs);
     }
     this.wholeHosts = ready
       .filter((id) => !unready.some(({ NodeID }) => NodeID === id))
