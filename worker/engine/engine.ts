@@ -77,7 +77,7 @@ export interface Engine {
   describe(signal: AbortSignal): Promise<NodeDescription>;
   /**
    * Pulls the image and creates the container, without starting it. A repeated call completes what an
-   * interrupted call has left undone.
+   * interrupted call has left undone, and writes the secrets and configs again.
    * @throws TaskRefusedError, ImageUnavailableError
    */
   prepare(run: TaskRun, signal: AbortSignal): Promise<TaskObservation>;

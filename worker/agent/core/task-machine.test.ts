@@ -101,9 +101,12 @@ describe("one step", () => {
   test.each([
     ["running", "accepted", CREATED, "report preparing"],
     ["running", "preparing", CREATED, "prepare"],
-    ["running", "ready", CREATED, "report starting"],
+    // A reboot has removed the files of its secrets.
+    ["ready", "ready", CREATED, "prepare"],
+    ["running", "ready", CREATED, "prepare"],
+    ["running", "starting", CREATED, "prepare"],
     ["shutdown", "preparing", CREATED, "report shutdown"],
-  ] satisfies Row[])("after an interrupted preparation: desired %s, %s, %o: %s", (...row) => {
+  ] satisfies Row[])("after a restart of the agent: desired %s, %s, %o: %s", (...row) => {
     const [desired, reported, observed, expected] = row;
     const input = { ...situation(desired, reported, observed), isUnprepared: true };
     expect(say(nextStep(input))).toBe(expected);

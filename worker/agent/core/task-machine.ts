@@ -50,7 +50,7 @@ export interface TaskStepInput {
   readonly observed: TaskObservation;
   /**
    * No preparation has ended since this process of the agent started. A container that exists may then lack
-   * what follows its creation, such as its further networks.
+   * what follows its creation, such as its further networks, or what a reboot removes, such as its secrets.
    */
   readonly isUnprepared?: boolean;
   /** The container had already exited when the agent first inspected it after its own start, or after the loss of its engine. */
@@ -160,8 +160,9 @@ function stepTowardsPrepared({ reported, launches }: TaskStepInput): Step {
 
 function whileCreated(input: TaskStepInput): Step {
   const { desired, isUnprepared = false, launches, observed, reported } = input;
+  if (isUnprepared && observedRank(reported) < observedRank("running"))
+    return stepTowardsPrepared(input);
   if (observedRank(reported) < observedRank("ready")) {
-    if (isUnprepared) return stepTowardsPrepared(input);
     return report({ state: "ready", message: "prepared", ...containerOf(observed) });
   }
   if (launches === "hold" || (desired === "ready" && launches !== "resume")) return WAIT;

@@ -13,6 +13,7 @@ import { patienceMs } from "../../../test/setup/patience.js";
 import { patientClock } from "../../../test/setup/patient-clock.js";
 import { sampleConfig, sampleSecret } from "../../../test/store/samples.js";
 import type { EngineIdentity, TaskRun } from "../engine.js";
+import { MemoryFiles } from "../memory-files.js";
 import { ProcessEngine } from "./process-engine.js";
 import { truncateOutput } from "./task-output.js";
 
@@ -275,6 +276,9 @@ test("secrets and configs are files in memory, named by the environment until th
     'the process engine cannot place secret "pw" at /etc/pw: use a relative target',
   );
   await expect(engine.prepare(withTarget("a/../../pw"))).rejects.toThrow("cannot place");
+  // A reboot between the preparation and the start removes the files.
+  await engine.prepare(withTarget("a/pw"));
+  await new MemoryFiles(identity, { engine: "process" }).remove(TASK);
   await launch(withTarget("a/pw"));
   expect(await ended(engine)).toMatchObject({ exitCode: 0 });
   const text = await readFile(join(root, `cluster.${identity.nodeId}`, TASK, "output.log"), "utf8");

@@ -190,8 +190,8 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
   }
 
   async #prepare(run: TaskRun): Promise<TaskObservation> {
-    const folder = this.#folder(run.taskId);
-    if ((await folder.readTask()) === undefined) {
+    const { kind } = await this.observe(run.taskId);
+    if (kind === "absent" || kind === "created") {
       const spec = run.template.template.ContainerSpec ?? {};
       const { StopSignal: stopSignal = "" } = spec;
       if (stopSignal !== "" && signalNamed(stopSignal) === undefined) {
@@ -203,7 +203,7 @@ export class ProcessEngine implements Engine, LogSource, UsageSource {
       const owner = planned.user === undefined ? undefined : await resolveUser(planned.user);
       const variables = await writeTaskFiles(this.#files, run, values, owner);
       const plan = { ...planned, env: { ...planned.env, ...variables } };
-      await folder.create({ plan, ...(owner === undefined ? {} : { owner }) });
+      await this.#folder(run.taskId).create({ plan, ...(owner === undefined ? {} : { owner }) });
     }
     return this.observe(run.taskId);
   }
