@@ -2,8 +2,8 @@
  * Scheduling speed with the cluster sizes of SwarmKit's scheduler benchmark: from the start of the
  * scheduler to the last assignment committed in the store, with an in-memory log as in SwarmKit's.
  */
-import { runLoops } from "../manager/loops/control-loop.js";
-import { Scheduler } from "../manager/orchestration/scheduler/scheduler.js";
+import { runLoops } from "../manager/leader/loops/control-loop.js";
+import { Scheduler } from "../manager/scheduling/scheduler.js";
 import type { Change } from "../manager/store/core/change.js";
 import { createMemoryStore } from "../manager/store/memory-store.js";
 import type { StoreAccess } from "../manager/store/store-access.js";

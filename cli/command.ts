@@ -4,7 +4,7 @@ import { UsageError } from "./errors.js";
 import type { CompletionSource } from "./flags/completion-sources.js";
 import type { FlagSet, FlagValues } from "./flags/flag.js";
 import { type FlagPosition, parseLine } from "./flags/parse-line.js";
-import { withFullNames } from "./stack/short-names.js";
+import { withFullNames } from "./stacks/short-names.js";
 
 export interface ArgumentCount {
   readonly min: number;

@@ -111,7 +111,7 @@ async function guardIfDeployment(
   const at = args.findIndex((word) => COMMAND_TREE.some(({ name }) => name === word));
   const command = DEPLOY_COMMANDS.find((names) => names.every((name, i) => args[at + i] === name));
   if (command === undefined) return;
-  const { guardAfterMistypedLine } = await import("./stack/releases/rollback-guard.js");
+  const { guardAfterMistypedLine } = await import("./stacks/releases/rollback-guard.js");
   const machine = { ...program, readText: textReader(program) };
   await guardAfterMistypedLine(machine, args.slice(at + command.length), error);
 }

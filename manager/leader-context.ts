@@ -5,27 +5,29 @@ import type { Measurements } from "../shared/metrics/measurements.js";
 import type { NodeId } from "../shared/model/ids.js";
 import type { RouterReport } from "../shared/model/route-table.js";
 import type { Random } from "../shared/ports/random.js";
-import { checkWritesOf } from "./access/check-writes.js";
-import { type JobContext, within } from "./backups/job-context.js";
+import { checkWritesOf } from "./api/access/check-writes.js";
+import type { ApiFeature } from "./api/api-feature.js";
 import type { Consensus, ConsensusOptions } from "./consensus/consensus.js";
 import { createBackup } from "./consensus/force-new-cluster.js";
 import type { ManagerList } from "./consensus/membership/manager-list.js";
 import type { RaftGroup } from "./consensus/membership/membership-reconciler.js";
-import type { NodeAsker } from "./deployments/ask-nodes.js";
-import type { ImageStore } from "./images/image-store.js";
-import type { LoopContext } from "./loops/loop.js";
-import { runCommand } from "./node-access/tunnels/container-commands.js";
-import type { Tunnels } from "./node-access/tunnels/tunnels.js";
-import type { CheckWrites } from "./operations/operation-kind.js";
-import type { ManagerStatuses } from "./problems/rule-input.js";
+import { runCommand } from "./dispatcher/node-access/tunnels/container-commands.js";
+import type { Tunnels } from "./dispatcher/node-access/tunnels/tunnels.js";
+import type { ImageStore } from "./features/images/image-store.js";
 import {
   type DnsOrdersOptions,
   LEGO_COMMAND_LIMIT_MS,
-} from "./routes/certificates/dns/dns-orders.js";
-import type { RouterObservations } from "./routes/route-publisher.js";
-import type { NodeVolumes } from "./volume-operations/transport/node-volumes.js";
+} from "./features/routes/certificates/dns/dns-orders.js";
+import type { RouterObservations } from "./features/routes/route-publisher.js";
+import type { NodeAsker } from "./features/stacks/deployments/ask-nodes.js";
+import { type JobContext, within } from "./features/volumes/backups/job-context.js";
+import type { NodeVolumes } from "./features/volumes/operations/transport/node-volumes.js";
+import type { LoopContext } from "./leader/loops/loop.js";
+import type { CheckWrites } from "./leader/operations/operation-kind.js";
+import type { ManagerStatuses } from "./monitoring/problems/rule-input.js";
 
 export interface LeaderContext extends LoopContext {
+  readonly features: readonly ApiFeature[];
   /** This source is cryptographically secure. */
   readonly random: Random;
   readonly measurements: Measurements | undefined;
@@ -53,17 +55,19 @@ export interface LeaderContext extends LoopContext {
  * equally deep.
  */
 const acmeProgram = fileURLToPath(
-  new URL("../manager/routes/certificates/acme-main.js", import.meta.url),
+  new URL("../manager/features/routes/certificates/acme-main.js", import.meta.url),
 );
 
 export function leaderContext(
-  options: Pick<ConsensusOptions, "clock" | "logger" | "measurements" | "random">,
+  options: Pick<ConsensusOptions, "clock" | "logger" | "measurements" | "random"> &
+    Pick<LeaderContext, "features">,
   { log, managers, store }: Consensus,
   manager: LeaderContext["manager"] & Pick<LeaderContext, "images" | "volumes">,
 ): LeaderContext {
   const { clock, logger, measurements, random } = options;
   const { images, tunnels, volumes } = manager;
   return {
+    features: options.features,
     store,
     clock,
     logger,

@@ -14,7 +14,10 @@ import type { HostPort } from "../shared/rpc/host-port.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { CertifiedNode } from "../shared/rpc/tls-identity.js";
 import type { ApiManager } from "./api/api-host.js";
-import type { LoadOf } from "./autoscaling/core/show-autoscaling.js";
+import { Autolock } from "./certificates/autolock/autolock.js";
+import { KeyConfirmation } from "./certificates/autolock/key-confirmation.js";
+import { SpareKeys } from "./certificates/autolock/spare-keys.js";
+import { Issuer } from "./certificates/ca/issuer.js";
 import { Consensus, type ConsensusOptions } from "./consensus/consensus.js";
 import { type Backup, createBackup } from "./consensus/force-new-cluster.js";
 import type { ManagerAddress, ManagerReachability } from "./consensus/membership/manager-list.js";
@@ -25,37 +28,35 @@ import { whyNotReplacing } from "./consensus/node-replacement/node-replacer.js";
 import { raftReport } from "./consensus/raft-report.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
 import { answers } from "./dispatcher/liveness/host-answers.js";
-import { CallForwarder } from "./forward/call-forwarder.js";
-import type { HttpAnswer, HttpRequest } from "./forward/forward-rpc.js";
-import { LeaderClient, type LeaderLocation } from "./forward/leader-client.js";
-import { RequestForwarder } from "./forward/request-forwarder.js";
-import { ImageStore } from "./images/image-store.js";
+import { NodeAccess } from "./dispatcher/node-access/node-access.js";
+import type { LoadOf } from "./features/autoscaling/core/show-autoscaling.js";
+import { FEATURES } from "./features/features.js";
+import { ImageStore } from "./features/images/image-store.js";
+import { Notifier } from "./features/notifications/notifier.js";
+import { parseCertificates } from "./features/routes/certificates/route-certificates.js";
+import type { RouterObservations } from "./features/routes/route-publisher.js";
+import {
+  createVolumeTransport,
+  type VolumeTransport,
+} from "./features/volumes/operations/transport/volume-access.js";
+import { CallForwarder } from "./leader/forward/call-forwarder.js";
+import type { HttpAnswer, HttpRequest } from "./leader/forward/forward-rpc.js";
+import { LeaderClient, type LeaderLocation } from "./leader/forward/leader-client.js";
+import { RequestForwarder } from "./leader/forward/request-forwarder.js";
+import { LeaderLoops } from "./leader/loops/leader-loops.js";
+import { runInTurns } from "./leader/loops/run-in-turns.js";
 import { leaderContext } from "./leader-context.js";
-import { LeaderLoops } from "./loops/leader-loops.js";
-import { runInTurns } from "./loops/run-in-turns.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
-import { NodeAccess } from "./node-access/node-access.js";
-import { Notifier } from "./notifications/notifier.js";
 import {
   type LeaderObservations,
   NO_OBSERVATIONS,
 } from "./orchestration/orchestrator/core/leader-observations.js";
-import { parseCertificates } from "./routes/certificates/route-certificates.js";
-import type { RouterObservations } from "./routes/route-publisher.js";
 import { serveCalls } from "./serve-calls.js";
 import { ServiceLoops } from "./service-loops.js";
 import type { Store } from "./store/store.js";
-import { Autolock } from "./trust/autolock/autolock.js";
-import { KeyConfirmation } from "./trust/autolock/key-confirmation.js";
-import { SpareKeys } from "./trust/autolock/spare-keys.js";
-import { Issuer } from "./trust/ca/issuer.js";
-import {
-  createVolumeTransport,
-  type VolumeTransport,
-} from "./volume-operations/transport/volume-access.js";
 
 export interface ManagerOptions extends Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
   /** Answers public API requests that other managers forward. */
@@ -387,7 +388,7 @@ export class Manager implements ApiManager {
         this.#dispatcher,
         ...this.#serviceLoops.createForTerm(),
         notifier,
-        ...loopsOfLeader(leaderContext(options, consensus, this)),
+        ...loopsOfLeader(leaderContext({ ...options, features: FEATURES }, consensus, this)),
       ],
       prepare: (signal) =>
         runInTurns(parseCertificates(store.committed, clock.wallMs()), clock, signal),

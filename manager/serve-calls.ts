@@ -10,12 +10,17 @@ import type { Consensus } from "./consensus/consensus.js";
 import { JOIN_RAFT, LEAVE_RAFT } from "./consensus/membership/membership-rpc.js";
 import type { MembershipService } from "./consensus/membership/membership-service.js";
 import type { Dispatcher } from "./dispatcher/dispatcher.js";
-import type { CallForwarder } from "./forward/call-forwarder.js";
-import { CallerAccess } from "./forward/caller-access.js";
-import { type HttpAnswer, type HttpRequest, REQUEST, REQUESTS } from "./forward/forward-rpc.js";
-import type { ImageStore } from "./images/image-store.js";
-import { findNamedImages } from "./images/named-images.js";
-import type { NodeAccess } from "./node-access/node-access.js";
+import type { NodeAccess } from "./dispatcher/node-access/node-access.js";
+import type { ImageStore } from "./features/images/image-store.js";
+import { findNamedImages } from "./features/images/named-images.js";
+import type { CallForwarder } from "./leader/forward/call-forwarder.js";
+import { CallerAccess } from "./leader/forward/caller-access.js";
+import {
+  type HttpAnswer,
+  type HttpRequest,
+  REQUEST,
+  REQUESTS,
+} from "./leader/forward/forward-rpc.js";
 
 export interface ServingParts {
   readonly consensus: Consensus;

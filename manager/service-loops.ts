@@ -3,11 +3,11 @@
  * loops keep in memory, so this class holds those of the current term, or of the last one.
  */
 import type { Random } from "../shared/ports/random.js";
-import { Autoscaler } from "./autoscaling/autoscaler.js";
-import { LoadReader } from "./autoscaling/load-reader.js";
-import type { LeaderLoop, LoopContext } from "./loops/loop.js";
-import type { Tunnels } from "./node-access/tunnels/tunnels.js";
-import { RecentlyReleased } from "./orchestration/allocator/core/recently-released.js";
+import { RecentlyReleased } from "./allocation/core/recently-released.js";
+import type { Tunnels } from "./dispatcher/node-access/tunnels/tunnels.js";
+import { Autoscaler } from "./features/autoscaling/autoscaler.js";
+import { LoadReader } from "./features/autoscaling/load-reader.js";
+import type { LeaderLoop, LoopContext } from "./leader/loops/loop.js";
 import { TaskLoops } from "./orchestration/task-loops.js";
 
 interface ServiceLoopsOptions extends LoopContext {

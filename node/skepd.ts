@@ -10,6 +10,7 @@ import { notAManager, notInSwarm, swarmLocked } from "../manager/api/core/not-a-
 import type { RemoteListener } from "../manager/api/remote-listener.js";
 import { type ApiServer, createApiServer } from "../manager/api/server.js";
 import { API_ROUTES } from "../manager/api-routes.js";
+import { FEATURES } from "../manager/features/features.js";
 import type { Manager } from "../manager/manager.js";
 import { EngineClient } from "../shared/engine/engine-client.js";
 import { ClusterError, NoLeaderError } from "../shared/errors/cluster-error.js";
@@ -94,6 +95,7 @@ export class Skepd {
     const apiLogger = logger.child({ part: "api" });
     const api = createApiServer({
       routes: API_ROUTES,
+      features: FEATURES,
       host,
       clock,
       random,

@@ -1,4 +1,4 @@
-/** Builds the dashboard into the files that `manager/api/dashboard/` serves. */
+/** Builds the dashboard into the files that `manager/features/dashboard/` serves. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 

@@ -4,11 +4,11 @@
  */
 import { expect } from "vitest";
 
-import type { AllocationContext } from "../manager/orchestration/allocator/core/allocate.js";
-import { decideAllocation } from "../manager/orchestration/allocator/core/allocate.js";
-import { COOLDOWN_MS } from "../manager/orchestration/allocator/core/cooldowns.js";
-import { PendingAllocations } from "../manager/orchestration/allocator/core/pending-allocations.js";
-import { RecentlyReleased } from "../manager/orchestration/allocator/core/recently-released.js";
+import type { AllocationContext } from "../manager/allocation/core/allocate.js";
+import { decideAllocation } from "../manager/allocation/core/allocate.js";
+import { COOLDOWN_MS } from "../manager/allocation/core/cooldowns.js";
+import { PendingAllocations } from "../manager/allocation/core/pending-allocations.js";
+import { RecentlyReleased } from "../manager/allocation/core/recently-released.js";
 import { applyCommand, type ApplyResult } from "../manager/store/core/apply.js";
 import type { Change, StoreEvent } from "../manager/store/core/change.js";
 import { emptyReplicatedState } from "../manager/store/core/replicated-state.js";

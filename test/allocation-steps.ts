@@ -1,7 +1,10 @@
 /** Random steps of users, nodes and the allocator in a cluster with networks. */
 import fc from "fast-check";
 
-import { checkEndpoint, checkPortsFree } from "../manager/services/core/checks/check-endpoint.js";
+import {
+  checkEndpoint,
+  checkPortsFree,
+} from "../manager/api/services/core/checks/check-endpoint.js";
 import type { Change, StoreEvent } from "../manager/store/core/change.js";
 import type { NetworkCreateRequest } from "../shared/docker-api/network.js";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../shared/model/ids.js";

@@ -2,8 +2,8 @@
 import { parse } from "yaml";
 
 import { BadValueError } from "../cli/errors.js";
-import { printYaml } from "../cli/stack/print-yaml.js";
-import { loadProject, type Project } from "../cli/stack/project.js";
+import { printYaml } from "../cli/stacks/print-yaml.js";
+import { loadProject, type Project } from "../cli/stacks/project.js";
 
 export interface Setup {
   /** By name in `/app`; those called `compose…` are given with `-c`. */

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { planRouter } from "../manager/routes/router-service.js";
+import { planRouter } from "../manager/features/routes/router-service.js";
 import { HOUR_MS } from "../shared/core/time.js";
 import type { Loss, StackSurvey } from "../shared/docker-api/drill.js";
 import { MIN_AVAILABLE_LABEL } from "../shared/model/availability.js";

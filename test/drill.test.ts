@@ -4,12 +4,12 @@ import type { RequestListener } from "node:http";
 import { Type } from "@sinclair/typebox";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { planRouter } from "../manager/routes/router-service.js";
+import { planRouter } from "../manager/features/routes/router-service.js";
 import { Loss } from "../shared/docker-api/drill.js";
 import { checkShape } from "../shared/docker-api/validate.js";
 import type { ServiceId } from "../shared/model/ids.js";
 import { systemClock } from "../shared/ports/system-clock.js";
-import { Isolator } from "../worker/isolation/isolator.js";
+import { Isolator } from "../worker/drill/isolator.js";
 import type { ApiFixture } from "./setup/api-fixture.js";
 import { testLogger } from "./setup/bug-watch.js";
 import { DrillFixture, idOf, mounting } from "./setup/drill-fixture.js";

@@ -2,7 +2,7 @@
 import { GIB } from "../shared/core/bytes.js";
 import type { Clock } from "../shared/ports/clock.js";
 import { DEFAULT_DISK_LIMITS } from "../worker/disk/core/disk-space.js";
-import { DiskGuard } from "../worker/disk-guard/disk-guard.js";
+import { DiskGuard } from "../worker/volumes/disk-guard/disk-guard.js";
 
 export class FakeDisk {
   totalBytes = 4 * GIB;

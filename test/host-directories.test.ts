@@ -1,8 +1,8 @@
 // Where tasks with directories of their hosts run, and what the commands say about it, in a simulated swarm.
 import { describe, expect, test } from "vitest";
 
-import { listRecords } from "../manager/records/core/read-records.js";
-import { removeRecord } from "../manager/records/write-records.js";
+import { listRecords } from "../manager/store/records/core/read-records.js";
+import { removeRecord } from "../manager/store/records/write-records.js";
 import { nodeHostname } from "../shared/model/node.js";
 import { runAdvice } from "./setup/advice.js";
 import {

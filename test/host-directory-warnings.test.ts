@@ -1,7 +1,7 @@
 // What Skep says when services would not find the files that they expect in a directory, in a simulated swarm.
 import { describe, expect, test } from "vitest";
 
-import type { Finding } from "../manager/problems/core/finding.js";
+import type { Finding } from "../manager/monitoring/problems/core/finding.js";
 import { adviceIn, runAdvice } from "./setup/advice.js";
 import {
   DATA,

@@ -4,7 +4,7 @@ import {
   createCertificateRequest,
   issueCertificate,
   NODE_CERTIFICATE_LIFETIME_MS,
-} from "../manager/trust/ca/authority.js";
+} from "../manager/certificates/ca/authority.js";
 import type { Authority } from "../shared/model/cluster.js";
 import { type ClusterId, newId, type NodeId } from "../shared/model/ids.js";
 import type { NodeRole } from "../shared/model/node.js";

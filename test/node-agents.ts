@@ -4,12 +4,15 @@
  */
 import type { Duplex } from "node:stream";
 
-import type { AgentStreamsOptions } from "../manager/node-access/agent-streams.js";
-import { LOG_STREAMS, type LogStreams } from "../manager/node-access/logs/log-streams.js";
-import { MessageStreams } from "../manager/node-access/message-streams.js";
-import { type TunnelLimits, Tunnels } from "../manager/node-access/tunnels/tunnels.js";
-import { VolumeAccess } from "../manager/volume-operations/transport/volume-access.js";
-import { VOLUME_STREAMS } from "../manager/volume-operations/transport/volume-streams.js";
+import type { AgentStreamsOptions } from "../manager/dispatcher/node-access/agent-streams.js";
+import {
+  LOG_STREAMS,
+  type LogStreams,
+} from "../manager/dispatcher/node-access/logs/log-streams.js";
+import { MessageStreams } from "../manager/dispatcher/node-access/message-streams.js";
+import { type TunnelLimits, Tunnels } from "../manager/dispatcher/node-access/tunnels/tunnels.js";
+import { VolumeAccess } from "../manager/features/volumes/operations/transport/volume-access.js";
+import { VOLUME_STREAMS } from "../manager/features/volumes/operations/transport/volume-streams.js";
 import type { NodeReport } from "../shared/docker-api/cluster-usage.js";
 import { EngineClient } from "../shared/engine/engine-client.js";
 import { UnavailableError } from "../shared/errors/cluster-error.js";
@@ -25,8 +28,8 @@ import { TunnelSocket } from "../shared/rpc/tunnel-socket.js";
 import { ContainerApi, type ContainerRequests } from "../worker/container-api/container-api.js";
 import { DockerRequests } from "../worker/container-api/docker-requests.js";
 import { TunnelConnector } from "../worker/container-api/tunnel-connector.js";
+import { Isolator } from "../worker/drill/isolator.js";
 import type { LogSource } from "../worker/engine/engine.js";
-import { Isolator } from "../worker/isolation/isolator.js";
 import { LogPublisher, type LogPublisherOptions } from "../worker/logs/log-publisher.js";
 import { VolumeServer, type VolumeServerOptions } from "../worker/volumes/volume-server.js";
 import { type SharedCluster, sharedCluster } from "./identities.js";

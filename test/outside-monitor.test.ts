@@ -1,9 +1,9 @@
 /** The commands, the routes and the leader's loop together, with a real receiver. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { runLoops } from "../manager/loops/control-loop.js";
-import { monitorCaller } from "../manager/outside-monitor/monitor-caller.js";
-import { createRecord } from "../manager/records/write-records.js";
+import { monitorCaller } from "../manager/features/outside-monitor/monitor-caller.js";
+import { runLoops } from "../manager/leader/loops/control-loop.js";
+import { createRecord } from "../manager/store/records/write-records.js";
 import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
 import type { Problem } from "../shared/docker-api/problem.js";
 import { NoLeaderError } from "../shared/errors/cluster-error.js";

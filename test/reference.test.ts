@@ -7,11 +7,11 @@ import { expect, test } from "vitest";
 import { SPEC_FLAGS, withSettings } from "../cli/commands/swarm/spec-flags.js";
 import type { Flag } from "../cli/flags/flag.js";
 import { commandHelp } from "../cli/help/pages.js";
-import type { Shape } from "../cli/stack/core/shape.js";
-import { composeFile } from "../cli/stack/schema/compose-file.js";
+import type { Shape } from "../cli/stacks/core/shape.js";
+import { composeFile } from "../cli/stacks/schema/compose-file.js";
 import type { Route } from "../manager/api/route.js";
+import { checkSettings } from "../manager/api/swarm/core/check-settings.js";
 import { API_ROUTES } from "../manager/api-routes.js";
-import { checkSettings } from "../manager/swarm/core/check-settings.js";
 import { flagParser } from "../node/config/flags.js";
 import { splitRoute } from "../shared/docker-api/route-request.js";
 import {

@@ -9,9 +9,9 @@ import { fileURLToPath } from "node:url";
 import { KindGuard, type TSchema, Type } from "@sinclair/typebox";
 import { describe, expect, test } from "vitest";
 
-import { hostAccessOf } from "../manager/node-access/host-access.js";
-import { checkService } from "../manager/services/core/checks/check-service.js";
-import { checkSwarmSpec } from "../manager/swarm/core/check-swarm.js";
+import { checkService } from "../manager/api/services/core/checks/check-service.js";
+import { checkSwarmSpec } from "../manager/api/swarm/core/check-swarm.js";
+import { hostAccessOf } from "../manager/dispatcher/node-access/host-access.js";
 import { choicesOf } from "../shared/docker-api/canonical-form.js";
 import { ConfigSpec } from "../shared/docker-api/config.js";
 import { NetworkCreateRequest } from "../shared/docker-api/network.js";

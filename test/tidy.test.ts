@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { importCycles } from "./tidy/cycles.js";
 import { deadFiles, entriesWithoutFile } from "./tidy/dead-files.js";
 import { earlyReturns } from "./tidy/early-returns.js";
+import { featuresInCore } from "./tidy/features.js";
 import { earlyImports } from "./tidy/late-code.js";
 import { wrongImports } from "./tidy/layers.js";
 import { brokenLinks, missingPaths } from "./tidy/links.js";
@@ -24,6 +25,7 @@ const RULES: readonly (readonly [name: string, rule: (tree: Tree) => readonly Fi
   ["files start with a comment on their purpose", filesWithoutHeader],
   ["file names are specific", vagueFileNames],
   ["imports respect the layers", wrongImports],
+  ["the core of a manager imports no feature", featuresInCore],
   ["no imports run in a circle", importCycles],
   ["skepd loads the code of a node, and of a manager, when it needs it", earlyImports],
   ["core/ uses no clock and no randomness", globalClockAndRandom],

@@ -7,7 +7,7 @@ import {
   createAuthority,
   createCertificateRequest,
   issueCertificate,
-} from "../../manager/trust/ca/authority.js";
+} from "../../manager/certificates/ca/authority.js";
 import { HOUR_MS } from "../../shared/core/time.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { Authority } from "../../shared/model/cluster.js";

@@ -1,5 +1,5 @@
 /** One problem from its condition to its end, and what was measured on the way. */
-import type { ProblemKind } from "../../manager/problems/core/finding.js";
+import type { ProblemKind } from "../../manager/monitoring/problems/core/finding.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
 import { assert } from "../../shared/errors/assert.js";

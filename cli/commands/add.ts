@@ -5,7 +5,7 @@ import { defineCommand, ONE_ARGUMENT } from "../command.js";
 import { words } from "../flags/completion-sources.js";
 import { toggle } from "../flags/numbers.js";
 import { recipeNamed, RECIPES } from "../recipes/recipes.js";
-import { chosenFiles, FILE_FLAGS } from "../stack/file-flags.js";
+import { chosenFiles, FILE_FLAGS } from "../stacks/file-flags.js";
 
 /** The code of the bundled `skep` is one level below the bundle's folder. */
 const RECIPE_FOLDERS = new URL("../recipes/", import.meta.url);

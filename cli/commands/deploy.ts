@@ -4,8 +4,8 @@ import { UsageError } from "../errors.js";
 import { namesOf } from "../flags/completion-sources.js";
 import { text } from "../flags/flag.js";
 import { toggle } from "../flags/numbers.js";
-import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
-import { PROJECT_FLAGS } from "../stack/file-flags.js";
+import { DEPLOY_FLAGS } from "../stacks/deploy-flags.js";
+import { PROJECT_FLAGS } from "../stacks/file-flags.js";
 
 export const deployCommand = defineCommand({
   name: "deploy",
@@ -27,11 +27,11 @@ export const deployCommand = defineCommand({
     const stackName = argument ?? flags["project-name"];
     // Help and completion start faster without what reads Compose files.
     const { checkRecipes } = await import("../recipes/check-recipes.js");
-    const { checkRenamedStack, checkStackName } = await import("../stack/check-stack-name.js");
-    const { buildStack, deploy } = await import("../stack/deploy.js");
-    const { readProject } = await import("../stack/read-project.js");
-    const { fullReport } = await import("../stack/releases/reports.js");
-    const { withRollbackGuard } = await import("../stack/releases/rollback-guard.js");
+    const { checkRenamedStack, checkStackName } = await import("../stacks/check-stack-name.js");
+    const { buildStack, deploy } = await import("../stacks/deploy.js");
+    const { readProject } = await import("../stacks/read-project.js");
+    const { fullReport } = await import("../stacks/releases/reports.js");
+    const { withRollbackGuard } = await import("../stacks/releases/rollback-guard.js");
     const reading = { stackName, dialect: "compose", interpolation: "replace-variables" } as const;
     await withRollbackGuard(context, { stackName, flags }, async (attempt) => {
       const project = readProject(context, flags, reading);

@@ -16,7 +16,7 @@ import {
   wantsTerminal,
   withOwnStatus,
 } from "../operations/attach.js";
-import type { ProjectFlags } from "../stack/file-flags.js";
+import type { ProjectFlags } from "../stacks/file-flags.js";
 import { containerReference, projectTasks, REPLICA_FLAGS } from "./task-reference.js";
 
 export const execCommand = defineCommand({
@@ -91,6 +91,6 @@ async function noteEditsOfTask(
   const { Spec: spec } = await context.client.request("GET /services/:id", { id: ServiceID });
   const stack = spec.Labels?.[STACK_LABEL];
   if (stack === undefined) return;
-  const { noteIgnoredEdits } = await import("../stack/ignored-edits.js");
+  const { noteIgnoredEdits } = await import("../stacks/ignored-edits.js");
   await noteIgnoredEdits(context, { command: "exec", flags, stack, services: [serviceName(spec)] });
 }

@@ -3,9 +3,9 @@ import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { LIST_FORMAT_FLAG, printList } from "../output/list-format.js";
-import { PROJECT_FLAGS } from "../stack/file-flags.js";
-import { findReleases, releaseNumber } from "../stack/releases/find-releases.js";
-import { historyView, releasePage } from "../stack/releases/history-view.js";
+import { PROJECT_FLAGS } from "../stacks/file-flags.js";
+import { findReleases, releaseNumber } from "../stacks/releases/find-releases.js";
+import { historyView, releasePage } from "../stacks/releases/history-view.js";
 
 export const historyCommand = defineCommand({
   name: "history",
@@ -17,7 +17,7 @@ export const historyCommand = defineCommand({
     const { client, clock, stdout } = context;
     const { format } = flags;
     const number = releaseNumber(args[0]);
-    const { currentStack } = await import("../stack/current-stack.js");
+    const { currentStack } = await import("../stacks/current-stack.js");
     const stack = currentStack(context, flags);
     const releases = await findReleases(client, stack);
     const shown = releases

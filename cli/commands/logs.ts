@@ -17,9 +17,9 @@ import {
   deployedStack,
   findNamed,
   requireNamed,
-} from "../stack/deployed-services.js";
-import { PROJECT_FLAGS } from "../stack/file-flags.js";
-import { scopedName } from "../stack/specs/stack-names.js";
+} from "../stacks/deployed-services.js";
+import { PROJECT_FLAGS } from "../stacks/file-flags.js";
+import { scopedName } from "../stacks/specs/stack-names.js";
 import {
   findForgotten,
   LOG_FLAGS,

@@ -67,7 +67,7 @@ const attachCommand = defineCommand({
   completion: namesOf("operation"),
   flags: {},
   async run(context, { args: [reference = ""] }) {
-    const { attachOperation } = await import("../stack/releases/attach-operation.js");
+    const { attachOperation } = await import("../stacks/releases/attach-operation.js");
     await attachOperation(context, reference).catch(explainMissingRoute("problems and operations"));
   },
 });

@@ -13,8 +13,8 @@ import { toggle } from "../flags/numbers.js";
 import { createNameResolver, IDS_AS_NAMES } from "../output/name-resolver.js";
 import { shortTaskName } from "../output/short-task-name.js";
 import { printTasks, TASK_LIST_FLAGS } from "../output/task-list.js";
-import { deployedStack, selectNamed } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS } from "../stack/file-flags.js";
+import { deployedStack, selectNamed } from "../stacks/deployed-services.js";
+import { PROJECT_FLAGS } from "../stacks/file-flags.js";
 import { resolveSelf } from "./node/self.js";
 
 export const psCommand = defineCommand({

@@ -12,9 +12,9 @@ import { UsageError } from "../errors.js";
 import { PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { toggle } from "../flags/numbers.js";
 import { applyUpdate, inspectService, WAIT_FLAGS } from "../operations/apply-update.js";
-import { deployedStack, selectNamed } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS } from "../stack/file-flags.js";
-import { type DeployedService, rollOut } from "../stack/roll-out.js";
+import { deployedStack, selectNamed } from "../stacks/deployed-services.js";
+import { PROJECT_FLAGS } from "../stacks/file-flags.js";
+import { type DeployedService, rollOut } from "../stacks/roll-out.js";
 import { startedTasks } from "./task-reference.js";
 
 /** A deployment has the same limit. */
@@ -39,7 +39,7 @@ export const restartCommand = defineCommand({
       else printLine(context.stdout, `Not running ${shortName(stack, service.Spec.Name)} again`);
     }
     for (const service of chosen) checkRestartable(service);
-    const { noteIgnoredEdits } = await import("../stack/ignored-edits.js");
+    const { noteIgnoredEdits } = await import("../stacks/ignored-edits.js");
     const services = chosen.map(({ Spec }) => serviceName(Spec));
     await noteIgnoredEdits(context, { command: "restart", flags, stack, services });
     if (flags.detach === true) {

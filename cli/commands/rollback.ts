@@ -2,9 +2,9 @@
 import { AT_MOST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { UsageError } from "../errors.js";
 import { SHOW_VALUES_FLAG } from "../flags/show-values.js";
-import { DEPLOY_FLAGS } from "../stack/deploy-flags.js";
-import { PROJECT_FLAGS } from "../stack/file-flags.js";
-import { findReleases, releaseNumber } from "../stack/releases/find-releases.js";
+import { DEPLOY_FLAGS } from "../stacks/deploy-flags.js";
+import { PROJECT_FLAGS } from "../stacks/file-flags.js";
+import { findReleases, releaseNumber } from "../stacks/releases/find-releases.js";
 import { ALLOW_OUTDATED_FLAG } from "./volume/outdated-flag.js";
 
 const { plan, quiet, timeout } = DEPLOY_FLAGS;
@@ -17,9 +17,9 @@ export const rollbackCommand = defineCommand({
   flags: { ...PROJECT_FLAGS, ...ALLOW_OUTDATED_FLAG, ...SHOW_VALUES_FLAG, plan, quiet, timeout },
   async run(context, { flags, args }) {
     const to = releaseNumber(args[0]);
-    const { currentStack } = await import("../stack/current-stack.js");
+    const { currentStack } = await import("../stacks/current-stack.js");
     const { checkAfterAttempts, planRollback, rollBack } =
-      await import("../stack/releases/roll-back.js");
+      await import("../stacks/releases/roll-back.js");
     const stack = currentStack(context, flags);
     const startedAtMs = context.clock.wallMs();
     const releases = await findReleases(context.client, stack);
@@ -36,7 +36,7 @@ export const rollbackCommand = defineCommand({
       return;
     }
     await rollBack(context, rollback);
-    const { noteIgnoredEdits } = await import("../stack/ignored-edits.js");
+    const { noteIgnoredEdits } = await import("../stacks/ignored-edits.js");
     await noteIgnoredEdits(context, { command: "rollback", flags, stack });
   },
 });

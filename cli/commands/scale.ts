@@ -12,10 +12,10 @@ import { PROJECT_SERVICES } from "../flags/completion-sources.js";
 import { IGNORE_MINIMUM_FLAG } from "../flags/min-available.js";
 import { toggle } from "../flags/numbers.js";
 import { WAIT_FLAGS } from "../operations/apply-update.js";
-import { DEPLOY_FLAGS, timeoutMsOf } from "../stack/deploy-flags.js";
-import { type DeployedStack, deployedStack, requireNamed } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS, type ProjectFlags } from "../stack/file-flags.js";
-import { type DeployedService, rollOut } from "../stack/roll-out.js";
+import { DEPLOY_FLAGS, timeoutMsOf } from "../stacks/deploy-flags.js";
+import { type DeployedStack, deployedStack, requireNamed } from "../stacks/deployed-services.js";
+import { PROJECT_FLAGS, type ProjectFlags } from "../stacks/file-flags.js";
+import { type DeployedService, rollOut } from "../stacks/roll-out.js";
 import { parseReplicas, parseScaling, scaleService } from "./service/scale.js";
 
 interface Scaling extends Dependent {
@@ -39,7 +39,7 @@ export const scaleCommand = defineCommand({
   async run(context, { flags, args }) {
     const stack = await deployedStack(context, flags);
     const scalings = readScalings(stack, args);
-    const { noteIgnoredEdits } = await import("../stack/ignored-edits.js");
+    const { noteIgnoredEdits } = await import("../stacks/ignored-edits.js");
     const services = scalings.map(({ fullName }) => fullName);
     await noteIgnoredEdits(context, { command: "scale", flags, stack: stack.name, services });
     const stated = await statedReplicas(context, flags, stack.name);
@@ -98,7 +98,7 @@ async function statedReplicas(
   flags: ProjectFlags,
   stack: string,
 ): Promise<Map<string, number | undefined>> {
-  const { lastSource, readLocalStack } = await import("../stack/local-stack.js");
+  const { lastSource, readLocalStack } = await import("../stacks/local-stack.js");
   const source = await lastSource(context.client, stack);
   const local = readLocalStack(context, flags, stack, source);
   if (local === undefined)

@@ -12,11 +12,11 @@ import { filterQuery } from "../flags/filter.js";
 import type { FlagSet, FlagValues } from "../flags/flag.js";
 import { uint } from "../flags/numbers.js";
 import { unless } from "../optional-answer.js";
-import { deployedStack, selectNamed } from "../stack/deployed-services.js";
-import { PROJECT_FLAGS } from "../stack/file-flags.js";
-import { impliedStack } from "../stack/short-names.js";
-import { scopedName } from "../stack/specs/stack-names.js";
-import { ofStack } from "../stack/stack-objects.js";
+import { deployedStack, selectNamed } from "../stacks/deployed-services.js";
+import { PROJECT_FLAGS } from "../stacks/file-flags.js";
+import { impliedStack } from "../stacks/short-names.js";
+import { scopedName } from "../stacks/specs/stack-names.js";
+import { ofStack } from "../stacks/stack-objects.js";
 
 /** The message about a service with several tasks names this many of them. */
 const TASKS_SHOWN = 5;

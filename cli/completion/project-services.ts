@@ -3,8 +3,8 @@ import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { shortName } from "../../shared/model/stack.js";
 import { printable } from "../../shared/printable-text.js";
 import type { CommandContext } from "../context.js";
-import { entryOf } from "../stack/core/yaml-tree.js";
-import { readProject } from "../stack/read-project.js";
+import { entryOf } from "../stacks/core/yaml-tree.js";
+import { readProject } from "../stacks/read-project.js";
 import { namesFromDaemon } from "./names.js";
 
 /**

@@ -16,7 +16,7 @@ import { reservedPrefixOf } from "../../shared/model/reserved-secrets.js";
 import { ROUTER_SERVICE } from "../../shared/model/router.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
-import { clusterNetworks } from "../stack/stack-objects.js";
+import { clusterNetworks } from "../stacks/stack-objects.js";
 import { withNamedReferences } from "./named-references.js";
 import { networkSettings } from "./network-settings.js";
 

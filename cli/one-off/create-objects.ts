@@ -2,8 +2,8 @@
 import type { NetworkCreateRequest } from "../../shared/docker-api/network.js";
 import type { FileStep } from "../../shared/docker-api/stack-plan.js";
 import { type CommandContext, printLine } from "../context.js";
-import { isGenerated } from "../stack/generated-secrets.js";
-import type { StackSpec } from "../stack/specs/stack-spec.js";
+import { isGenerated } from "../stacks/generated-secrets.js";
+import type { StackSpec } from "../stacks/specs/stack-spec.js";
 
 export async function createNetworks(
   { client, stderr, stdout }: CommandContext,

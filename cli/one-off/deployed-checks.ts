@@ -6,7 +6,7 @@ import { isJob, serviceName } from "../../shared/model/service.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";
 import { unless } from "../optional-answer.js";
-import { findLiveTasks } from "../stack/live-tasks.js";
+import { findLiveTasks } from "../stacks/live-tasks.js";
 
 /**
  * Checks that the service's own command can be run without corrupting the data of a running task.

@@ -6,7 +6,7 @@ import { parseLabel, parseVariable } from "../flags/key-values.js";
 import { toggle } from "../flags/numbers.js";
 import { shellWords } from "../flags/shell-words.js";
 import { TERMINAL_FLAGS } from "../operations/attach.js";
-import { FILE_FLAGS, PROJECT_FLAGS } from "../stack/file-flags.js";
+import { FILE_FLAGS, PROJECT_FLAGS } from "../stacks/file-flags.js";
 
 export const RUN_FLAGS = {
   ...FILE_FLAGS,

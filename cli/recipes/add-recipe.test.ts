@@ -13,7 +13,7 @@ import { expect, test } from "vitest";
 
 import { ProjectFolder } from "../../test/project-folder.js";
 import { add, filesOf, projectOfFirstRelease, readText } from "../../test/recipe-project.js";
-import { loadProject } from "../stack/project.js";
+import { loadProject } from "../stacks/project.js";
 import { recipeNamed } from "./recipes.js";
 
 const WEB = "services:\n  web: { image: 'web:${TAG:?}', depends_on: [db] }\n";

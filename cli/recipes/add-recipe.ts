@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { encodingOf } from "../../shared/text-file.js";
 import { printLine } from "../context.js";
 import { UsageError } from "../errors.js";
-import { shownPath } from "../stack/project-files.js";
+import { shownPath } from "../stacks/project-files.js";
 import { withInclude } from "./add-include.js";
 import { warnOfIgnoredFiles } from "./git-files.js";
 import { surveyProject } from "./project-survey.js";

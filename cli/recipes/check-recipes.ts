@@ -8,8 +8,8 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { type CommandContext, printLine } from "../context.js";
-import { chosenFiles, type FileFlags } from "../stack/file-flags.js";
-import { shownPath } from "../stack/project-files.js";
+import { chosenFiles, type FileFlags } from "../stacks/file-flags.js";
+import { shownPath } from "../stacks/project-files.js";
 import type { RecipeChange } from "./postgres-changes.js";
 import {
   checkResolved,

@@ -2,7 +2,7 @@
 import { type Dirent, readdirSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 
-import { shownPath } from "../stack/project-files.js";
+import { shownPath } from "../stacks/project-files.js";
 import { readForSearch, readIfExists, TEMPORARY_SUFFIX } from "./project-text.js";
 import { RECORD_NAME } from "./recipe-record.js";
 

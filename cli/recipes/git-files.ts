@@ -3,7 +3,7 @@ import { join, posix } from "node:path";
 
 import { printLine } from "../context.js";
 import { askProgram } from "../images/programs.js";
-import { shownPath } from "../stack/project-files.js";
+import { shownPath } from "../stacks/project-files.js";
 import { type RecipeFiles, type RecipeRecord, RECORD_NAME } from "./recipe-record.js";
 import type { RecipeContext } from "./recipe-request.js";
 

@@ -3,11 +3,11 @@ import { join, resolve } from "node:path";
 
 import type { CommandContext } from "../context.js";
 import { BadValueError } from "../errors.js";
-import { ComposeFileError, Problems } from "../stack/core/problems.js";
-import { entryOf, type YamlNode } from "../stack/core/yaml-tree.js";
-import { type FileChoice, findFiles, type FoundFiles } from "../stack/find-files.js";
-import { FileLoader } from "../stack/load-files.js";
-import { ProjectFiles } from "../stack/project-files.js";
+import { ComposeFileError, Problems } from "../stacks/core/problems.js";
+import { entryOf, type YamlNode } from "../stacks/core/yaml-tree.js";
+import { type FileChoice, findFiles, type FoundFiles } from "../stacks/find-files.js";
+import { FileLoader } from "../stacks/load-files.js";
+import { ProjectFiles } from "../stacks/project-files.js";
 import { copiesAmong } from "./recipe-copy.js";
 import type { Recipe } from "./recipes.js";
 

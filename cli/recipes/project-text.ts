@@ -18,7 +18,7 @@ import { dirname } from "node:path";
 import { MIB } from "../../shared/core/bytes.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import { decodeText, encodingOf } from "../../shared/text-file.js";
-import { shownPath } from "../stack/project-files.js";
+import { shownPath } from "../stacks/project-files.js";
 
 /**
  * Marks a file that is being written. A repeated command replaces such a file if an interruption

@@ -6,9 +6,9 @@ import isGreater from "semver/functions/gt.js";
 
 import { shellWord } from "../../shared/core/shell-word.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
-import { conflictLine, UNRESOLVED_CONFLICT } from "../stack/core/conflict-markers.js";
-import type { FileChoice } from "../stack/find-files.js";
-import { shownPath, STDIN } from "../stack/project-files.js";
+import { conflictLine, UNRESOLVED_CONFLICT } from "../stacks/core/conflict-markers.js";
+import type { FileChoice } from "../stacks/find-files.js";
+import { shownPath, STDIN } from "../stacks/project-files.js";
 import { readForSearch, readIfExists } from "./project-text.js";
 import { parseRecord, type RecipeRecord, RECORD_NAME } from "./recipe-record.js";
 import type { Recipe } from "./recipes.js";

@@ -1,8 +1,8 @@
 /** What adding and updating a recipe have in common. */
 import type { CommandContext } from "../context.js";
 import { BadValueError, UsageError } from "../errors.js";
-import type { FileChoice } from "../stack/find-files.js";
-import { STDIN } from "../stack/project-files.js";
+import type { FileChoice } from "../stacks/find-files.js";
+import { STDIN } from "../stacks/project-files.js";
 import type { Recipe } from "./recipes.js";
 
 export interface RecipeRequest {

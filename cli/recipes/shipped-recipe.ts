@@ -5,7 +5,7 @@ import { join, sep } from "node:path";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { SKEP_VERSION } from "../../shared/skep-version.js";
 import { decodeText } from "../../shared/text-file.js";
-import { shownPath } from "../stack/project-files.js";
+import { shownPath } from "../stacks/project-files.js";
 import { withGitFiles } from "./git-files.js";
 import { isNewer } from "./recipe-copy.js";
 import { parseRecord, type RecipeRecord } from "./recipe-record.js";

@@ -1,8 +1,8 @@
 /** Brings a project's copies of a recipe to the version of this package, and keeps the user's changes. */
 import { printLine } from "../context.js";
 import { UsageError } from "../errors.js";
-import { conflictLine } from "../stack/core/conflict-markers.js";
-import { shownPath } from "../stack/project-files.js";
+import { conflictLine } from "../stacks/core/conflict-markers.js";
+import { shownPath } from "../stacks/project-files.js";
 import { beginUpdate, completeUpdate, repairScripts } from "./apply-update.js";
 import { CopyFiles } from "./copy-files.js";
 import { warnOfIgnoredFiles } from "./git-files.js";

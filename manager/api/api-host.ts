@@ -12,17 +12,19 @@ import type { AttachRequest } from "../../shared/model/attachment.js";
 import type { NodeId, TaskId } from "../../shared/model/ids.js";
 import type { Node } from "../../shared/model/node.js";
 import type { OverlayNetwork } from "../../shared/model/node-networks.js";
-import type { LoadOf } from "../autoscaling/core/show-autoscaling.js";
+import type { Issuer } from "../certificates/ca/issuer.js";
 import type { Backup } from "../consensus/force-new-cluster.js";
 import type { ManagerReachability } from "../consensus/membership/manager-list.js";
-import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
-import type { ImageStore } from "../images/image-store.js";
+import type { LogReader } from "../dispatcher/node-access/logs/log-reader.js";
+import type { Tunnels } from "../dispatcher/node-access/tunnels/tunnels.js";
+import type { UsageReader } from "../dispatcher/node-access/tunnels/usage-reader.js";
+import type { LoadOf } from "../features/autoscaling/core/show-autoscaling.js";
+import type { ImageStore } from "../features/images/image-store.js";
+import type { RouterObservations } from "../features/routes/route-publisher.js";
+import type { VolumeAccess } from "../features/volumes/operations/transport/volume-access.js";
+import type { HttpAnswer, HttpRequest } from "../leader/forward/forward-rpc.js";
 import type { AccessLog, EventSource } from "../monitoring/events/event-log.js";
-import type { LogReader } from "../node-access/logs/log-reader.js";
-import type { Tunnels } from "../node-access/tunnels/tunnels.js";
-import type { UsageReader } from "../node-access/tunnels/usage-reader.js";
 import type { LeaderObservations } from "../orchestration/orchestrator/core/leader-observations.js";
-import type { RouterObservations } from "../routes/route-publisher.js";
 import type { StoreView } from "../store/core/view.js";
 import type {
   AuditReader,
@@ -31,8 +33,6 @@ import type {
   StoreWriter,
   Transaction,
 } from "../store/store-access.js";
-import type { Issuer } from "../trust/ca/issuer.js";
-import type { VolumeAccess } from "../volume-operations/transport/volume-access.js";
 
 export interface ApiHost {
   /** The host's own name; the engine may report another. */

@@ -13,8 +13,8 @@ import {
 } from "../../shared/errors/cluster-error.js";
 import { ERROR_CODE_HEADER } from "../../shared/errors/status-codes.js";
 import { newId } from "../../shared/model/ids.js";
-import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
-import { leaderTimeoutMs } from "../forward/leader-timeout.js";
+import type { HttpAnswer, HttpRequest } from "../leader/forward/forward-rpc.js";
+import { leaderTimeoutMs } from "../leader/forward/leader-timeout.js";
 import { FORWARDED_HEADER } from "./access/api-client.js";
 import type { ApiContext } from "./api-context.js";
 import type { RawBody } from "./raw-body.js";

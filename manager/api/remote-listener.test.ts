@@ -22,7 +22,7 @@ import { callApi } from "../../test/setup/api-client.js";
 import { ApiFixture } from "../../test/setup/api-fixture.js";
 import { patientClock } from "../../test/setup/patient-clock.js";
 import { byTier } from "../../test/setup/tier.js";
-import { createAuthority, issueCertificate } from "../trust/ca/authority.js";
+import { createAuthority, issueCertificate } from "../certificates/ca/authority.js";
 import { RemoteListener } from "./remote-listener.js";
 
 let api: ApiFixture;

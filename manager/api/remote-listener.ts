@@ -23,9 +23,9 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import { addressOfPeer } from "../../shared/rpc/caller.js";
 import { formatHostPort, type HostPort } from "../../shared/rpc/host-port.js";
-import type { ApiClient } from "../access/core/api-client.js";
-import { issueApiCertificate } from "../trust/ca/api-certificates.js";
-import { issuingRoot } from "../trust/ca/core/root-rotation.js";
+import { issueApiCertificate } from "../certificates/ca/api-certificates.js";
+import { issuingRoot } from "../certificates/ca/core/root-rotation.js";
+import type { ApiClient } from "./access/core/api-client.js";
 import type { ApiManager } from "./api-host.js";
 import type { ApiServer } from "./server.js";
 

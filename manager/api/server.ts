@@ -25,9 +25,10 @@ import { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import type { ApiClient } from "../access/core/api-client.js";
-import type { HttpAnswer, HttpRequest } from "../forward/forward-rpc.js";
+import { ImageHandler } from "../features/images/api/image-handler.js";
+import type { HttpAnswer, HttpRequest } from "../leader/forward/forward-rpc.js";
 import { localClient } from "./access/api-client.js";
+import type { ApiClient } from "./access/core/api-client.js";
 import type { ApiContext } from "./api-context.js";
 import { ApiFrontend } from "./api-frontend.js";
 import type { ApiHost } from "./api-host.js";
@@ -40,7 +41,6 @@ import { PassThrough } from "./engine/pass-through.js";
 import { sendError, toErrorReply } from "./error-reply.js";
 import { EventsHandler } from "./events/events-handler.js";
 import { assignRequestId, forward, handleForwarded, mustForward } from "./forwarding.js";
-import { ImageHandler } from "./images/image-handler.js";
 import type { ListenAddress } from "./listen.js";
 import { readRawBody } from "./raw-body.js";
 import { distributionHeaders } from "./registries/distribution-auth.js";
@@ -51,6 +51,7 @@ import { asBytes, limitUnread } from "./unread-responses.js";
 
 export interface ApiServerOptions {
   readonly routes: readonly Route[];
+  readonly features: ApiContext["features"];
   readonly host: ApiHost;
   readonly clock: Clock;
   /** Source of ids, names and join tokens; must be cryptographically secure. */

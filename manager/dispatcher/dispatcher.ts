@@ -11,8 +11,8 @@ import { authenticatedNode } from "../../shared/rpc/caller.js";
 import { LEAVE, SESSION, SHUT_DOWN } from "../../shared/rpc/dispatcher-rpc.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
-import type { Activity } from "../loops/loop.js";
-import type { RouterObservations } from "../routes/route-publisher.js";
+import type { RouterObservations } from "../features/routes/route-publisher.js";
+import type { Activity } from "../leader/loops/loop.js";
 import { type DispatcherOptions, DispatcherTerm } from "./dispatcher-term.js";
 
 export class Dispatcher implements Activity {

@@ -7,9 +7,9 @@ import { ManualClock } from "../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { sampleNode, sampleService } from "../../test/samples/objects.js";
 import { sampleNetwork } from "../../test/store/samples.js";
-import { runLoops } from "../loops/control-loop.js";
+import { RecentlyReleased } from "../allocation/core/recently-released.js";
+import { runLoops } from "../leader/loops/control-loop.js";
 import { createMemoryStore } from "../store/memory-store.js";
-import { RecentlyReleased } from "./allocator/core/recently-released.js";
 import { TaskLoops } from "./task-loops.js";
 
 const LOST = "east1" as NodeId;

@@ -8,13 +8,13 @@
  */
 import type { NodeId, ServiceId, TaskId } from "../../shared/model/ids.js";
 import { shouldRun } from "../../shared/model/task-state.js";
-import type { LeaderLoop } from "../loops/loop.js";
-import { directoryKeeper } from "../volumes/directory-keeper.js";
-import { volumeKeeper } from "../volumes/volume-keeper.js";
-import { Allocator, type AllocatorOptions } from "./allocator/allocator.js";
+import { Allocator, type AllocatorOptions } from "../allocation/allocator.js";
+import type { LeaderLoop } from "../leader/loops/loop.js";
+import { Scheduler } from "../scheduling/scheduler.js";
+import { directoryKeeper } from "../scheduling/volumes/directory-keeper.js";
+import { volumeKeeper } from "../scheduling/volumes/volume-keeper.js";
 import type { TrafficTable } from "./canaries/traffic-table.js";
 import { Orchestrator, type OrchestratorOptions } from "./orchestrator/orchestrator.js";
-import { Scheduler } from "./scheduler/scheduler.js";
 
 /** These limits bound the time in which the event loop is blocked, and the size of the commands. */
 const NODES_MAX = 32;

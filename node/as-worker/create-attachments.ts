@@ -15,7 +15,7 @@ import {
 } from "../../worker/agent/attachment-reconciler.js";
 import type { AttachedContainers } from "../../worker/engine/docker/attached-containers.js";
 import type { HostNetwork } from "../../worker/network/host-network.js";
-import type { Router } from "../../worker/router/router.js";
+import type { Router } from "../../worker/routes/router.js";
 
 type CallManagers = <Answer>(call: (client: RpcClient) => Promise<Answer>) => Promise<Answer>;
 

@@ -2,8 +2,8 @@
  * Publishes how to join the cluster, for `skepd --join-from` on other hosts: the leader writes the
  * join documents whenever the managers or the join tokens change.
  */
+import { parseJoinToken } from "../../manager/certificates/ca/core/join-token.js";
 import type { Manager } from "../../manager/manager.js";
-import { parseJoinToken } from "../../manager/trust/ca/core/join-token.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { NODE_ROLES } from "../../shared/model/node.js";

@@ -1,8 +1,8 @@
 /** Sets aside the images that may exist on no other host, before a manager's state is deleted or reset. */
 import { join } from "node:path";
 
-import { digestsIn, imageFolder, linkBlobs } from "../../manager/images/blob-files.js";
-import { blobsToKeep } from "../../manager/images/core/kept-blobs.js";
+import { digestsIn, imageFolder, linkBlobs } from "../../manager/features/images/blob-files.js";
+import { blobsToKeep } from "../../manager/features/images/core/kept-blobs.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { CertifiedNode } from "../../shared/rpc/tls-identity.js";

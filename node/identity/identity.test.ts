@@ -4,11 +4,11 @@ import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
+import { issueCertificate } from "../../manager/certificates/ca/authority.js";
+import { Issuer } from "../../manager/certificates/ca/issuer.js";
+import { newJoinTokens } from "../../manager/certificates/ca/join-tokens.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";
-import { issueCertificate } from "../../manager/trust/ca/authority.js";
-import { Issuer } from "../../manager/trust/ca/issuer.js";
-import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
 import { completeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { JoinTokens } from "../../shared/model/cluster.js";

@@ -4,16 +4,16 @@
  * folder and renewed well before it expires.
  */
 import { swarmLocked } from "../../manager/api/core/not-a-manager.js";
-import type { LockableIdentity } from "../../manager/trust/autolock/autolock.js";
+import type { LockableIdentity } from "../../manager/certificates/autolock/autolock.js";
 import {
   createAuthority,
   createCertificateRequest,
   issueCertificate,
   NODE_CERTIFICATE_LIFETIME_MS,
-} from "../../manager/trust/ca/authority.js";
-import { parseJoinToken } from "../../manager/trust/ca/core/join-token.js";
-import { rootDigest } from "../../manager/trust/ca/join-tokens.js";
-import { tlsInfo } from "../../manager/trust/ca/tls-info.js";
+} from "../../manager/certificates/ca/authority.js";
+import { parseJoinToken } from "../../manager/certificates/ca/core/join-token.js";
+import { rootDigest } from "../../manager/certificates/ca/join-tokens.js";
+import { tlsInfo } from "../../manager/certificates/ca/tls-info.js";
 import { pause } from "../../shared/async/signals.js";
 import type { TLSInfo } from "../../shared/docker-api/tls-info.js";
 import {

@@ -4,8 +4,8 @@
  */
 import { join } from "node:path";
 
+import { SpareKeys } from "../../manager/certificates/autolock/spare-keys.js";
 import { KEY_FILE } from "../../manager/raft/encryption/key-store.js";
-import { SpareKeys } from "../../manager/trust/autolock/spare-keys.js";
 import { readFileIfExists } from "../../shared/durable-file.js";
 import { isLockedWith } from "../../shared/encryption/locked-key-file.js";
 import { parseUnlockKey } from "../../shared/encryption/unlock-key.js";

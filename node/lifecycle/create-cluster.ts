@@ -1,7 +1,7 @@
 /** Creates what the first manager of a new cluster starts with: its identity and the first state. */
-import { isAutolocked } from "../../manager/swarm/core/check-swarm.js";
-import { SpareKeys } from "../../manager/trust/autolock/spare-keys.js";
-import { checkOwnRoot } from "../../manager/trust/ca/own-root.js";
+import { isAutolocked } from "../../manager/api/swarm/core/check-swarm.js";
+import { SpareKeys } from "../../manager/certificates/autolock/spare-keys.js";
+import { checkOwnRoot } from "../../manager/certificates/ca/own-root.js";
 import type { SwarmInitRequest } from "../../shared/docker-api/swarm-spec.js";
 import { createUnlockKey } from "../../shared/encryption/unlock-key.js";
 import { listHostRoutes } from "../as-worker/create-network.js";

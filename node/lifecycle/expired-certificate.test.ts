@@ -3,7 +3,10 @@ import { join } from "node:path";
 
 import { beforeEach, expect, test } from "vitest";
 
-import { createCertificateRequest, issueCertificate } from "../../manager/trust/ca/authority.js";
+import {
+  createCertificateRequest,
+  issueCertificate,
+} from "../../manager/certificates/ca/authority.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { Authority } from "../../shared/model/cluster.js";
 import { systemClock } from "../../shared/ports/system-clock.js";

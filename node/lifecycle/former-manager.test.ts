@@ -8,11 +8,11 @@ import { join } from "node:path";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { createCertificateRequest } from "../../manager/certificates/ca/authority.js";
 import { JOIN_RAFT } from "../../manager/consensus/membership/membership-rpc.js";
-import { REQUEST } from "../../manager/forward/forward-rpc.js";
+import { REQUEST } from "../../manager/leader/forward/forward-rpc.js";
 import type { MemberId } from "../../manager/raft/core/member-id.js";
 import { MESSAGES } from "../../manager/raft/transport/raft-rpc.js";
-import { createCertificateRequest } from "../../manager/trust/ca/authority.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemRandom } from "../../shared/ports/system-random.js";

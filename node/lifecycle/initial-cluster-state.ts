@@ -2,9 +2,9 @@
  * Builds the initial state of a new cluster for `swarm init`: cluster object, ingress network and
  * first node.
  */
+import { makeNetwork } from "../../manager/api/networks/core/network-changes.js";
+import { newJoinTokens } from "../../manager/certificates/ca/join-tokens.js";
 import type { ManagerOptions } from "../../manager/manager.js";
-import { makeNetwork } from "../../manager/networks/core/network-changes.js";
-import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
 import { completeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import type { SwarmInitRequest } from "../../shared/docker-api/swarm-spec.js";
 import { type Authority, type DataPath, DEFAULT_DATA_PATH } from "../../shared/model/cluster.js";

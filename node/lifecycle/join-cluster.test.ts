@@ -2,9 +2,9 @@ import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { Issuer } from "../../manager/certificates/ca/issuer.js";
+import { newJoinTokens } from "../../manager/certificates/ca/join-tokens.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
-import { Issuer } from "../../manager/trust/ca/issuer.js";
-import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
 import { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import { completeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import {

@@ -1,5 +1,5 @@
 /** Obtains this host's identity from the first manager that responds. */
-import { createCertificateRequest } from "../../manager/trust/ca/authority.js";
+import { createCertificateRequest } from "../../manager/certificates/ca/authority.js";
 import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError, UnavailableError } from "../../shared/errors/cluster-error.js";

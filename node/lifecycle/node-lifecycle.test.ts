@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
-import { planServiceCreate, splitSpec } from "../../manager/services/core/service-changes.js";
+import { planServiceCreate, splitSpec } from "../../manager/api/services/core/service-changes.js";
 import type { Transaction } from "../../manager/store/store-access.js";
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { SecretId, ServiceId } from "../../shared/model/ids.js";

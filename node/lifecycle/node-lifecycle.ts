@@ -6,7 +6,7 @@
  */
 import type { LocalNodeStatus, RestoreSteps, SwarmLifecycle } from "../../manager/api/api-host.js";
 import { swarmLocked } from "../../manager/api/core/not-a-manager.js";
-import { checkSameDataPath } from "../../manager/swarm/core/check-swarm.js";
+import { checkSameDataPath } from "../../manager/api/swarm/core/check-swarm.js";
 import type { SwarmInitRequest, SwarmJoinRequest } from "../../shared/docker-api/swarm-spec.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import { dataPathOf } from "../../shared/model/cluster.js";

@@ -1,10 +1,10 @@
 /** Restores a cluster from a backup: this host becomes its only manager, under a new node id. */
 import type { RestoreSteps } from "../../manager/api/api-host.js";
+import { createAuthority } from "../../manager/certificates/ca/authority.js";
+import { newJoinTokens } from "../../manager/certificates/ca/join-tokens.js";
 import { readBackup, resetToState } from "../../manager/consensus/force-new-cluster.js";
 import type { NewRoot } from "../../manager/consensus/membership/start-epoch.js";
-import { imageFolder } from "../../manager/images/blob-files.js";
-import { createAuthority } from "../../manager/trust/ca/authority.js";
-import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
+import { imageFolder } from "../../manager/features/images/blob-files.js";
 import { assert } from "../../shared/errors/assert.js";
 import type { Node } from "../../shared/model/node.js";
 import type { Clock } from "../../shared/ports/clock.js";

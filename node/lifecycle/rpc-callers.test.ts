@@ -5,9 +5,9 @@ import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 import protobuf from "protobufjs";
 import { expect, onTestFinished, test } from "vitest";
 
+import { issueClientCertificate } from "../../manager/certificates/ca/api-certificates.js";
+import { createCertificateRequest } from "../../manager/certificates/ca/authority.js";
 import { JOIN_RAFT } from "../../manager/consensus/membership/membership-rpc.js";
-import { issueClientCertificate } from "../../manager/trust/ca/api-certificates.js";
-import { createCertificateRequest } from "../../manager/trust/ca/authority.js";
 import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 import type { ClusterError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";

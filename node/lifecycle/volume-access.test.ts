@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import type { VolumeAccess } from "../../manager/volume-operations/transport/volume-access.js";
+import type { VolumeAccess } from "../../manager/features/volumes/operations/transport/volume-access.js";
 import {
   AlreadyExistsError,
   FailedPreconditionError,

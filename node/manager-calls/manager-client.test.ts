@@ -1,7 +1,7 @@
 /** Calls over the loopback interface, to a manager that answers late on a manual clock. */
 import { expect, onTestFinished, test } from "vitest";
 
-import { LeaderClient } from "../../manager/forward/leader-client.js";
+import { LeaderClient } from "../../manager/leader/forward/leader-client.js";
 import { NoLeaderError } from "../../shared/errors/cluster-error.js";
 import { silentLogger as logger } from "../../shared/ports/logger.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";

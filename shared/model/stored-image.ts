@@ -1,6 +1,6 @@
 /**
  * Images that the cluster keeps itself. The state lists them; their content is in files on the managers
- * (`manager/images/`).
+ * (`manager/features/images/`).
  */
 import type { NodeId } from "./ids.js";
 

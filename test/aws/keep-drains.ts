@@ -1,9 +1,9 @@
 /** Runs the leader's loop for drains and handovers until the end of the test. */
 import { onTestFinished } from "vitest";
 
-import { checkWritesOf } from "../../manager/access/check-writes.js";
-import { drainKeeper } from "../../manager/drains/drains.js";
-import { runLoops } from "../../manager/loops/control-loop.js";
+import { checkWritesOf } from "../../manager/api/access/check-writes.js";
+import { drainKeeper } from "../../manager/features/drain/drains.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { systemClock } from "../../shared/ports/system-clock.js";

@@ -1,27 +1,27 @@
 /** The leader's real loops for tasks and volumes, with the nodes n1 and n2, whose agents act at once. */
 import { expect, onTestFinished } from "vitest";
 
-import { checkWritesOf } from "../../manager/access/check-writes.js";
-import { drainKeeper } from "../../manager/drains/drains.js";
-import { runLoops } from "../../manager/loops/control-loop.js";
+import { checkWritesOf } from "../../manager/api/access/check-writes.js";
+import { createAuthority } from "../../manager/certificates/ca/authority.js";
+import { drainKeeper } from "../../manager/features/drain/drains.js";
+import type { OperationRequest } from "../../manager/features/volumes/operations/core/operation-request.js";
+import { beginOperation } from "../../manager/features/volumes/operations/requests.js";
+import { volumeOperationKeeper } from "../../manager/features/volumes/operations/volume-operations.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
-import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
-import type { Change } from "../../manager/store/core/change.js";
-import { createMemoryStore } from "../../manager/store/memory-store.js";
-import type { Store } from "../../manager/store/store.js";
-import type { Transaction } from "../../manager/store/store-access.js";
-import { createAuthority } from "../../manager/trust/ca/authority.js";
-import type { OperationRequest } from "../../manager/volume-operations/core/operation-request.js";
-import { beginOperation } from "../../manager/volume-operations/requests.js";
-import { volumeOperationKeeper } from "../../manager/volume-operations/volume-operations.js";
+import { Scheduler } from "../../manager/scheduling/scheduler.js";
 import {
   backupLogOf,
   blockingOperationOf,
   repositoryFacts,
-} from "../../manager/volumes/core/lookup/read-volumes.js";
-import { volumeNamesOn } from "../../manager/volumes/core/placement/slot-volumes.js";
-import { volumeKeeper } from "../../manager/volumes/volume-keeper.js";
-import { putRepository } from "../../manager/volumes/write-volumes.js";
+} from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { volumeNamesOn } from "../../manager/scheduling/volumes/core/placement/slot-volumes.js";
+import { volumeKeeper } from "../../manager/scheduling/volumes/volume-keeper.js";
+import { putRepository } from "../../manager/scheduling/volumes/write-volumes.js";
+import type { Change } from "../../manager/store/core/change.js";
+import { createMemoryStore } from "../../manager/store/memory-store.js";
+import type { Store } from "../../manager/store/store.js";
+import type { Transaction } from "../../manager/store/store-access.js";
 import type { TaskSpec } from "../../shared/docker-api/task-spec.js";
 import type { BackupSettings } from "../../shared/model/backup-policy.js";
 import { newId, type NodeId, type ServiceId } from "../../shared/model/ids.js";

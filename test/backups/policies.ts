@@ -1,8 +1,11 @@
 /** Sample services whose volumes have backup policies. */
+import {
+  findVolume,
+  newVolume,
+} from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { putVolume } from "../../manager/scheduling/volumes/write-volumes.js";
 import type { Change } from "../../manager/store/core/change.js";
 import type { StoreWriter } from "../../manager/store/store-access.js";
-import { findVolume, newVolume } from "../../manager/volumes/core/lookup/read-volumes.js";
-import { putVolume } from "../../manager/volumes/write-volumes.js";
 import type { Mount } from "../../shared/docker-api/mount.js";
 import { backupLabel, type BackupSettings } from "../../shared/model/backup-policy.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";

@@ -2,19 +2,22 @@
 import { Readable } from "node:stream";
 import { text as readText } from "node:stream/consumers";
 
-import type { BackupStorage, StorageJob } from "../../manager/backups/backup-storage.js";
+import type {
+  BackupStorage,
+  StorageJob,
+} from "../../manager/features/volumes/backups/backup-storage.js";
 import type {
   ArchiveRestore,
   Download,
   Overwrite,
   Restored,
   Upload,
-} from "../../manager/backups/core/transfers.js";
-import type { EffectOptions } from "../../manager/volume-operations/effects.js";
+} from "../../manager/features/volumes/backups/core/transfers.js";
+import type { EffectOptions } from "../../manager/features/volumes/operations/effects.js";
 import type {
   NodeVolumes,
   OrderContext,
-} from "../../manager/volume-operations/transport/node-volumes.js";
+} from "../../manager/features/volumes/operations/transport/node-volumes.js";
 import { abortable } from "../../shared/async/signals.js";
 import { FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../shared/model/ids.js";

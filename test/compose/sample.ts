@@ -6,10 +6,10 @@ import { parse } from "yaml";
 
 import type { Environment } from "../../cli/daemon/endpoint.js";
 import { BadValueError } from "../../cli/errors.js";
-import { currentStack } from "../../cli/stack/current-stack.js";
-import type { FileFlags, ProjectFlags } from "../../cli/stack/file-flags.js";
-import { printYaml } from "../../cli/stack/print-yaml.js";
-import { readProject } from "../../cli/stack/read-project.js";
+import { currentStack } from "../../cli/stacks/current-stack.js";
+import type { FileFlags, ProjectFlags } from "../../cli/stacks/file-flags.js";
+import { printYaml } from "../../cli/stacks/print-yaml.js";
+import { readProject } from "../../cli/stacks/read-project.js";
 import { decodeText } from "../../shared/text-file.js";
 import { type Meaning, meaningOf } from "./meaning.js";
 

@@ -9,7 +9,7 @@ import { expect } from "vitest";
 
 import type { Laboratory } from "../../deploy/lab/laboratory.js";
 import { provideDebianPackages } from "../../deploy/provision/debian-packages.mjs";
-import { createAuthority } from "../../manager/trust/ca/authority.js";
+import { createAuthority } from "../../manager/certificates/ca/authority.js";
 import type { ClusterId } from "../../shared/model/ids.js";
 import { callApi } from "../setup/api-client.js";
 import { eventuallyPasses } from "./eventually.js";

@@ -21,23 +21,26 @@ import { describeTime, typedTimeMs } from "../../cli/flags/typed-time.js";
 import { inputsOf } from "../../cli/images/core/dockerfile.js";
 import { parseIgnoreRules } from "../../cli/images/core/path-patterns.js";
 import { parseRecord } from "../../cli/recipes/recipe-record.js";
-import { commandWords } from "../../cli/stack/core/command-words.js";
-import { parseEnvFile } from "../../cli/stack/core/env-file.js";
-import { InterpolationError, substitute } from "../../cli/stack/core/interpolate.js";
-import { Problems } from "../../cli/stack/core/problems.js";
-import { parseYaml } from "../../cli/stack/parse-yaml.js";
+import { commandWords } from "../../cli/stacks/core/command-words.js";
+import { parseEnvFile } from "../../cli/stacks/core/env-file.js";
+import { InterpolationError, substitute } from "../../cli/stacks/core/interpolate.js";
+import { Problems } from "../../cli/stacks/core/problems.js";
+import { parseYaml } from "../../cli/stacks/parse-yaml.js";
 import { parseFields } from "../../manager/api/containers/core/container-request.js";
 import { parseEventQuery } from "../../manager/api/events/core/event-query.js";
+import { parseFilters } from "../../manager/api/lookup/core/filters.js";
 import { readRegistryAuth } from "../../manager/api/registries/registry-auth.js";
-import { parseArchiveReport } from "../../manager/backups/archive-report.js";
-import { parseExpired, parseSnapshots } from "../../manager/backups/core/snapshots.js";
-import { parseByteRange } from "../../manager/images/core/byte-range.js";
-import { parseRegistryRoute } from "../../manager/images/core/registry-route.js";
-import { parseFilters } from "../../manager/lookup/core/filters.js";
+import { parseJoinToken } from "../../manager/certificates/ca/core/join-token.js";
+import { parseByteRange } from "../../manager/features/images/core/byte-range.js";
+import { parseRegistryRoute } from "../../manager/features/images/core/registry-route.js";
+import { parseAccounts } from "../../manager/features/routes/core/accounts.js";
+import { parseArchiveReport } from "../../manager/features/volumes/backups/archive-report.js";
+import {
+  parseExpired,
+  parseSnapshots,
+} from "../../manager/features/volumes/backups/core/snapshots.js";
 import { scanSegment } from "../../manager/raft/log/core/scan-segment.js";
 import { decodeSnapshotHeader } from "../../manager/raft/snapshots/core/snapshot-format.js";
-import { parseAccounts } from "../../manager/routes/core/accounts.js";
-import { parseJoinToken } from "../../manager/trust/ca/core/join-token.js";
 import { splitPort } from "../../node/addresses/addresses.js";
 import { parseJoinDocument } from "../../node/automatic-join/sources/join-document.js";
 import { parseGenericResources } from "../../node/config/generic-resources.js";

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 
-import { findOperation } from "../../manager/operations/core/read-operations.js";
+import { findOperation } from "../../manager/leader/operations/core/read-operations.js";
 import {
   beginOperation,
   endOperation,
   reportProgress,
-} from "../../manager/operations/operation-records.js";
+} from "../../manager/leader/operations/operation-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
 import { SimulatedSwarm } from "../setup/simulated-swarm.js";
 

@@ -56,7 +56,7 @@ test.each([
   ["node/main.js", "--version"],
   ["aws/main.js", "--version"],
   // It ends at once, because its input is empty.
-  ["manager/routes/certificates/acme-main.js"],
+  ["manager/features/routes/certificates/acme-main.js"],
 ])("%s gives each address of a host name more than a second to connect", (program, ...args) => {
   const report = `import net from "node:net";
     process.on("exit", () => console.log("attempt:", net.getDefaultAutoSelectFamilyAttemptTimeout()));`;

@@ -1,8 +1,11 @@
 /** The rules of hosts, services and releases, with the real orchestrator and simulated hosts. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { closedProblems, openProblems } from "../../manager/problems/core/read-problems.js";
-import { createRecord } from "../../manager/records/write-records.js";
+import {
+  closedProblems,
+  openProblems,
+} from "../../manager/monitoring/problems/core/read-problems.js";
+import { createRecord } from "../../manager/store/records/write-records.js";
 import { HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
 import { runAdvice } from "../setup/advice.js";

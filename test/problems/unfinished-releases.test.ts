@@ -1,7 +1,7 @@
 /** Releases that end while they wait for a host, with the real orchestrator and simulated hosts. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { openProblems } from "../../manager/problems/core/read-problems.js";
+import { openProblems } from "../../manager/monitoring/problems/core/read-problems.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
 import type { NodeId } from "../../shared/model/ids.js";

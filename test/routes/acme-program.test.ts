@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 
 import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
-import { callAcme } from "../../manager/routes/certificates/acme-program.js";
+import { callAcme } from "../../manager/features/routes/certificates/acme-program.js";
 import { closedAddress } from "../setup/closed-address.js";
 
 function register(

@@ -7,7 +7,7 @@ import {
   type ListedUpstream,
   requestsByAddress,
   UPSTREAMS_PATH,
-} from "../../worker/router/core/upstream-counts.js";
+} from "../../worker/routes/core/upstream-counts.js";
 import { requestApi } from "../setup/api-client.js";
 import { waitFor } from "../setup/wait-for.js";
 import { describeWithCaddy, served, startCaddy, startReplicas } from "./real-caddy.js";

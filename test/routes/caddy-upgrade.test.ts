@@ -1,9 +1,9 @@
 // The image of the routers across an upgrade of Skep, with the real API and leader.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { runLoops } from "../../manager/loops/control-loop.js";
-import { routerKeeper } from "../../manager/routes/router-keeper.js";
-import { planRouter } from "../../manager/routes/router-service.js";
+import { routerKeeper } from "../../manager/features/routes/router-keeper.js";
+import { planRouter } from "../../manager/features/routes/router-service.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { DEFAULT_ROUTER_IMAGE, ROUTER_SERVICE } from "../../shared/model/router.js";
 import { seededRandom } from "../../shared/ports/random.js";

@@ -4,8 +4,8 @@ import "reflect-metadata"; // @peculiar/x509 does not load without it
 import * as x509 from "@peculiar/x509";
 import { expect, test } from "vitest";
 
-import { createRecord } from "../../manager/records/write-records.js";
-import { acmeState } from "../../manager/routes/certificates/name-state.js";
+import { acmeState } from "../../manager/features/routes/certificates/name-state.js";
+import { createRecord } from "../../manager/store/records/write-records.js";
 import { newKeys, privateKeyPem } from "../../shared/certificate-request.js";
 import { DAY_MS, MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";

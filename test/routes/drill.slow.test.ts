@@ -7,7 +7,7 @@ import {
   ISOLATION_MS,
   ISOLATION_TABLE,
 } from "../../shared/model/isolation.js";
-import { isolationRules } from "../../worker/isolation/core/isolation-rules.js";
+import { isolationRules } from "../../worker/drill/core/isolation-rules.js";
 import { describeWithLab } from "../setup/requirements.js";
 
 /** Empties each set as its timeout would, and then connects to port 80 at both addresses. */

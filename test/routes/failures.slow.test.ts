@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 
 import type { ServedRoute } from "../../shared/model/route-table.js";
-import { ROUNDS_MAX } from "../../worker/router/core/caddy-h2c.js";
+import { ROUNDS_MAX } from "../../worker/routes/core/caddy-h2c.js";
 import { describeWithCaddy, served, startCaddy, startReplicas } from "./real-caddy.js";
 
 const SITE = "http://shop.test";

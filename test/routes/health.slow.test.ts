@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import { CHALLENGE_PATH, HEALTH_PATH } from "../../shared/model/router.js";
-import { HealthFiles } from "../../worker/router/health-files.js";
+import { HealthFiles } from "../../worker/routes/health-files.js";
 import { temporaryFolder } from "../test-host.js";
 import { describeWithCaddy, served, startCaddy, startTask } from "./real-caddy.js";
 

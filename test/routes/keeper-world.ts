@@ -4,16 +4,16 @@ import { createServer, type IncomingMessage, type RequestListener, type Server }
 import type { AddressInfo } from "node:net";
 
 import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
-import { runLoops } from "../../manager/loops/control-loop.js";
-import type { ClusterEvent } from "../../manager/monitoring/events/core/cluster-event.js";
-import { describeChange } from "../../manager/monitoring/events/core/describe-change.js";
-import { certificateLoops } from "../../manager/routes/certificates/certificate-keeper.js";
-import type { DnsOrdersOptions } from "../../manager/routes/certificates/dns/dns-orders.js";
+import { certificateLoops } from "../../manager/features/routes/certificates/certificate-keeper.js";
+import type { DnsOrdersOptions } from "../../manager/features/routes/certificates/dns/dns-orders.js";
 import {
   type CertificateStatus,
   type RouteCertificates,
   routeCertificates,
-} from "../../manager/routes/certificates/route-certificates.js";
+} from "../../manager/features/routes/certificates/route-certificates.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
+import type { ClusterEvent } from "../../manager/monitoring/events/core/cluster-event.js";
+import { describeChange } from "../../manager/monitoring/events/core/describe-change.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";

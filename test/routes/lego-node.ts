@@ -1,5 +1,5 @@
 /** Stands in for the orchestrator and an agent: each service with lego gets a running task at once. */
-import type { TaskCommand } from "../../manager/routes/certificates/dns/dns-orders.js";
+import type { TaskCommand } from "../../manager/features/routes/certificates/dns/dns-orders.js";
 import { isDnsChallenge } from "../../shared/model/dns-challenge.js";
 import type { NodeId, ServiceId } from "../../shared/model/ids.js";
 import type { Service } from "../../shared/model/service.js";

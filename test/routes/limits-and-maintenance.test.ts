@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 
 import { HEALTH_PATH } from "../../shared/model/router.js";
-import { REQUEST_LOG } from "../../worker/router/core/caddy-logging.js";
+import { REQUEST_LOG } from "../../worker/routes/core/caddy-logging.js";
 import { waitFor } from "../setup/wait-for.js";
 import { describeWithCaddy, served, startCaddy, startReplicas, startTask } from "./real-caddy.js";
 

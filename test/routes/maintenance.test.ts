@@ -1,7 +1,7 @@
 // `skep route maintenance` and the limits of routes, with the real API.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { routeTable } from "../../manager/routes/route-table.js";
+import { routeTable } from "../../manager/features/routes/route-table.js";
 import { routeAddress } from "../../shared/model/route.js";
 import { runAdvice } from "../setup/advice.js";
 import { ApiFixture, TASK_TEMPLATE } from "../setup/api-fixture.js";

@@ -1,9 +1,9 @@
 // A route that passes from one service to another, in a simulated swarm.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { listRecords } from "../../manager/records/core/read-records.js";
-import { securedRoutes } from "../../manager/routes/certificates/core/housekeeping.js";
-import { routerService } from "../../manager/routes/core/claimed-routes.js";
+import { securedRoutes } from "../../manager/features/routes/certificates/core/housekeeping.js";
+import { routerService } from "../../manager/features/routes/core/claimed-routes.js";
+import { listRecords } from "../../manager/store/records/core/read-records.js";
 import { runAdvice } from "../setup/advice.js";
 import { ReleasedProject } from "../setup/released-project.js";
 import { routeHistory } from "./route-history.js";

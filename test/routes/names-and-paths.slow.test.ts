@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import { compareNaturally } from "../../cli/output/human.js";
 import { runProgram } from "../../deploy/lab/run-program.js";
-import { parseAccounts } from "../../manager/routes/core/accounts.js";
+import { parseAccounts } from "../../manager/features/routes/core/accounts.js";
 import type { ServedRoute } from "../../shared/model/route-table.js";
 import { describeWithCaddy, served, startCaddy, startTask } from "./real-caddy.js";
 import { provideCaddy } from "./router-image.js";

@@ -26,9 +26,9 @@ import {
   versionSplits,
   withRouterNames,
 } from "../../worker/network/dns/core/router-names.js";
-import { caddyConfig } from "../../worker/router/core/caddy-config.js";
-import type { DirectivesOf } from "../../worker/router/core/caddy-handlers.js";
-import { SPLIT_FILE_PREFIX, splitText } from "../../worker/router/core/caddy-versions.js";
+import { caddyConfig } from "../../worker/routes/core/caddy-config.js";
+import type { DirectivesOf } from "../../worker/routes/core/caddy-handlers.js";
+import { SPLIT_FILE_PREFIX, splitText } from "../../worker/routes/core/caddy-versions.js";
 import { eventuallyPasses } from "../e2e/eventually.js";
 import { requestApi } from "../setup/api-client.js";
 import { condaObstacle } from "../setup/conda.mjs";

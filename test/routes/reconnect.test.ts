@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { expect, test } from "vitest";
 
-import { RELOADING } from "../../worker/router/core/caddy-config.js";
+import { RELOADING } from "../../worker/routes/core/caddy-config.js";
 import { describeWithCaddy, served, startCaddy, startTask } from "./real-caddy.js";
 
 describeWithCaddy("before a reload", () => {

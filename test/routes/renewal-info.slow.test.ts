@@ -6,8 +6,8 @@ import { json } from "node:stream/consumers";
 import * as x509 from "@peculiar/x509";
 import { expect, test } from "vitest";
 
-import { findRecord } from "../../manager/records/core/read-records.js";
-import { createRecord } from "../../manager/records/write-records.js";
+import { findRecord } from "../../manager/store/records/core/read-records.js";
+import { createRecord } from "../../manager/store/records/write-records.js";
 import { newKeys, privateKeyPem } from "../../shared/certificate-request.js";
 import { DAY_MS, HOUR_MS } from "../../shared/core/time.js";
 import { waitFor } from "../setup/wait-for.js";

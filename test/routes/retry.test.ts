@@ -1,13 +1,13 @@
 // `skep route retry` against the real API. The tests store what the leader's loop would.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { createRecord } from "../../manager/records/write-records.js";
 import {
   type FailedAttempt,
   nextFailure,
-} from "../../manager/routes/certificates/core/attempts.js";
-import { acmeState } from "../../manager/routes/certificates/name-state.js";
-import { noteStatus } from "../../manager/routes/certificates/note-status.js";
+} from "../../manager/features/routes/certificates/core/attempts.js";
+import { acmeState } from "../../manager/features/routes/certificates/name-state.js";
+import { noteStatus } from "../../manager/features/routes/certificates/note-status.js";
+import { createRecord } from "../../manager/store/records/write-records.js";
 import { DAY_MS } from "../../shared/core/time.js";
 import { runAdvice } from "../setup/advice.js";
 import { ApiFixture, TASK_TEMPLATE } from "../setup/api-fixture.js";

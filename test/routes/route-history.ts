@@ -1,6 +1,6 @@
 /** Follows which service gets the requests of a route in a simulated swarm. */
+import { claimedRoutes } from "../../manager/features/routes/core/claimed-routes.js";
 import { isServing } from "../../manager/networks/state/core/service-endpoints.js";
-import { claimedRoutes } from "../../manager/routes/core/claimed-routes.js";
 import { serviceName } from "../../shared/model/service.js";
 import type { ReleasedProject } from "../setup/released-project.js";
 

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import type { Endpoint } from "../../shared/model/node-networks.js";
 import type { ServedRoute } from "../../shared/model/route-table.js";
-import { REFRESH_MS } from "../../worker/router/core/caddy-proxy.js";
+import { REFRESH_MS } from "../../worker/routes/core/caddy-proxy.js";
 import { describeWithCaddy, served, startCaddy, startReplicas } from "./real-caddy.js";
 
 const OLD = ["127.0.0.2", "127.0.0.3", "127.0.0.4"];

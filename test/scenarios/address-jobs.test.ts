@@ -1,13 +1,13 @@
 /** Address jobs with the real orchestrator and scheduler, in simulated time. */
 import { expect, onTestFinished, test } from "vitest";
 
-import { lostAddresses } from "../../manager/drill/core/lost-addresses.js";
-import { runLoops } from "../../manager/loops/control-loop.js";
+import { lostAddresses } from "../../manager/features/drill/core/lost-addresses.js";
+import { notificationOf } from "../../manager/features/notifications/core/notification.js";
+import { oneOffSpec } from "../../manager/features/one-off/core/one-off-spec.js";
+import { addressJobKeeper } from "../../manager/features/routes/address-jobs/address-job-keeper.js";
+import { showAddressJobs } from "../../manager/features/routes/show-address-jobs.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import { jobEvents } from "../../manager/monitoring/events/core/job-events.js";
-import { notificationOf } from "../../manager/notifications/core/notification.js";
-import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
-import { addressJobKeeper } from "../../manager/routes/address-jobs/address-job-keeper.js";
-import { showAddressJobs } from "../../manager/routes/show-address-jobs.js";
 import type { Task } from "../../shared/model/task.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { addressJob, ROUTER_STAND_IN } from "../routes/address-job-specs.js";

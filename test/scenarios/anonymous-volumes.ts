@@ -1,7 +1,7 @@
 /** The anonymous volumes of simulated hosts. Their images have no `VOLUME`, so only mounts give any. */
 import { slotKey } from "../../manager/orchestration/orchestrator/core/slot.js";
+import { slotName } from "../../manager/scheduling/volumes/core/model/mounts.js";
 import type { Transaction } from "../../manager/store/store-access.js";
-import { slotName } from "../../manager/volumes/core/model/mounts.js";
 import type { Task } from "../../shared/model/task.js";
 import {
   isAnonymousMount,

@@ -1,7 +1,7 @@
 /** The commands of the transcripts, and their output. */
-import { planDrain } from "../../manager/drains/core/drain-change.js";
-import { planPromotion } from "../../manager/services/core/canary-changes.js";
-import { planRebalanceRequest } from "../../manager/services/core/rebalance-request.js";
+import { planPromotion } from "../../manager/api/services/core/canary-changes.js";
+import { planRebalanceRequest } from "../../manager/api/services/core/rebalance-request.js";
+import { planDrain } from "../../manager/features/drain/core/drain-change.js";
 import type { Change } from "../../manager/store/core/change.js";
 import { parseGenericResources } from "../../node/config/generic-resources.js";
 import type { RebalanceConfig, SwarmSpec } from "../../shared/docker-api/swarm-spec.js";

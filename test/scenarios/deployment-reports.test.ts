@@ -1,8 +1,8 @@
 // What a deployment leaves behind, and must name: a migration, a former service, and its watch.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { describeFailedRelease } from "../../manager/notifications/core/failed-release.js";
-import { releasesOf } from "../../manager/releases/core/read-releases.js";
+import { describeFailedRelease } from "../../manager/features/notifications/core/failed-release.js";
+import { releasesOf } from "../../manager/store/records/core/read-releases.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import { runAdvice } from "../setup/advice.js";
 import { ReleasedProject, web } from "../setup/released-project.js";

@@ -1,9 +1,12 @@
 // The leader carries out a deployment, whatever becomes of its client and of the leader itself.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { findOperation, runningOperations } from "../../manager/operations/core/read-operations.js";
-import { listRecords } from "../../manager/records/core/read-records.js";
+import {
+  findOperation,
+  runningOperations,
+} from "../../manager/leader/operations/core/read-operations.js";
 import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
+import { listRecords } from "../../manager/store/records/core/read-records.js";
 import { DEPLOYMENT_LEASE } from "../../shared/model/lease.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";

@@ -1,16 +1,16 @@
 /** Prints plans and explanations as the CLI does, through the types of the API. */
 import { serviceExplanationPage, taskExplanationPage } from "../../cli/output/explanation-page.js";
 import { planPage } from "../../cli/output/plan-page.js";
+import { dryRunChange } from "../../manager/api/services/core/explain/dry-run-change.js";
+import {
+  showServiceExplanation,
+  showTaskExplanation,
+} from "../../manager/api/services/core/explain/show-explanation.js";
 import {
   type ExplainContext,
   explainService,
 } from "../../manager/orchestration/explain/core/explain-service.js";
 import { explainTask } from "../../manager/orchestration/explain/core/explain-task.js";
-import { dryRunChange } from "../../manager/services/core/explain/dry-run-change.js";
-import {
-  showServiceExplanation,
-  showTaskExplanation,
-} from "../../manager/services/core/explain/show-explanation.js";
 import type { Change } from "../../manager/store/core/change.js";
 import type { Task } from "../../shared/model/task.js";
 import type { World } from "./world.js";

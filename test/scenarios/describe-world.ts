@@ -6,10 +6,10 @@
  *      \_ web.1  n1  failed: task: non-zero exit (1)
  */
 import { historyPage } from "../../cli/output/history-page.js";
+import { showHistory } from "../../manager/api/services/core/show/show-history.js";
 import { backOffSettings } from "../../manager/orchestration/orchestrator/core/orchestration-settings.js";
 import { describeBackOff } from "../../manager/orchestration/orchestrator/core/restart.js";
 import { groupBySlot, type Slot } from "../../manager/orchestration/orchestrator/core/slot.js";
-import { showHistory } from "../../manager/services/core/show/show-history.js";
 import type { Task } from "../../shared/model/task.js";
 import { isTerminal } from "../../shared/model/task-state.js";
 import { genericEnvironment } from "../../worker/engine/core/generic-environment.js";

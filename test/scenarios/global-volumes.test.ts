@@ -1,7 +1,7 @@
 /** Whether a global service starts on a new node while one of its volumes with backups is lost. */
 import { expect, test } from "vitest";
 
-import { allVolumes } from "../../manager/volumes/core/lookup/read-volumes.js";
+import { allVolumes } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { VolumeWorld } from "./volume-world.js";
 
 const WAITS: unknown = expect.stringContaining("`skep backup restore --node ");

@@ -6,8 +6,8 @@
  * A running task of `database` claims to be the primary in slot 1, and a standby in the other slots.
  */
 import { SentTemplates } from "../../manager/dispatcher/core/assignments.js";
+import { volumeNamesOn } from "../../manager/scheduling/volumes/core/placement/slot-volumes.js";
 import type { StoreAccess, Transaction } from "../../manager/store/store-access.js";
-import { volumeNamesOn } from "../../manager/volumes/core/placement/slot-volumes.js";
 import type { ContainerSpec, HealthConfig } from "../../shared/docker-api/container-spec.js";
 import { ProposalDroppedError } from "../../shared/errors/cluster-error.js";
 import type { TaskTemplate } from "../../shared/model/assignment.js";

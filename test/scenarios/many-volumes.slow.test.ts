@@ -1,7 +1,7 @@
 /** A service that mounts hundreds of volumes, as a tool for backups does, must not hold up the leader. */
 import { expect, test } from "vitest";
 
-import { listVolumes } from "../../manager/volume-operations/core/user-requests/list-volumes.js";
+import { listVolumes } from "../../manager/features/volumes/operations/core/user-requests/list-volumes.js";
 import { VolumeWorld } from "./volume-world.js";
 
 const VOLUMES = 300;

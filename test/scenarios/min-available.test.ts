@@ -1,7 +1,7 @@
 /** The minimum holds where a transcript would be too long, and needs managers that know it. */
 import { expect, test } from "vitest";
 
-import { checkMinAvailable } from "../../manager/services/core/min-available.js";
+import { checkMinAvailable } from "../../manager/api/services/core/min-available.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { isReady } from "../../shared/model/task.js";
 import { runCommand } from "./commands.js";

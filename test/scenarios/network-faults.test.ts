@@ -1,9 +1,9 @@
 // What the leader does with a node that reports a fault of its network.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { RoutePublisher } from "../../manager/features/routes/route-publisher.js";
 import { NodeNetworksIndex } from "../../manager/networks/state/core/node-networks.js";
 import { Availability } from "../../manager/orchestration/orchestrator/core/availability.js";
-import { RoutePublisher } from "../../manager/routes/route-publisher.js";
 import type { RouteTable } from "../../shared/model/route-table.js";
 import { testLogger } from "../setup/bug-watch.js";
 import { SimulatedSwarm } from "../setup/simulated-swarm.js";

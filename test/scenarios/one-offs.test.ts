@@ -2,15 +2,19 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { notificationOf } from "../../manager/notifications/core/notification.js";
-import { stalledDeployment } from "../../manager/notifications/core/stalled-deployment.js";
-import { oneOffSpec } from "../../manager/one-offs/core/one-off-spec.js";
-import { showOneOff } from "../../manager/one-offs/core/show-one-off.js";
-import { findRecord } from "../../manager/records/core/read-records.js";
-import { createRecord, removeRecord, updateRecord } from "../../manager/records/write-records.js";
+import { notificationOf } from "../../manager/features/notifications/core/notification.js";
+import { stalledDeployment } from "../../manager/features/notifications/core/stalled-deployment.js";
+import { oneOffSpec } from "../../manager/features/one-off/core/one-off-spec.js";
+import { showOneOff } from "../../manager/features/one-off/core/show-one-off.js";
+import { haveStopped } from "../../manager/scheduling/volumes/core/placement/volume-stops.js";
 import { epochOf } from "../../manager/store/core/epoch.js";
+import { findRecord } from "../../manager/store/records/core/read-records.js";
+import {
+  createRecord,
+  removeRecord,
+  updateRecord,
+} from "../../manager/store/records/write-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
-import { haveStopped } from "../../manager/volumes/core/placement/volume-stops.js";
 import { HOUR_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { ServiceId } from "../../shared/model/ids.js";
 import { ONE_OFF_LEASE } from "../../shared/model/lease.js";

@@ -4,10 +4,10 @@
  */
 import { expect, test } from "vitest";
 
+import { certificateLifetimeMs } from "../../manager/certificates/ca/issuer.js";
 import { heartbeatPeriodMs } from "../../manager/dispatcher/liveness/core/heartbeat-period.js";
 import { Liveness } from "../../manager/dispatcher/liveness/core/liveness.js";
 import { compactionOf, tickTimingOf } from "../../manager/raft/cluster-settings.js";
-import { certificateLifetimeMs } from "../../manager/trust/ca/issuer.js";
 import { completeSwarmSpec, mergeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import type { SwarmSpec } from "../../shared/docker-api/swarm-spec.js";
 import type { Cluster } from "../../shared/model/cluster.js";

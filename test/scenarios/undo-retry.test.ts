@@ -1,13 +1,13 @@
 // When a stack does not return to an undone release, although the former version fails too and recovers.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { runningOperations } from "../../manager/operations/core/read-operations.js";
-import { findRecord } from "../../manager/records/core/read-records.js";
-import { updateRecord } from "../../manager/records/write-records.js";
-import { releasesOf } from "../../manager/releases/core/read-releases.js";
-import { planRetry } from "../../manager/releases/watch/core/plan-retry.js";
-import { WATCH_KIND } from "../../manager/releases/watch/core/watched-services.js";
-import type { CountedPeriod } from "../../manager/routes/traffic/core/counted-periods.js";
+import type { CountedPeriod } from "../../manager/features/routes/traffic/core/counted-periods.js";
+import { planRetry } from "../../manager/features/stacks/releases/watch/core/plan-retry.js";
+import { WATCH_KIND } from "../../manager/features/stacks/releases/watch/core/watched-services.js";
+import { runningOperations } from "../../manager/leader/operations/core/read-operations.js";
+import { findRecord } from "../../manager/store/records/core/read-records.js";
+import { releasesOf } from "../../manager/store/records/core/read-releases.js";
+import { updateRecord } from "../../manager/store/records/write-records.js";
 import { MINUTE_MS } from "../../shared/core/time.js";
 import type { RetryState } from "../../shared/records/watch.js";
 import { spreadErrors } from "../samples/traffic.js";

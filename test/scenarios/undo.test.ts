@@ -1,9 +1,9 @@
 // What `skep deploy` undoes by default, and what it leaves.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import { NotificationLog } from "../../manager/notifications/notification-log.js";
-import { releasesOf } from "../../manager/releases/core/read-releases.js";
-import { runningWatch } from "../../manager/releases/watch/core/watched-services.js";
+import { NotificationLog } from "../../manager/features/notifications/notification-log.js";
+import { runningWatch } from "../../manager/features/stacks/releases/watch/core/watched-services.js";
+import { releasesOf } from "../../manager/store/records/core/read-releases.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 
 let shop: ReleasedProject;

@@ -2,9 +2,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { volumesNamed } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { VolumeIndex } from "../../manager/scheduling/volumes/core/lookup/volume-index.js";
 import type { StoreView } from "../../manager/store/core/view.js";
-import { volumesNamed } from "../../manager/volumes/core/lookup/read-volumes.js";
-import { VolumeIndex } from "../../manager/volumes/core/lookup/volume-index.js";
 import { byTier } from "../setup/tier.js";
 import { VolumeWorld } from "./volume-world.js";
 

@@ -1,12 +1,15 @@
 /** Which copy of a volume is current, and where its tasks start, as hosts and services come and go. */
 import { describe, expect, test } from "vitest";
 
+import {
+  policyOf,
+  repositoryFacts,
+} from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { groupOf } from "../../manager/scheduling/volumes/core/lookup/volume-group.js";
+import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-state.js";
+import { putRepository } from "../../manager/scheduling/volumes/write-volumes.js";
 import { RECORDS_FORMAT } from "../../manager/store/core/manager-formats.js";
 import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
-import { policyOf, repositoryFacts } from "../../manager/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../manager/volumes/core/lookup/volume-group.js";
-import { currentCopy } from "../../manager/volumes/core/model/volume-state.js";
-import { putRepository } from "../../manager/volumes/write-volumes.js";
 import { sampleSecret } from "../store/samples.js";
 import { editSpec } from "./service-options.js";
 import { VolumeWorld } from "./volume-world.js";

@@ -3,13 +3,16 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { endpointsOfService } from "../../manager/networks/state/core/service-endpoints.js";
 import { describeStop } from "../../manager/orchestration/orchestrator/core/stop-slot.js";
-import { createRecord, removeRecord } from "../../manager/records/write-records.js";
+import { holdsByNode } from "../../manager/scheduling/volumes/core/lookup/read-operations.js";
+import {
+  allVolumes,
+  findVolume,
+} from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-state.js";
+import { haveStopped } from "../../manager/scheduling/volumes/core/placement/volume-stops.js";
+import { putVolume } from "../../manager/scheduling/volumes/write-volumes.js";
+import { createRecord, removeRecord } from "../../manager/store/records/write-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
-import { holdsByNode } from "../../manager/volumes/core/lookup/read-operations.js";
-import { allVolumes, findVolume } from "../../manager/volumes/core/lookup/read-volumes.js";
-import { currentCopy } from "../../manager/volumes/core/model/volume-state.js";
-import { haveStopped } from "../../manager/volumes/core/placement/volume-stops.js";
-import { putVolume } from "../../manager/volumes/write-volumes.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";

@@ -1,7 +1,7 @@
 /** The volumes and backups of release 0.3.0 become records. */
 import { expect, test } from "vitest";
 
-import { repositoryFacts } from "../../manager/volumes/core/lookup/read-volumes.js";
+import { repositoryFacts } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { type BackupRecord, CLUSTER_BACKUP } from "../../shared/model/backup.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { sampleNode } from "../samples/objects.js";

@@ -1,15 +1,22 @@
 /** A preset of `World`: the stack `shop` with its watches, steady visitors, and the notifications. Nothing is undone. */
 import { onTestFinished } from "vitest";
 
-import { runLoops } from "../../manager/loops/control-loop.js";
+import { NotificationLog } from "../../manager/features/notifications/notification-log.js";
+import { RecentTraffic } from "../../manager/features/routes/traffic/recent-traffic.js";
+import {
+  beginDeployment,
+  endDeployment,
+} from "../../manager/features/stacks/releases/deployments.js";
+import {
+  beginWatch,
+  type FailedWatch,
+  watchLoops,
+} from "../../manager/features/stacks/releases/watch/watch.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
+import { findOperation } from "../../manager/leader/operations/core/read-operations.js";
 import { EventLog } from "../../manager/monitoring/events/event-log.js";
-import { NotificationLog } from "../../manager/notifications/notification-log.js";
-import { findOperation } from "../../manager/operations/core/read-operations.js";
-import { updateRecord } from "../../manager/records/write-records.js";
-import { releaseRecords } from "../../manager/releases/core/read-releases.js";
-import { beginDeployment, endDeployment } from "../../manager/releases/deployments.js";
-import { beginWatch, type FailedWatch, watchLoops } from "../../manager/releases/watch/watch.js";
-import { RecentTraffic } from "../../manager/routes/traffic/recent-traffic.js";
+import { releaseRecords } from "../../manager/store/records/core/read-releases.js";
+import { updateRecord } from "../../manager/store/records/write-records.js";
 import type { Transaction } from "../../manager/store/store-access.js";
 import type { Operation } from "../../shared/docker-api/operation.js";
 import type { DeploymentEnd, ReleaseSource } from "../../shared/docker-api/release.js";

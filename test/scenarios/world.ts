@@ -2,10 +2,15 @@
  * The orchestrator, allocator and scheduler of a leader in simulated time, with a store in memory
  * and simulated hosts.
  */
-import { runLoops } from "../../manager/loops/control-loop.js";
+import { Allocator } from "../../manager/allocation/allocator.js";
+import { RecentlyReleased } from "../../manager/allocation/core/recently-released.js";
+import { withCanaries } from "../../manager/api/services/core/canary-changes.js";
+import {
+  planRollbackToRevision,
+  planServiceRollback,
+} from "../../manager/api/services/core/service-changes.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import { encryptionSwitcher } from "../../manager/networks/encryption/encryption-switcher.js";
-import { Allocator } from "../../manager/orchestration/allocator/allocator.js";
-import { RecentlyReleased } from "../../manager/orchestration/allocator/core/recently-released.js";
 import {
   type LeaderObservations,
   NO_OBSERVATIONS,
@@ -17,19 +22,14 @@ import {
   tasksOfSlot,
 } from "../../manager/orchestration/orchestrator/core/slot.js";
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
-import { Scheduler } from "../../manager/orchestration/scheduler/scheduler.js";
 import type { MemoryLog } from "../../manager/raft/memory-log.js";
-import { withCanaries } from "../../manager/services/core/canary-changes.js";
-import {
-  planRollbackToRevision,
-  planServiceRollback,
-} from "../../manager/services/core/service-changes.js";
+import { Scheduler } from "../../manager/scheduling/scheduler.js";
+import { directoryKeeper } from "../../manager/scheduling/volumes/directory-keeper.js";
+import { volumeKeeper } from "../../manager/scheduling/volumes/volume-keeper.js";
 import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
-import { directoryKeeper } from "../../manager/volumes/directory-keeper.js";
-import { volumeKeeper } from "../../manager/volumes/volume-keeper.js";
 import { completeServiceSpec } from "../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import { newId, type NodeId, type ServiceId } from "../../shared/model/ids.js";

@@ -13,16 +13,20 @@ import type { ApiHost, ApiManager, LocalNodeStatus } from "../../manager/api/api
 import { notAManager, notInSwarm, swarmLocked } from "../../manager/api/core/not-a-manager.js";
 import { type ApiServer, createApiServer } from "../../manager/api/server.js";
 import { API_ROUTES } from "../../manager/api-routes.js";
+import { createAuthority } from "../../manager/certificates/ca/authority.js";
+import { Issuer } from "../../manager/certificates/ca/issuer.js";
+import { newJoinTokens } from "../../manager/certificates/ca/join-tokens.js";
+import {
+  LogReader,
+  type LogReaderOptions,
+} from "../../manager/dispatcher/node-access/logs/log-reader.js";
+import { UsageReader } from "../../manager/dispatcher/node-access/tunnels/usage-reader.js";
+import { FEATURES } from "../../manager/features/features.js";
 import { EventLog } from "../../manager/monitoring/events/event-log.js";
-import { LogReader, type LogReaderOptions } from "../../manager/node-access/logs/log-reader.js";
-import { UsageReader } from "../../manager/node-access/tunnels/usage-reader.js";
 import { NO_OBSERVATIONS } from "../../manager/orchestration/orchestrator/core/leader-observations.js";
-import { recordChange } from "../../manager/records/core/read-records.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
+import { recordChange } from "../../manager/store/records/core/read-records.js";
 import type { Store } from "../../manager/store/store.js";
-import { createAuthority } from "../../manager/trust/ca/authority.js";
-import { Issuer } from "../../manager/trust/ca/issuer.js";
-import { newJoinTokens } from "../../manager/trust/ca/join-tokens.js";
 import type { ClientRole } from "../../shared/docker-api/client-certificate.js";
 import { completeSwarmSpec } from "../../shared/docker-api/defaults.js";
 import type { NodeSpec } from "../../shared/docker-api/node-spec.js";
@@ -119,6 +123,7 @@ export class ApiFixture {
     this.leader = new ReleaseLeader(host, this.store, this.#clock);
     this.server = createApiServer({
       routes: API_ROUTES,
+      features: FEATURES,
       host,
       clock: this.#clock,
       random: random.fork("server"),

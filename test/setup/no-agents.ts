@@ -1,5 +1,5 @@
 /** The access to nodes of a manager to which no agent is connected. */
-import { VolumeAccess } from "../../manager/volume-operations/transport/volume-access.js";
+import { VolumeAccess } from "../../manager/features/volumes/operations/transport/volume-access.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { patientClock } from "./patient-clock.js";

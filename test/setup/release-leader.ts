@@ -1,7 +1,7 @@
 /** Carries out the deployments that an `ApiFixture` accepts. */
 import type { ApiHost } from "../../manager/api/api-host.js";
-import { releaseLoops } from "../../manager/deployments/release-loops.js";
-import { runLoops } from "../../manager/loops/control-loop.js";
+import { releaseLoops } from "../../manager/features/stacks/deployments/release-loops.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { seededRandom } from "../../shared/ports/random.js";

@@ -1,17 +1,17 @@
 /** The API with nodes that only report their volumes. No leader runs, so a test advances the operations itself. */
 import { buffer } from "node:stream/consumers";
 
-import type { Transaction } from "../../manager/store/store-access.js";
-import { end } from "../../manager/volume-operations/core/backup-log/ending.js";
-import { write } from "../../manager/volume-operations/write-step.js";
+import { end } from "../../manager/features/volumes/operations/core/backup-log/ending.js";
+import { write } from "../../manager/features/volumes/operations/write-step.js";
 import {
   allOperations,
   findVolume,
   newVolume,
   repositoryFacts,
-} from "../../manager/volumes/core/lookup/read-volumes.js";
-import { keptName } from "../../manager/volumes/core/model/copy-names.js";
-import { putRepository, putVolume } from "../../manager/volumes/write-volumes.js";
+} from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { keptName } from "../../manager/scheduling/volumes/core/model/copy-names.js";
+import { putRepository, putVolume } from "../../manager/scheduling/volumes/write-volumes.js";
+import type { Transaction } from "../../manager/store/store-access.js";
 import { NotFoundError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { NodeOrder } from "../../shared/model/volumes/volume-orders.js";

@@ -1,10 +1,10 @@
 /** The nodes, tasks and records of the volume `data` at one moment, in a store on which no loop runs. */
+import { reportOf } from "../../manager/scheduling/volumes/core/model/reports.js";
+import { isSpare, NO_BACKUPS } from "../../manager/scheduling/volumes/core/model/volume-state.js";
+import type { VolumeInput } from "../../manager/scheduling/volumes/core/reconcile/draft.js";
 import type { Change } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
-import { reportOf } from "../../manager/volumes/core/model/reports.js";
-import { isSpare, NO_BACKUPS } from "../../manager/volumes/core/model/volume-state.js";
-import type { VolumeInput } from "../../manager/volumes/core/reconcile/draft.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import { ManualClock } from "../../shared/ports/manual-clock.js";
 import type { Volume, VolumeCopy } from "../../shared/records/volume.js";

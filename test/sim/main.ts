@@ -7,12 +7,12 @@ import { availableParallelism } from "node:os";
 
 import { Command, InvalidArgumentError, Option } from "commander";
 
+import { simulateScaling } from "./autoscaling/simulate.js";
 import { FAULT_SCENARIOS, type FaultScenario, simulationOf } from "./cluster/fault-scenarios.js";
 import { runSimulation } from "./cluster/run-simulation.js";
 import { simulateMonths } from "./month/simulate.js";
 import { type ManagersFlags, simulateManagers } from "./raft/simulate.js";
 import { simulateReleases } from "./releases/simulate.js";
-import { simulateScaling } from "./scaling/simulate.js";
 import { simulateVolumes } from "./volumes/simulate.js";
 import { simulateClusters } from "./whole/simulate.js";
 

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { describe } from "vitest";
 
 import { BadValueError } from "../../cli/errors.js";
-import { loadProject, type Project } from "../../cli/stack/project.js";
+import { loadProject, type Project } from "../../cli/stacks/project.js";
 import { decodeText } from "../../shared/text-file.js";
 import { describeWithShared } from "../setup/requirements.js";
 

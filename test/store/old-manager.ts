@@ -1,5 +1,5 @@
 /** A manager of release 0.3.0 in the state, which keeps records in secrets, and its upgrade. */
-import { planMigration } from "../../manager/earlier-releases/record-migrator.js";
+import { planMigration } from "../../manager/leader/earlier-releases/record-migrator.js";
 import type { Change } from "../../manager/store/core/change.js";
 import type { Store } from "../../manager/store/store.js";
 import type { NodeId } from "../../shared/model/ids.js";

@@ -19,11 +19,11 @@ import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
 import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import { type HijackedConnection, sendError, sendJson } from "../../shared/http-proxy.js";
 import { ROOM_PATH } from "../../shared/model/disk-room.js";
-import type { RoomRequests } from "../disk-guard/room-requests.js";
+import type { LoadReporter } from "../autoscaling/load-reporter.js";
+import type { Isolator } from "../drill/isolator.js";
 import type { ImageRequests } from "../images/image-requests.js";
-import type { Isolator } from "../isolation/isolator.js";
-import type { LoadReporter } from "../load/load-reporter.js";
-import type { Router } from "../router/router.js";
+import type { Router } from "../routes/router.js";
+import type { RoomRequests } from "../volumes/disk-guard/room-requests.js";
 
 /** Answers the requests about tasks of one kind of engine. */
 export interface ContainerRequests {

@@ -5,7 +5,6 @@ import type { Duplex } from "node:stream";
 import type { MountSettings } from "dockerode";
 
 import type { CopyProgress } from "../../shared/model/volumes/volume-orders.js";
-import type { DiskGuard } from "../disk-guard/disk-guard.js";
 import {
   type Pass,
   PATHS,
@@ -14,6 +13,7 @@ import {
   rsyncScript,
   type Side,
 } from "./core/rsync.js";
+import type { DiskGuard } from "./disk-guard/disk-guard.js";
 import { runScript } from "./host-script.js";
 import { withPipes } from "./script-pipes.js";
 import { type VolumeEngine, volumeMount } from "./volume-engine.js";

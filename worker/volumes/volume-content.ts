@@ -35,7 +35,6 @@ import {
   VOLUME_ARCHIVE_TYPE,
   VOLUME_FOLDER,
 } from "../../shared/tar/volume-archive.js";
-import type { DiskGuard } from "../disk-guard/disk-guard.js";
 import { taskOf } from "../engine/docker/container-labels.js";
 import {
   contentLabels,
@@ -44,6 +43,7 @@ import {
 } from "../engine/docker/volume-list.js";
 import type { EngineIdentity } from "../engine/engine.js";
 import type { Copier } from "./copier.js";
+import type { DiskGuard } from "./disk-guard/disk-guard.js";
 import { OrderQueue } from "./order-queue.js";
 import {
   type EngineContainer,

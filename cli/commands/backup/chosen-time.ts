@@ -4,7 +4,7 @@ import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
 import { type FlagSet, type FlagValues, text } from "../../flags/flag.js";
-import { findReleases } from "../../stack/releases/find-releases.js";
+import { findReleases } from "../../stacks/releases/find-releases.js";
 import { announceTime, timeOfAtFlag } from "../swarm/restore-time.js";
 
 export const TIME_FLAGS = {

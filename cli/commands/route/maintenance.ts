@@ -16,7 +16,7 @@ import { toggle } from "../../flags/numbers.js";
 import { listRoutes } from "../../operations/routes.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
-import { impliedStack } from "../../stack/short-names.js";
+import { impliedStack } from "../../stacks/short-names.js";
 
 const SHARED = {
   synopsis: "[OPTIONS] [HOST[/PATH]|SERVICE...]",

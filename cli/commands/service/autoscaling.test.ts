@@ -1,4 +1,4 @@
-// The commands on an autoscaled service, against the real API and leader. The rules are in test/sim/scaling/.
+// The commands on an autoscaled service, against the real API and leader. The rules are in test/sim/autoscaling/.
 import { describe, expect, test } from "vitest";
 
 import { checkedCommands, runAdvice } from "../../../test/setup/advice.js";

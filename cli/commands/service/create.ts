@@ -20,7 +20,7 @@ import {
 } from "../../operations/resolve-references.js";
 import { waitForRoutes } from "../../operations/routes.js";
 import { waitForService } from "../../output/progress/wait-for-service.js";
-import { readEnvFile } from "../../stack/read-env-file.js";
+import { readEnvFile } from "../../stacks/read-env-file.js";
 import { CREATE_FLAGS, type CreateFlags } from "./create-flags.js";
 import { withOptionFlags } from "./option-flags.js";
 import { PLAN_FLAGS, printPlan, wantsPlan } from "./plan-flags.js";

@@ -1,7 +1,7 @@
 /** `skep stack config`: prints the merged Compose files with all variables replaced. */
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import { toggle } from "../../flags/numbers.js";
-import { FILE_FLAGS } from "../../stack/file-flags.js";
+import { FILE_FLAGS } from "../../stacks/file-flags.js";
 
 export const configCommand = defineCommand({
   name: "config",
@@ -13,8 +13,8 @@ export const configCommand = defineCommand({
     "skip-interpolation": toggle("Skip interpolation and output only merged config"),
   },
   async run(context, { flags }) {
-    const { readProject } = await import("../../stack/read-project.js");
-    const { printYaml } = await import("../../stack/print-yaml.js");
+    const { readProject } = await import("../../stacks/read-project.js");
+    const { printYaml } = await import("../../stacks/print-yaml.js");
     const interpolation =
       flags["skip-interpolation"] === true ? "keep-variables" : "replace-variables";
     const { root } = readProject(context, flags, {

@@ -4,7 +4,7 @@ import { PartialFailureError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { createNameResolver, IDS_AS_NAMES } from "../../output/name-resolver.js";
 import { printTasks, TASK_LIST_FLAGS } from "../../output/task-list.js";
-import { stackQuery } from "../../stack/stack-objects.js";
+import { stackQuery } from "../../stacks/stack-objects.js";
 import { resolveSelf } from "../node/self.js";
 
 export const psCommand = defineCommand({

@@ -6,9 +6,9 @@ import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
 import { unless } from "../../optional-answer.js";
 import { Poller } from "../../output/progress/poller.js";
-import { liveTasks } from "../../stack/live-tasks.js";
-import { removeObjects } from "../../stack/remove-objects.js";
-import { clusterNetworks, ofStack, oneOffsOf } from "../../stack/stack-objects.js";
+import { liveTasks } from "../../stacks/live-tasks.js";
+import { removeObjects } from "../../stacks/remove-objects.js";
+import { clusterNetworks, ofStack, oneOffsOf } from "../../stacks/stack-objects.js";
 
 export const removeCommand = defineCommand({
   name: "rm",

@@ -2,7 +2,7 @@
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { namesOf } from "../../flags/completion-sources.js";
-import { stackQuery } from "../../stack/stack-objects.js";
+import { stackQuery } from "../../stacks/stack-objects.js";
 import { printServices, SERVICE_LIST_FLAGS } from "../service/ls.js";
 
 export const servicesCommand = defineCommand({

@@ -4,7 +4,7 @@ import { DEFAULT_RESTIC_IMAGE } from "../../../shared/model/backup.js";
 import type { CommandContext } from "../../context.js";
 import { type Flag, type FlagSet, type FlagValues, text } from "../../flags/flag.js";
 import { omitUndefined } from "../../omit-undefined.js";
-import { readEnvFile } from "../../stack/read-env-file.js";
+import { readEnvFile } from "../../stacks/read-env-file.js";
 import { readPassphrase } from "./backup-key.js";
 
 const file = (summary: string): Flag<string> => text(summary, { completion: { kind: "files" } });

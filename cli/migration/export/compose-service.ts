@@ -15,7 +15,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { NetworkAttachmentConfig } from "../../../shared/docker-api/task-spec.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
-import { scopedName } from "../../stack/specs/stack-names.js";
+import { scopedName } from "../../stacks/specs/stack-names.js";
 import { composeDeploy } from "./compose-deploy.js";
 import { type ComposeSection, composeVolume } from "./compose-volumes.js";
 import type { ObjectKeys, StackKeys } from "./object-keys.js";

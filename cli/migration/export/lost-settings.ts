@@ -13,10 +13,10 @@ import { hasReadinessSettings } from "../../../shared/model/readiness.js";
 import { ROUTE_LABEL, routesOf, routeUrl } from "../../../shared/model/route.js";
 import { SETTINGS } from "../../../shared/model/settings/settings.js";
 import { IMAGE_LABEL, STACK_LABEL } from "../../../shared/model/stack.js";
-import { loadProject } from "../../stack/project.js";
-import { requestedImage } from "../../stack/specs/image-name.js";
-import { scopedName } from "../../stack/specs/stack-names.js";
-import { type StackService, stackSpec } from "../../stack/specs/stack-spec.js";
+import { loadProject } from "../../stacks/project.js";
+import { requestedImage } from "../../stacks/specs/image-name.js";
+import { scopedName } from "../../stacks/specs/stack-names.js";
+import { type StackService, stackSpec } from "../../stacks/specs/stack-spec.js";
 import { serviceKey } from "./stack-file.js";
 
 /** One line per setting; `- ` is missing in the file, `+ ` is added. */

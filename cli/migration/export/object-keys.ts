@@ -1,5 +1,5 @@
 /** Keys of networks, volumes, secrets and configs in a stack file. */
-import { scopedName } from "../../stack/specs/stack-names.js";
+import { scopedName } from "../../stacks/specs/stack-names.js";
 
 /** Docker refuses other characters in a key; the name of a volume may have placeholders. */
 const REFUSED_IN_KEYS = /[^\w.-]+/g;

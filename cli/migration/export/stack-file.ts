@@ -8,8 +8,8 @@ import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";
-import { yamlText } from "../../stack/print-yaml.js";
-import { scopedName } from "../../stack/specs/stack-names.js";
+import { yamlText } from "../../stacks/print-yaml.js";
+import { scopedName } from "../../stacks/specs/stack-names.js";
 import type { ClusterObjects } from "../cluster-objects.js";
 import { routeFiles } from "../route-files.js";
 import { composeService } from "./compose-service.js";

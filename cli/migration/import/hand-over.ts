@@ -9,7 +9,7 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { isJob } from "../../../shared/model/service.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";
-import type { DeployedService } from "../../stack/roll-out.js";
+import type { DeployedService } from "../../stacks/roll-out.js";
 import type { ClusterObjects } from "../cluster-objects.js";
 import { deployService, findService, type RegistryAuth } from "./apply-import.js";
 import { isRunning, waiting } from "./hand-over-marks.js";
@@ -109,7 +109,7 @@ async function startInSkep(
   services: readonly HandOver[],
   { progress, registryAuth, timeoutMs }: HandOverOptions,
 ): Promise<void> {
-  const { rollOut } = await import("../../stack/roll-out.js");
+  const { rollOut } = await import("../../stacks/roll-out.js");
   const specs = new Map(services.map(({ planned, spec }) => [planned.name, spec]));
   await rollOut(context, {
     stack: undefined,

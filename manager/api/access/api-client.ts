@@ -7,7 +7,7 @@ import type { IncomingMessage } from "node:http";
 import type { FastifyRequest } from "fastify";
 
 import type { AuditedClient } from "../../../shared/model/audit-entry.js";
-import type { ApiClient } from "../../access/core/api-client.js";
+import type { ApiClient } from "./core/api-client.js";
 
 export const CLIENT_HEADER = "x-skep-client";
 /** Marks a request that another manager forwarded; it is never forwarded again. */

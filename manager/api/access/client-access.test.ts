@@ -13,7 +13,7 @@ import { type ApiAnswer, type ApiCall, callApi } from "../../../test/setup/api-c
 import { ApiFixture, TASK_TEMPLATE } from "../../../test/setup/api-fixture.js";
 import { waitFor } from "../../../test/setup/wait-for.js";
 import { API_ROUTES } from "../../api-routes.js";
-import { beginOperation } from "../../operations/operation-records.js";
+import { beginOperation } from "../../leader/operations/operation-records.js";
 
 let api: ApiFixture;
 const doors = new Map<ClientRole | "nobody", { readonly path: string; readonly server: Server }>();

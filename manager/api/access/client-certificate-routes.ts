@@ -8,17 +8,17 @@ import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { ClientCertificate } from "../../../shared/model/client-certificate.js";
 import type { Cluster } from "../../../shared/model/cluster.js";
-import {
-  addCertificate,
-  checkClientName,
-  revokeCertificates,
-  showCertificate,
-} from "../../access/core/client-certificates.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { pathId, readJson } from "../request-input.js";
 import { type RequestWithBody, type Route, route } from "../route.js";
 import { writerFor } from "./client-writer.js";
+import {
+  addCertificate,
+  checkClientName,
+  revokeCertificates,
+  showCertificate,
+} from "./core/client-certificates.js";
 
 const YEAR_MS = 365 * 24 * HOUR_MS;
 

@@ -7,11 +7,11 @@ import type { FastifyRequest } from "fastify";
 import type { OperationUser } from "../../../shared/docker-api/operation.js";
 import { DEPLOYMENT_HEADER } from "../../../shared/model/release.js";
 import type { ReservedPrefix } from "../../../shared/model/reserved-secrets.js";
-import { checkWritesOf } from "../../access/check-writes.js";
-import { checkDeploymentRuns } from "../../releases/deployments.js";
+import { checkDeploymentRuns } from "../../features/stacks/releases/deployments.js";
 import type { StoreWriter } from "../../store/store-access.js";
 import type { ApiContext } from "../api-context.js";
 import { clientOf } from "./api-client.js";
+import { checkWritesOf } from "./check-writes.js";
 
 /**
  * @param ownSecrets the reserved secrets that the route manages, and therefore may change

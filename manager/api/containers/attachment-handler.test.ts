@@ -121,6 +121,7 @@ beforeEach(async () => {
   const closed = new AbortController().signal;
   const context = {
     host,
+    features: [],
     clock: systemClock,
     logger: silentLogger,
     random,

@@ -6,33 +6,33 @@ import type { FastifyRequest } from "fastify";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { checkServiceChange } from "../../access/check-service-changes.js";
-import { checkService } from "../../access/check-tasks.js";
-import { showAutoscaling } from "../../autoscaling/core/show-autoscaling.js";
-import { findService, findTaskOrSlot } from "../../lookup/core/find-object.js";
+import { showAutoscaling } from "../../features/autoscaling/core/show-autoscaling.js";
+import { showRoutes } from "../../features/routes/show-routes.js";
 import { explainService } from "../../orchestration/explain/core/explain-service.js";
 import { explainTask } from "../../orchestration/explain/core/explain-task.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
 import { dryRunInput } from "../../orchestration/explain/dry-run-input.js";
-import { showRoutes } from "../../routes/show-routes.js";
-import { scaleWarnings } from "../../services/core/checks/check-autoscaling.js";
-import { dryRunChange } from "../../services/core/explain/dry-run-change.js";
+import { clientOf } from "../access/api-client.js";
+import { checkServiceChange } from "../access/check-service-changes.js";
+import { checkService } from "../access/check-tasks.js";
+import { type ApiContext, readCommitted } from "../api-context.js";
+import { findService, findTaskOrSlot } from "../lookup/core/find-object.js";
+import { pathId } from "../request-input.js";
+import { type Route, route } from "../route.js";
+import { scaleWarnings } from "../services/core/checks/check-autoscaling.js";
+import { dryRunChange } from "../services/core/explain/dry-run-change.js";
 import {
   showServiceExplanation,
   showTaskExplanation,
-} from "../../services/core/explain/show-explanation.js";
-import { contestedLookups } from "../../services/core/warnings/name-lookups.js";
-import { nameWarnings } from "../../services/core/warnings/name-warnings.js";
-import type { ServiceRequest } from "../../services/write-service.js";
-import { clientOf } from "../access/api-client.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
-import { pathId } from "../request-input.js";
-import { type Route, route } from "../route.js";
+} from "../services/core/explain/show-explanation.js";
+import { contestedLookups } from "../services/core/warnings/name-lookups.js";
+import { nameWarnings } from "../services/core/warnings/name-warnings.js";
 import {
   readServiceCreate,
   readServiceRollback,
   readServiceUpdate,
 } from "../services/service-request.js";
+import type { ServiceRequest } from "../services/write-service.js";
 import { explainOnLeader } from "./explain-on-leader.js";
 
 export const explainRoutes: readonly Route[] = [

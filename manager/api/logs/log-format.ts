@@ -6,7 +6,7 @@ import { EARLIER_DETAILS } from "../../../shared/docker-api/log-search.js";
 import { frameHeader } from "../../../shared/docker-api/stream-frame.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { LogLine } from "../../../shared/model/task-log.js";
-import type { LogOrigin } from "../../node-access/logs/node-log-reader.js";
+import type { LogOrigin } from "../../dispatcher/node-access/logs/node-log-reader.js";
 
 export interface LogFormat {
   readonly serviceId: ServiceId;

@@ -4,7 +4,7 @@ import type { ServerResponse } from "node:http";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { LogLine, LogOptions } from "../../../shared/model/task-log.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import type { LogOrigin, LogOutput } from "../../node-access/logs/node-log-reader.js";
+import type { LogOrigin, LogOutput } from "../../dispatcher/node-access/logs/node-log-reader.js";
 import { formatError, formatLines, type LogFormat } from "./log-format.js";
 
 /** The list of reasons is cut, because a pattern that is too slow fails for each of thousands of tasks. */

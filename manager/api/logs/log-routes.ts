@@ -6,11 +6,11 @@ import { splitVersion } from "../../../shared/docker-api/core/versioned-path.js"
 import { LOG_SEARCH_HEADER } from "../../../shared/docker-api/log-search.js";
 import { ClusterError, NotFoundError } from "../../../shared/errors/cluster-error.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
-import { findService, findTask } from "../../lookup/core/find-object.js";
-import type { LogSelection } from "../../node-access/logs/core/log-selection.js";
+import type { LogSelection } from "../../dispatcher/node-access/logs/core/log-selection.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { hasVersion } from "../core/api-version.js";
+import { findService, findTask } from "../lookup/core/find-object.js";
 import { pathId, queryFlag, queryText } from "../request-input.js";
 import { type RequestWithId, type Route, route, type RouteReply } from "../route.js";
 import { logOptions } from "./core/log-query.js";

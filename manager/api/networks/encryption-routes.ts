@@ -1,12 +1,12 @@
 /** Shows and switches the encryption of a network. An extension to Docker's API. */
 import { NetworkEncryptionRequest } from "../../../shared/docker-api/network.js";
-import { requireRole } from "../../access/core/api-client.js";
-import { findNetwork } from "../../lookup/core/find-object.js";
 import { planSwitchStart, showEncryption } from "../../networks/encryption/core/plan-switch.js";
 import { applyWithKeys } from "../../networks/keys/new-keys.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
+import { requireRole } from "../access/core/api-client.js";
 import { readCommitted } from "../api-context.js";
+import { findNetwork } from "../lookup/core/find-object.js";
 import { idempotent, pathId, readJson } from "../request-input.js";
 import { type Route, route } from "../route.js";
 

@@ -8,10 +8,10 @@ import {
   type OverlayNetwork,
   requiresEncryption,
 } from "../../../shared/model/node-networks.js";
-import type { Filters } from "../../lookup/core/filters.js";
 import { VNI_OPTION } from "../../networks/core/show-network.js";
 import type { ApiContext } from "../api-context.js";
 import { dockerOf } from "../engine/request-engine.js";
+import type { Filters } from "../lookup/core/filters.js";
 import { passesNetworkFilters } from "./select-networks.js";
 
 /** The length of ids in `network ls`. A shorter text may be the name of an engine's network. */

@@ -7,11 +7,11 @@ import {
   type Network,
   networkName,
 } from "../../../shared/model/network.js";
-import type { Filters } from "../../lookup/core/filters.js";
 import { showNetwork } from "../../networks/core/show-network.js";
 import { expectUnused } from "../../store/core/apply/network.js";
 import type { StoreView } from "../../store/core/view.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
+import type { Filters } from "../lookup/core/filters.js";
 import { servedNetworks } from "./host-networks.js";
 import { passesNetworkFilters } from "./select-networks.js";
 

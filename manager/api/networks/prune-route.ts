@@ -12,11 +12,11 @@ import {
   type Network,
   networkName,
 } from "../../../shared/model/network.js";
-import { type Filters, parseFilters, passesLabels } from "../../lookup/core/filters.js";
 import { CLIENT_HEADER } from "../access/api-client.js";
 import { type ApiContext, readCommitted } from "../api-context.js";
 import { parseUntil } from "../core/parse-until.js";
 import { requestEngine } from "../engine/request-engine.js";
+import { type Filters, parseFilters, passesLabels } from "../lookup/core/filters.js";
 import { queryText } from "../request-input.js";
 import { RawResponse, type Route, route } from "../route.js";
 

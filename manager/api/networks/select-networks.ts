@@ -1,7 +1,7 @@
 /** The filters of network lists, applied as Docker's engine does to its own networks. */
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
-import type { Filters } from "../../lookup/core/filters.js";
-import { passes, passesKeyword, passesLabels } from "../../lookup/core/filters.js";
+import type { Filters } from "../lookup/core/filters.js";
+import { passes, passesKeyword, passesLabels } from "../lookup/core/filters.js";
 import { matchesPattern } from "./match-pattern.js";
 
 export const NETWORK_FILTERS = [

@@ -6,25 +6,16 @@ import {
 } from "../../../shared/docker-api/node-spec.js";
 import type { Node } from "../../../shared/model/node.js";
 import { planNodeRemoval } from "../../consensus/node-replacement/core/plan-node-removal.js";
-import { planDrain } from "../../drains/core/drain-change.js";
-import { checkCopiesRemain } from "../../images/core/image-use.js";
-import { parseFilters } from "../../lookup/core/filters.js";
-import { findNode } from "../../lookup/core/find-object.js";
-import { NODE_FILTERS, selectNodes } from "../../lookup/core/select-objects.js";
-import {
-  checkNodeSpec,
-  checkTasksAreSpare,
-  drainWaits,
-  isBeingDemoted,
-  isDemotion,
-  planNodeUpdate,
-} from "../../nodes/core/node-changes.js";
-import { showNode } from "../../nodes/core/show-node.js";
+import { planDrain } from "../../features/drain/core/drain-change.js";
+import { checkCopiesRemain } from "../../features/images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
 import { waitForState } from "../../store/wait-for-state.js";
 import { writerFor } from "../access/client-writer.js";
 import { readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
+import { parseFilters } from "../lookup/core/filters.js";
+import { findNode } from "../lookup/core/find-object.js";
+import { NODE_FILTERS, selectNodes } from "../lookup/core/select-objects.js";
 import {
   idempotent,
   pathId,
@@ -34,6 +25,15 @@ import {
   readJson,
 } from "../request-input.js";
 import { type Route, route } from "../route.js";
+import {
+  checkNodeSpec,
+  checkTasksAreSpare,
+  drainWaits,
+  isBeingDemoted,
+  isDemotion,
+  planNodeUpdate,
+} from "./core/node-changes.js";
+import { showNode } from "./core/show-node.js";
 
 /** A removal often follows a demotion at once, which may first have to move the leadership. */
 const DEMOTION_TIMEOUT_MS = 5_000;

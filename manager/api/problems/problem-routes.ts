@@ -6,10 +6,10 @@ import {
   InvalidArgumentError,
 } from "../../../shared/errors/cluster-error.js";
 import { readableFormat } from "../../../shared/model/node.js";
-import { listProblems } from "../../problems/core/list-problems.js";
-import { closedProblems } from "../../problems/core/read-problems.js";
-import { type ManagerStatuses, ruleInput } from "../../problems/rule-input.js";
-import { silence } from "../../problems/silence.js";
+import { listProblems } from "../../monitoring/problems/core/list-problems.js";
+import { closedProblems } from "../../monitoring/problems/core/read-problems.js";
+import { type ManagerStatuses, ruleInput } from "../../monitoring/problems/rule-input.js";
+import { silence } from "../../monitoring/problems/silence.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { writerFor } from "../access/client-writer.js";

@@ -5,7 +5,7 @@
 import type { FastifyRequest } from "fastify";
 
 import { REGISTRY_AUTH_HEADER } from "../../../shared/registry-auth-header.js";
-import { decodeRegistryAuth } from "../../images/registry-auth.js";
+import { decodeRegistryAuth } from "./stored-auth.js";
 
 /**
  * The credential in `X-Registry-Auth` as it is stored.

@@ -8,12 +8,12 @@ import type { RegistryAuth } from "../../../shared/docker-api/registry.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { RegistryCredential } from "../../../shared/model/registry-credential.js";
 import { isRegistryHost, registryHost } from "../../../shared/model/registry-host.js";
-import { storedAuth } from "../../images/registry-auth.js";
 import { writerFor } from "../access/client-writer.js";
 import { readCommitted } from "../api-context.js";
 import { idempotent, pathId, readJson } from "../request-input.js";
 import { type RequestWithBody, type Route, route } from "../route.js";
 import { showRegistryLogins } from "./core/show-registry-logins.js";
+import { storedAuth } from "./stored-auth.js";
 
 /** `storedAuth` checks the fields, with messages that quote no value. */
 const UncheckedLogin = Type.Unsafe<RegistryAuth>(Type.Unknown());

@@ -4,16 +4,13 @@ import { FileRotateRequest } from "../../../shared/docker-api/file-rotation.js";
 import { SecretSpec } from "../../../shared/docker-api/secret.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { newId, type SecretId } from "../../../shared/model/ids.js";
-import { CONFIG, type FileKind, SECRET } from "../../lookup/core/file-kind.js";
-import { parseFilters } from "../../lookup/core/filters.js";
-import { findFile } from "../../lookup/core/find-object.js";
-import { checkFileSpec, type FileData, planFileUpdate } from "../../secrets/core/file-changes.js";
-import { FILE_FILTERS, selectFiles, showFile } from "../../secrets/core/show-file.js";
-import { rotate } from "../../secrets/rotate.js";
-import { releaseFile } from "../../volume-operations/requests.js";
+import { releaseFile } from "../../features/volumes/operations/requests.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { readCommitted } from "../api-context.js";
+import { CONFIG, type FileKind, SECRET } from "../lookup/core/file-kind.js";
+import { parseFilters } from "../lookup/core/filters.js";
+import { findFile } from "../lookup/core/find-object.js";
 import {
   idempotent,
   pathId,
@@ -23,6 +20,9 @@ import {
   userAgentOf,
 } from "../request-input.js";
 import { type RequestWithBody, type Route, route } from "../route.js";
+import { checkFileSpec, type FileData, planFileUpdate } from "./core/file-changes.js";
+import { FILE_FILTERS, selectFiles, showFile } from "./core/show-file.js";
+import { rotate } from "./rotate.js";
 
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import { STATE_FORMAT } from "../../../shared/rpc/state-format.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
-import { checkService } from "../../access/check-tasks.js";
+import { checkService } from "../access/check-tasks.js";
 
 async function start(StateFormat = STATE_FORMAT, container: object = {}) {
   const api = await ApiFixture.start();

@@ -1,12 +1,12 @@
 /** `POST /skep/v1/services/{id}/promote` and `…/abort`: end the hold of an update at its canaries. */
-import { findService } from "../../lookup/core/find-object.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
-import { checkHolds, planPromotion } from "../../services/core/canary-changes.js";
-import { planServiceRollback } from "../../services/core/service-changes.js";
 import { writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
+import { findService } from "../lookup/core/find-object.js";
 import { idempotent, pathId, queryText, queryVersion, userAgentOf } from "../request-input.js";
 import { type RequestWithId, type Route, route } from "../route.js";
+import { checkHolds, planPromotion } from "./core/canary-changes.js";
+import { planServiceRollback } from "./core/service-changes.js";
 
 export const canaryRoutes: readonly Route[] = [
   route("POST /skep/v1/services/:id/promote", {

@@ -4,8 +4,8 @@
  */
 import type { Service } from "../../../shared/model/service.js";
 import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
-import { serializeServices } from "../../services/core/show/serialize-services.js";
 import type { StoreView } from "../../store/core/view.js";
+import { serializeServices } from "./core/show/serialize-services.js";
 
 /** A smaller answer is not kept, because building it takes less than a millisecond. */
 const KEPT_LENGTH_MIN = 128 * 1024;

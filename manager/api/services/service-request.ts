@@ -7,27 +7,13 @@ import type { FastifyRequest } from "fastify";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { newId, type ServiceId } from "../../../shared/model/ids.js";
-import { findService } from "../../lookup/core/find-object.js";
 import {
   type NextCredential,
   planServiceCredential,
 } from "../../orchestration/orchestrator/core/updater/service-credential.js";
-import {
-  acceptSpec,
-  checkedRollback,
-  createChange,
-  updateChange,
-} from "../../services/accept-service.js";
-import { mayBeOutdated } from "../../services/core/checks/check-autoscaling.js";
-import { ignoringMinimum } from "../../services/core/min-available.js";
-import {
-  planRollbackToRevision,
-  planServiceRollback,
-  previousOf,
-} from "../../services/core/service-changes.js";
-import type { ServiceRequest } from "../../services/write-service.js";
-import { checkVolumesAreCurrent } from "../../volumes/core/history/outdated-volumes.js";
+import { checkVolumesAreCurrent } from "../../scheduling/volumes/core/history/outdated-volumes.js";
 import type { ApiContext } from "../api-context.js";
+import { findService } from "../lookup/core/find-object.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";
 import {
   pathId,
@@ -38,6 +24,11 @@ import {
   userAgentOf,
 } from "../request-input.js";
 import type { RequestWithBody, RequestWithId } from "../route.js";
+import { acceptSpec, checkedRollback, createChange, updateChange } from "./accept-service.js";
+import { mayBeOutdated } from "./core/checks/check-autoscaling.js";
+import { ignoringMinimum } from "./core/min-available.js";
+import { planRollbackToRevision, planServiceRollback, previousOf } from "./core/service-changes.js";
+import type { ServiceRequest } from "./write-service.js";
 
 /** @throws MalformedRequestError, InvalidArgumentError */
 export function readServiceCreate(

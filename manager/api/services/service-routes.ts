@@ -2,24 +2,24 @@
 import { completeUpdates } from "../../../shared/docker-api/defaults.js";
 import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { Service } from "../../../shared/model/service.js";
-import { parseFilters } from "../../lookup/core/filters.js";
-import { findService } from "../../lookup/core/find-object.js";
-import { selectServices, SERVICE_FILTERS } from "../../lookup/core/select-objects.js";
 import { countTasks } from "../../orchestration/orchestrator/core/count-tasks.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
-import { showAvailability } from "../../services/core/min-available.js";
-import { planRebalanceRequest } from "../../services/core/rebalance-request.js";
-import { serializeServices } from "../../services/core/show/serialize-services.js";
-import { showHistory } from "../../services/core/show/show-history.js";
-import { showService } from "../../services/core/show/show-service.js";
-import { applyRequest } from "../../services/write-service.js";
 import { writerFor } from "../access/client-writer.js";
 import { perServer, readCommitted } from "../api-context.js";
+import { parseFilters } from "../lookup/core/filters.js";
+import { findService } from "../lookup/core/find-object.js";
+import { selectServices, SERVICE_FILTERS } from "../lookup/core/select-objects.js";
 import { idempotent, pathId, queryBoolean, queryText } from "../request-input.js";
 import { type Route, route, SerializedJson } from "../route.js";
 import { canaryRoutes } from "./canary-routes.js";
+import { showAvailability } from "./core/min-available.js";
+import { planRebalanceRequest } from "./core/rebalance-request.js";
+import { serializeServices } from "./core/show/serialize-services.js";
+import { showHistory } from "./core/show/show-history.js";
+import { showService } from "./core/show/show-service.js";
 import { ServiceList } from "./service-list.js";
 import { readServiceCreate, readServiceRollback, readServiceUpdate } from "./service-request.js";
+import { applyRequest } from "./write-service.js";
 
 /** Response to a repeated request, which has no content. */
 const replay = (): void => undefined;

@@ -14,12 +14,12 @@ import {
   MalformedRequestError,
   SwarmNotLockedError,
 } from "../../../shared/errors/malformed-request.js";
-import { checkInit, checkJoin } from "../../swarm/core/check-swarm.js";
-import { showSwarm } from "../../swarm/core/show-cluster.js";
 import { clientOf } from "../access/api-client.js";
 import { readCommitted } from "../api-context.js";
 import { queryBoolean, queryFlag, queryVersion, readJson } from "../request-input.js";
 import { type Route, route } from "../route.js";
+import { checkInit, checkJoin } from "./core/check-swarm.js";
+import { showSwarm } from "./core/show-cluster.js";
 import { applyOptions, noSwarm, requireCluster, updateSwarm } from "./update-swarm.js";
 
 /** Clients that may not add nodes get this text in place of a token, and `docker swarm join-token` shows it. */

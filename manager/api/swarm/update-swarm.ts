@@ -13,15 +13,18 @@ import { MalformedRequestError } from "../../../shared/errors/malformed-request.
 import type { Cluster, JoinTokens } from "../../../shared/model/cluster.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import type { Random } from "../../../shared/ports/random.js";
-import { beginImageChange, imageSettings } from "../../routes/image-change/image-change.js";
+import { newJoinTokens } from "../../certificates/ca/join-tokens.js";
+import {
+  beginImageChange,
+  imageSettings,
+} from "../../features/routes/image-change/image-change.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
-import { checkSwarmSpec, isAutolocked } from "../../swarm/core/check-swarm.js";
-import { acceptRouterSettings } from "../../swarm/router-settings.js";
-import { newJoinTokens } from "../../trust/ca/join-tokens.js";
 import { userOf, writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
 import { idempotent, queryText } from "../request-input.js";
+import { checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
+import { acceptRouterSettings } from "./router-settings.js";
 
 /** From this format on, the state records that an unlock key has not been shown. */
 const UNSEEN_KEY_FORMAT = 5;

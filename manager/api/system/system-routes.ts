@@ -1,12 +1,12 @@
 /** `/_ping`, `/version`, `/info`: the requests that clients make first. Every host serves them. */
 import { NotAManagerError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { nodeHostname, nodeRole } from "../../../shared/model/node.js";
-import { routerImageWarnings } from "../../routes/core/router-image.js";
-import { showCluster } from "../../swarm/core/show-cluster.js";
+import { routerImageWarnings } from "../../features/routes/core/router-image.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiHost, ApiManager } from "../api-host.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
 import { type Route, route, type RouteReply } from "../route.js";
+import { showCluster } from "../swarm/core/show-cluster.js";
 import { ignoredLabels } from "./core/ignored-labels.js";
 import { showSwarmInfo, type SwarmState } from "./core/show-swarm-info.js";
 import { showVersion } from "./core/show-version.js";

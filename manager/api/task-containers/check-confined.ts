@@ -2,10 +2,10 @@
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { Task } from "../../../shared/model/task.js";
-import { checkNotHelper } from "../../access/check-tasks.js";
-import { hostAccessOf } from "../../node-access/host-access.js";
+import { hostAccessOf } from "../../dispatcher/node-access/host-access.js";
 import { taskName } from "../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
+import { checkNotHelper } from "../access/check-tasks.js";
 
 /** @throws PermissionDeniedError */
 export function checkConfined(view: StoreView, task: Task): void {

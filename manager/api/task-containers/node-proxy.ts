@@ -5,7 +5,7 @@ import { ClusterError, UnavailableError } from "../../../shared/errors/cluster-e
 import { type ErrorReply, HttpProxy } from "../../../shared/http-proxy.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { nodeHostname } from "../../../shared/model/node.js";
-import type { TunnelContent } from "../../node-access/tunnels/tunnels.js";
+import type { TunnelContent } from "../../dispatcher/node-access/tunnels/tunnels.js";
 import type { ApiManager } from "../api-host.js";
 
 /** @param toErrorReply the response if the node cannot be reached */

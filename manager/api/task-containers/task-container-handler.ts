@@ -27,7 +27,6 @@ import {
 import type { NetworkId, NodeId } from "../../../shared/model/ids.js";
 import { networkName } from "../../../shared/model/network.js";
 import type { Task } from "../../../shared/model/task.js";
-import { showTask } from "../../services/core/show/show-task.js";
 import { clientOf } from "../access/api-client.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
@@ -37,6 +36,7 @@ import { mayNeedRewriting, showContainer } from "../containers/core/show-contain
 import { requestEngine } from "../engine/request-engine.js";
 import { toErrorReply } from "../error-reply.js";
 import { readRawBody } from "../raw-body.js";
+import { showTask } from "../services/core/show/show-task.js";
 import { checkConfined, ConfinedExecs, unprivilegedExec } from "./check-confined.js";
 import { accessAction } from "./core/access-action.js";
 import { formatExecId, parseExecId } from "./core/exec-id.js";

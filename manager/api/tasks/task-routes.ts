@@ -1,11 +1,11 @@
 /** `/tasks`: lists and inspects tasks. */
-import { parseFilters } from "../../lookup/core/filters.js";
-import { findTask } from "../../lookup/core/find-object.js";
-import { selectTasks, TASK_FILTERS } from "../../lookup/core/select-objects.js";
-import { showTask } from "../../services/core/show/show-task.js";
 import { readCommitted } from "../api-context.js";
+import { parseFilters } from "../lookup/core/filters.js";
+import { findTask } from "../lookup/core/find-object.js";
+import { selectTasks, TASK_FILTERS } from "../lookup/core/select-objects.js";
 import { pathId, queryText } from "../request-input.js";
 import { type Route, route } from "../route.js";
+import { showTask } from "../services/core/show/show-task.js";
 
 export const taskRoutes: readonly Route[] = [
   route("GET /tasks", {

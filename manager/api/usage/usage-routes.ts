@@ -1,9 +1,9 @@
 /** `GET /skep/v1/usage`: what the nodes and tasks of the cluster use, and its history. */
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { findNode, findService } from "../../lookup/core/find-object.js";
 import { perServer, readCommitted } from "../api-context.js";
 import type { ApiManager } from "../api-host.js";
+import { findNode, findService } from "../lookup/core/find-object.js";
 import { queryText } from "../request-input.js";
 import { type Route, route } from "../route.js";
 import { type ReportOutcome, showUsage } from "./core/show-usage.js";

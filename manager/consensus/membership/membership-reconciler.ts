@@ -3,7 +3,7 @@
  * time.
  */
 import { assertNever } from "../../../shared/errors/assert.js";
-import type { Loop, LoopContext } from "../../loops/loop.js";
+import type { Loop, LoopContext } from "../../leader/loops/loop.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 import type { MembershipChange } from "../../raft/core/membership.js";
 import type { RaftStatus } from "../../raft/core/node.js";

@@ -8,7 +8,7 @@ import type { NodeId } from "../../../shared/model/ids.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
 import { formatHostPort, type HostPort } from "../../../shared/rpc/host-port.js";
-import type { LeaderClient } from "../../forward/leader-client.js";
+import type { LeaderClient } from "../../leader/forward/leader-client.js";
 import type { MemberId } from "../../raft/core/member-id.js";
 import type { StoreReader, StoreWatcher } from "../../store/store-access.js";
 import { JOIN_RAFT, type JoinRaftRequest, type JoinRaftResponse } from "./membership-rpc.js";

@@ -1,7 +1,7 @@
 /** The leader's loop that removes the nodes that others replace, one step at a time. */
 import { type Node, nodeHostname, REPLACES_LABEL } from "../../../shared/model/node.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import type { Loop, LoopContext } from "../../loops/loop.js";
+import type { Loop, LoopContext } from "../../leader/loops/loop.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import type { ManagerList } from "../membership/manager-list.js";

@@ -1,8 +1,8 @@
 /** The roots that each node is sent: the one to trust, and the one to get its certificate from. */
 import type { TrustedRoots } from "../../../shared/model/trusted-roots.js";
+import { issuingRoot } from "../../certificates/ca/core/root-rotation.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
-import { issuingRoot } from "../../trust/ca/core/root-rotation.js";
 
 /** Processor time of a manager for one certificate, with a margin for everything else. */
 const MS_PER_NODE = 20;

@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { VolumeApi } from "../../../test/setup/volume-api.js";
-import { notificationOf } from "../../notifications/core/notification.js";
-import { findVolume } from "../../volumes/core/lookup/read-volumes.js";
-import { putVolume } from "../../volumes/write-volumes.js";
+import { notificationOf } from "../../features/notifications/core/notification.js";
+import { findVolume } from "../../scheduling/volumes/core/lookup/read-volumes.js";
+import { putVolume } from "../../scheduling/volumes/write-volumes.js";
 import { backupMetrics } from "../metrics/backup-metrics.js";
 
 let world: VolumeApi;

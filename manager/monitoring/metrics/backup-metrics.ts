@@ -3,14 +3,17 @@ import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric, type Sample } from "../../../shared/metrics/core/metric.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import type { BackupLog } from "../../../shared/records/backups.js";
-import type { StoreView } from "../../store/core/view.js";
-import { lastFailure } from "../../volume-operations/core/backup-log/failures.js";
-import { isOverdue, policyInEffect } from "../../volume-operations/core/schedules/schedule.js";
+import { lastFailure } from "../../features/volumes/operations/core/backup-log/failures.js";
+import {
+  isOverdue,
+  policyInEffect,
+} from "../../features/volumes/operations/core/schedules/schedule.js";
 import {
   allVolumes,
   backupLogOf,
   type OwnedPolicy,
-} from "../../volumes/core/lookup/read-volumes.js";
+} from "../../scheduling/volumes/core/lookup/read-volumes.js";
+import type { StoreView } from "../../store/core/view.js";
 
 /** @param view undefined unless this manager leads: the metrics then have no samples */
 export function backupMetrics(view: StoreView | undefined, wallMs: number): readonly Metric[] {

@@ -1,9 +1,9 @@
 /** The certificates of routes as metrics. Only the leader reports them. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric } from "../../../shared/metrics/core/metric.js";
-import { securedRoutes } from "../../routes/certificates/core/housekeeping.js";
-import { warningMs } from "../../routes/certificates/core/lifetime.js";
-import { routeCertificates } from "../../routes/certificates/route-certificates.js";
+import { securedRoutes } from "../../features/routes/certificates/core/housekeeping.js";
+import { warningMs } from "../../features/routes/certificates/core/lifetime.js";
+import { routeCertificates } from "../../features/routes/certificates/route-certificates.js";
 import type { StoreView } from "../../store/core/view.js";
 
 /** @param view undefined unless this manager leads: the metrics then have no samples */

@@ -11,7 +11,7 @@ import type { TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
 import type { Clock } from "../../../shared/ports/clock.js";
-import type { Activity, LoopContext } from "../../loops/loop.js";
+import type { Activity, LoopContext } from "../../leader/loops/loop.js";
 import type { StoreWatcher } from "../../store/store-access.js";
 
 interface TaskStartMeterOptions extends LoopContext {

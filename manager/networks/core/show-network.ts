@@ -19,7 +19,7 @@ import {
   networkName,
 } from "../../../shared/model/network.js";
 import { isTerminal } from "../../../shared/model/task-state.js";
-import { poolSize } from "../../orchestration/allocator/core/address-pool.js";
+import { poolSize } from "../../allocation/core/address-pool.js";
 import { taskName } from "../../store/core/task-name.js";
 import type { StoreView } from "../../store/core/view.js";
 

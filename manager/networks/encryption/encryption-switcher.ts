@@ -2,7 +2,7 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { switchOf } from "../../../shared/model/encryption-switch.js";
 import { isRemoved, type Network } from "../../../shared/model/network.js";
-import type { Loop, LoopContext } from "../../loops/loop.js";
+import type { Loop, LoopContext } from "../../leader/loops/loop.js";
 import type { StoreView } from "../../store/core/view.js";
 import { planSwitchStep } from "./core/plan-switch.js";
 

@@ -6,7 +6,7 @@ import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { seededRandom } from "../../../shared/ports/random.js";
 import { sampleNode } from "../../../test/samples/objects.js";
 import { sampleCluster, sampleNetwork } from "../../../test/store/samples.js";
-import { runLoops } from "../../loops/control-loop.js";
+import { runLoops } from "../../leader/loops/control-loop.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { Store } from "../../store/store.js";
 import { keyRotator, ROTATION_MS } from "./key-rotator.js";

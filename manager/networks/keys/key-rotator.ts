@@ -7,7 +7,7 @@ import { needsIpsec } from "../../../shared/model/encryption-switch.js";
 import { sendingKey } from "../../../shared/model/network-key.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Random } from "../../../shared/ports/random.js";
-import type { Loop, LoopContext } from "../../loops/loop.js";
+import type { Loop, LoopContext } from "../../leader/loops/loop.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";

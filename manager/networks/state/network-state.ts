@@ -10,7 +10,7 @@ import { isDown } from "../../../shared/model/node.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import type { Clock, Timer } from "../../../shared/ports/clock.js";
 import type { Logger } from "../../../shared/ports/logger.js";
-import { runInTurns } from "../../loops/run-in-turns.js";
+import { runInTurns } from "../../leader/loops/run-in-turns.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreReader, StoreWatcher, Watch } from "../../store/store-access.js";
 import {

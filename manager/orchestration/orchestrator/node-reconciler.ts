@@ -6,12 +6,12 @@
 import type { NodeId, ServiceId } from "../../../shared/model/ids.js";
 import { isGlobal } from "../../../shared/model/service.js";
 import type { Random } from "../../../shared/ports/random.js";
-import type { KeyedLoop, LoopContext } from "../../loops/loop.js";
-import { WorkQueue } from "../../loops/work-queue.js";
+import type { KeyedLoop, LoopContext } from "../../leader/loops/loop.js";
+import { WorkQueue } from "../../leader/loops/work-queue.js";
+import { DirectoryIndex } from "../../scheduling/volumes/core/directories/directory-index.js";
+import { VolumeIndex } from "../../scheduling/volumes/core/lookup/volume-index.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
-import { DirectoryIndex } from "../../volumes/core/directories/directory-index.js";
-import { VolumeIndex } from "../../volumes/core/lookup/volume-index.js";
 import { planEvictions } from "./core/evictions.js";
 import { planOrphans } from "./core/orphans.js";
 import { rebalanceSettings } from "./core/rebalancer/rebalance-settings.js";

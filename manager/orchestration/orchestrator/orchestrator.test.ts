@@ -10,7 +10,7 @@ import {
   sampleService,
   sampleTask,
 } from "../../../test/samples/objects.js";
-import { runLoops } from "../../loops/control-loop.js";
+import { runLoops } from "../../leader/loops/control-loop.js";
 import type { Change } from "../../store/core/change.js";
 import { Head } from "../../store/core/head.js";
 import { createMemoryStore } from "../../store/memory-store.js";

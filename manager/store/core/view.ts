@@ -65,7 +65,7 @@ export interface StoreView {
   backup(volume: string): BackupRecord | undefined;
   backups(): readonly BackupRecord[];
 
-  /** The whole table. `manager/records/` reads and writes it by kind. */
+  /** The whole table. `manager/store/records/` reads and writes it by kind. */
   record(id: string): StoredRecord | undefined;
   records(): readonly StoredRecord[];
 

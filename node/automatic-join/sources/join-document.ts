@@ -1,5 +1,5 @@
 /** How to join a cluster: a YAML or JSON file with the addresses of managers and a join token. */
-import { parseJoinToken } from "../../../manager/trust/ca/core/join-token.js";
+import { parseJoinToken } from "../../../manager/certificates/ca/core/join-token.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import type { NodeRole } from "../../../shared/model/node.js";
 import { readFields } from "../../../shared/yaml-fields.js";

@@ -6,7 +6,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { stopOf } from "../../../manager/volumes/core/model/operation-kinds.js";
+import { stopOf } from "../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { VolumeStatus } from "../../../shared/docker-api/volume.js";
 import { BackupClient } from "../../backups/backup-client.js";

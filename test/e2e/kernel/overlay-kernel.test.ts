@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { freeVni } from "../../../manager/orchestration/allocator/core/vni-pool.js";
+import { freeVni } from "../../../manager/allocation/core/vni-pool.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { NodeNetworks } from "../../../shared/model/node-networks.js";
 import { IngressReconciler } from "../../../worker/network/ingress/ingress-reconciler.js";

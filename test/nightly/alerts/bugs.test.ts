@@ -46,7 +46,7 @@ test("a failed assertion in a reconciler is logged with its source and counted, 
   expect(frames[0]).toEqual({
     name: "#pass",
     code: expect.stringContaining("injected"),
-    source: "manager/loops/control-loop.ts",
+    source: "manager/leader/loops/control-loop.ts",
   });
   for (const { name, source } of frames)
     expect(readFileSync(join(ROOT, source), "utf8")).toContain(name);

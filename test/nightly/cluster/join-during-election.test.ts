@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
 
 import { JOIN_RAFT } from "../../../manager/consensus/membership/membership-rpc.js";
-import { CALL } from "../../../manager/forward/forward-rpc.js";
+import { CALL } from "../../../manager/leader/forward/forward-rpc.js";
 import { Store } from "../../../manager/store/store.js";
 import {
   OutcomeUnknownError,

@@ -4,7 +4,7 @@ import type { RequestListener } from "node:http";
 import { expect, test } from "vitest";
 
 import type { ServedRoute } from "../../../shared/model/route-table.js";
-import { REFRESH_MS } from "../../../worker/router/core/caddy-proxy.js";
+import { REFRESH_MS } from "../../../worker/routes/core/caddy-proxy.js";
 import { describeWithCaddy, served, startCaddy, startReplicas } from "../../routes/real-caddy.js";
 
 const STABLE = ["127.0.0.2", "127.0.0.3"];

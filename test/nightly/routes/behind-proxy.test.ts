@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 
 import { hasApt } from "../../../deploy/provision/apt.mjs";
-import { routeTable } from "../../../manager/routes/route-table.js";
+import { routeTable } from "../../../manager/features/routes/route-table.js";
 import { CHALLENGE_PATH } from "../../../shared/model/router.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { eventuallyPasses } from "../../e2e/eventually.js";

@@ -12,7 +12,7 @@ import { promisify } from "node:util";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { hasApt } from "../../../deploy/provision/apt.mjs";
-import { createRecord } from "../../../manager/records/write-records.js";
+import { createRecord } from "../../../manager/store/records/write-records.js";
 import { DAY_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import { KeeperWorld } from "../../routes/keeper-world.js";
 import { Knot } from "../../routes/knot.js";

@@ -1,7 +1,7 @@
 /** Webhooks with real daemons and a real receiver, from the command line. */
 import { expect, test } from "vitest";
 
-import { FIRST_CALL_MS } from "../../../manager/outside-monitor/core/plan-call.js";
+import { FIRST_CALL_MS } from "../../../manager/features/outside-monitor/core/plan-call.js";
 import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
 import { expectManagers, joinAsManager, nodesOf } from "../../e2e/nodes.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";

@@ -4,7 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 
 import { hasApt } from "../../../deploy/provision/apt.mjs";
-import { findRecord } from "../../../manager/records/core/read-records.js";
+import { findRecord } from "../../../manager/store/records/core/read-records.js";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { KeeperWorld } from "../../routes/keeper-world.js";

@@ -58,7 +58,7 @@ describeWithEngine("stack files", (engineSocket) => {
     });
   });
 
-  // `cli/stack/specs/stack-spec.test.ts` compares what `skep stack` makes of the files of other projects.
+  // `cli/stacks/specs/stack-spec.test.ts` compares what `skep stack` makes of the files of other projects.
   describe("have that result with Skep's command line too", () => {
     const different = [...NEWER_FORMAT, RUNS_ONCE, ROTATED, BOUND_PORT];
     const sameFormat = ownStackCases().filter(({ name }) => !different.includes(name));

@@ -5,7 +5,7 @@ import {
   planServiceCreate,
   planServiceRollback,
   splitSpec,
-} from "../../../manager/services/core/service-changes.js";
+} from "../../../manager/api/services/core/service-changes.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../../shared/model/ids.js";

@@ -2,10 +2,10 @@
  * A simulated manager with the real dispatcher, orchestrator, allocator and scheduler, started and
  * stopped by the real leadership code. Consensus is provided from outside.
  */
+import { RecentlyReleased } from "../../../manager/allocation/core/recently-released.js";
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
-import { LeaderLoops } from "../../../manager/loops/leader-loops.js";
-import type { LeaderLoop } from "../../../manager/loops/loop.js";
-import { RecentlyReleased } from "../../../manager/orchestration/allocator/core/recently-released.js";
+import { LeaderLoops } from "../../../manager/leader/loops/leader-loops.js";
+import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
 import { TaskLoops } from "../../../manager/orchestration/task-loops.js";
 import type { Leadership } from "../../../manager/raft/replicated-log.js";
 import type { StoreAccess } from "../../../manager/store/store-access.js";

@@ -1,8 +1,11 @@
 /** The real keeper of problems and its rules, in a simulated cluster. */
-import { findProblems } from "../../../manager/problems/core/find-problems.js";
-import type { Finding } from "../../../manager/problems/core/finding.js";
-import { problemKeeper } from "../../../manager/problems/problem-keeper.js";
-import { type ManagerStatuses, ruleInput } from "../../../manager/problems/rule-input.js";
+import { findProblems } from "../../../manager/monitoring/problems/core/find-problems.js";
+import type { Finding } from "../../../manager/monitoring/problems/core/finding.js";
+import { problemKeeper } from "../../../manager/monitoring/problems/problem-keeper.js";
+import {
+  type ManagerStatuses,
+  ruleInput,
+} from "../../../manager/monitoring/problems/rule-input.js";
 import type { SimCluster } from "./sim-cluster.js";
 
 /** Adds the keeper to the loops of each leader. */

@@ -1,7 +1,7 @@
 /** What the operator of a healthy site does. Each activity makes the writes of its command. */
-import { beginDrain } from "../../../manager/drains/drains.js";
-import { runningOperations } from "../../../manager/operations/core/read-operations.js";
-import { updateReboot } from "../../../manager/reboots/update-reboot.js";
+import { beginDrain } from "../../../manager/features/drain/drains.js";
+import { updateReboot } from "../../../manager/features/reboot/update-reboot.js";
+import { runningOperations } from "../../../manager/leader/operations/core/read-operations.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import { newId } from "../../../shared/model/ids.js";
 import type { Availability } from "../../../shared/model/node.js";

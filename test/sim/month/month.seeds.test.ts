@@ -1,6 +1,9 @@
 import { describe, expect, test } from "vitest";
 
-import { openProblems, problemKey } from "../../../manager/problems/core/read-problems.js";
+import {
+  openProblems,
+  problemKey,
+} from "../../../manager/monitoring/problems/core/read-problems.js";
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import { seededRandom } from "../../../shared/ports/random.js";
 import { patienceMs } from "../../setup/patience.js";

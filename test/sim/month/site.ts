@@ -1,20 +1,23 @@
 /** A site of three managers and a worker: the simulation of releases, with the loops of volumes and the keeper of problems. */
 import { EventEmitter } from "node:events";
 
-import { runningOperations } from "../../../manager/operations/core/read-operations.js";
+import {
+  planServiceCreate,
+  splitSpec,
+} from "../../../manager/api/services/core/service-changes.js";
+import { lastFailure } from "../../../manager/features/volumes/operations/core/backup-log/failures.js";
+import { runningOperations } from "../../../manager/leader/operations/core/read-operations.js";
 import { isUpdateInProgress } from "../../../manager/orchestration/orchestrator/core/updater/update-settings.js";
-import { recordChange } from "../../../manager/records/core/read-records.js";
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
-import type { StoreEvent } from "../../../manager/store/core/change.js";
-import type { Transaction } from "../../../manager/store/store-access.js";
-import { lastFailure } from "../../../manager/volume-operations/core/backup-log/failures.js";
 import {
   allOperations,
   allVolumes,
   backupLogOf,
   repositoryFacts,
-} from "../../../manager/volumes/core/lookup/read-volumes.js";
-import { putRepository } from "../../../manager/volumes/write-volumes.js";
+} from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { putRepository } from "../../../manager/scheduling/volumes/write-volumes.js";
+import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { recordChange } from "../../../manager/store/records/core/read-records.js";
+import type { Transaction } from "../../../manager/store/store-access.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";

@@ -21,14 +21,14 @@ export const ANONYMOUS_VOLUME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a single task does not wait for its anonymous volume",
-    file: "manager/volumes/core/placement/volume-node.ts",
+    file: "manager/scheduling/volumes/core/placement/volume-node.ts",
     find: "return tie === undefined ? place : { nodeId: tie.nodeId };",
     replace: "return place;",
     caughtBy: COMMANDS,
   },
   {
     name: "the cluster forgets a directory with its last task",
-    file: "manager/volumes/directory-keeper.ts",
+    file: "manager/scheduling/volumes/directory-keeper.ts",
     find: "if (hasRoom(tx)) putDirectories(tx, slot, facts);",
     replace: "if (!hasRoom(tx)) putDirectories(tx, slot, facts);",
     caughtBy: "test/host-directories.test.ts",

@@ -4,10 +4,10 @@ import type { Mutant } from "./mutant.js";
 export const IMAGE_MUTANTS: readonly Mutant[] = [
   {
     name: "a former manager deletes images on the word of its outdated state",
-    file: "manager/images/core/kept-blobs.ts",
+    file: "manager/features/images/core/kept-blobs.ts",
     find: '  if (nodeRole(node) === "manager") return digests;\n',
     replace: "",
-    caughtBy: "manager/images/core/image-use.test.ts",
+    caughtBy: "manager/features/images/core/image-use.test.ts",
   },
   {
     name: "a former manager that joins a restored cluster deletes its images",
@@ -18,7 +18,7 @@ export const IMAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "images that a restored state does not list are garbage",
-    file: "manager/images/image-keeper.ts",
+    file: "manager/features/images/image-keeper.ts",
     find: "    await this.#options.kept.listUnknown();\n",
     replace: "",
     caughtBy: "node/lifecycle/kept-images.test.ts",

@@ -9,7 +9,7 @@ type Bug = readonly [name: string, file: string, find: string, replace: string];
 const BUGS: readonly Bug[] = [
   [
     "the leader's loops continue after it lost leadership",
-    "manager/loops/leader-loops.ts",
+    "manager/leader/loops/leader-loops.ts",
     "    this.#leadershipLost = leadershipLost;\n",
     "",
   ],
@@ -21,13 +21,13 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "a named generic resource is assigned twice",
-    "manager/orchestration/scheduler/core/generic-resource-pool.ts",
+    "manager/scheduling/core/generic-resource-pool.ts",
     "reserved?.has(name) !== true",
     "name.length > (reserved?.size ?? 0) * 0",
   ],
   [
     "a counted generic resource is assigned without counting",
-    "manager/orchestration/scheduler/core/generic-resource-pool.ts",
+    "manager/scheduling/core/generic-resource-pool.ts",
     "return (capacity?.count ?? 0) - (this.#counts.get(kind) ?? 0);",
     "return capacity?.count ?? 0;",
   ],

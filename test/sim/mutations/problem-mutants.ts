@@ -7,28 +7,28 @@ const WITH_FAULTS = "test/sim/whole/problems.seeds.test.ts";
 export const PROBLEM_MUTANTS: readonly Mutant[] = [
   {
     name: "a problem opens without damping",
-    file: "manager/problems/core/damping.ts",
+    file: "manager/monitoring/problems/core/damping.ts",
     find: "this.hasLasted(finding) &&",
     replace: "",
     caughtBy: HEALTHY,
   },
   {
     name: "an effect is a problem of its own",
-    file: "manager/problems/core/group-findings.ts",
+    file: "manager/monitoring/problems/core/group-findings.ts",
     find: "if (cause !== undefined) causes.set(finding, cause);",
     replace: "",
     caughtBy: HEALTHY,
   },
   {
     name: "a problem never closes",
-    file: "manager/problems/core/plan-problems.ts",
+    file: "manager/monitoring/problems/core/plan-problems.ts",
     find: "damping.absentForMs(key) < facts.closesAfterMs",
     replace: "true",
     caughtBy: WITH_FAULTS,
   },
   {
     name: "a new leader opens each problem again",
-    file: "manager/problems/problem-keeper.ts",
+    file: "manager/monitoring/problems/problem-keeper.ts",
     find: 'const records = listRecords(input.view, "problem");',
     replace: `plan.first ??= input.view.sequence;
       const records = listRecords(input.view, "problem").filter(({ version }) => version > plan.first);`,
@@ -36,7 +36,7 @@ export const PROBLEM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a new leader closes a problem without damping",
-    file: "manager/problems/core/damping.ts",
+    file: "manager/monitoring/problems/core/damping.ts",
     find: "lastSeenMs: nowMs, progress: 1",
     replace: "lastSeenMs: -Infinity, progress: 1",
     caughtBy: WITH_FAULTS,

@@ -1,12 +1,12 @@
 /** Mutants of autoscaling: one for each of its rules. */
 import type { Mutant } from "./mutant.js";
 
-const PLAN = "manager/autoscaling/core/plan-scaling.ts";
-const WINDOW = "manager/autoscaling/core/load-window.ts";
-const MEASUREMENT = "manager/autoscaling/core/measurement.ts";
-const CHANGES = "manager/services/core/service-changes.ts";
-const CHECKS = "manager/services/core/checks/check-autoscaling.ts";
-const RULES = "test/sim/scaling/rules.sim.test.ts";
+const PLAN = "manager/features/autoscaling/core/plan-scaling.ts";
+const WINDOW = "manager/features/autoscaling/core/load-window.ts";
+const MEASUREMENT = "manager/features/autoscaling/core/measurement.ts";
+const CHANGES = "manager/api/services/core/service-changes.ts";
+const CHECKS = "manager/api/services/core/checks/check-autoscaling.ts";
+const RULES = "test/sim/autoscaling/rules.sim.test.ts";
 const COMMANDS = "cli/commands/service/autoscaling.test.ts";
 
 export const SCALING_MUTANTS: readonly Mutant[] = [
@@ -68,7 +68,7 @@ export const SCALING_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a user's scaling begins no new window",
-    file: "manager/autoscaling/autoscaler.ts",
+    file: "manager/features/autoscaling/autoscaler.ts",
     find: "followed.version !== service.version",
     replace: "false",
     caughtBy: RULES,
@@ -89,7 +89,7 @@ export const SCALING_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "two services count on the same room",
-    file: "manager/autoscaling/autoscaler.ts",
+    file: "manager/features/autoscaling/autoscaler.ts",
     find: "new Limiter(1)",
     replace: "new Limiter(2)",
     caughtBy: RULES,
@@ -180,7 +180,7 @@ export const SCALING_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "the autoscaler asks for tasks without room",
-    file: "manager/autoscaling/core/find-room.ts",
+    file: "manager/features/autoscaling/core/find-room.ts",
     find: " - waiting.length)",
     replace: ")",
     caughtBy: RULES,
@@ -194,14 +194,14 @@ export const SCALING_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a service at its maximum is no problem",
-    file: "manager/autoscaling/core/scaling-state.ts",
+    file: "manager/features/autoscaling/core/scaling-state.ts",
     find: "streak.lastMs - streak.sinceMs >= LIMIT_LASTS_MS",
     replace: "false",
     caughtBy: RULES,
   },
   {
     name: "a short peak at the maximum is a problem",
-    file: "manager/autoscaling/core/scaling-state.ts",
+    file: "manager/features/autoscaling/core/scaling-state.ts",
     find: "LIMIT_LASTS_MS = 30 * SECOND_MS",
     replace: "LIMIT_LASTS_MS = 0",
     caughtBy: RULES,

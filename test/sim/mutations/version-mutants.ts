@@ -53,7 +53,7 @@ export const VERSION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "an asset of the other version gets a 404",
-    file: "worker/router/core/caddy-handlers.ts",
+    file: "worker/routes/core/caddy-handlers.ts",
     find: ", onNotFound(tryOtherVersion(upstreams))",
     replace: "",
     caughtBy: "test/routes/versions.test.ts",

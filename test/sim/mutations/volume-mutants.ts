@@ -3,25 +3,25 @@ import type { Mutant } from "./mutant.js";
 
 type Bug = readonly [name: string, file: string, find: string, replace: string];
 
-const PLACEMENT = "manager/volumes/core/placement/volume-node.ts";
+const PLACEMENT = "manager/scheduling/volumes/core/placement/volume-node.ts";
 const DECISION = "revision).decide();";
 
 const BUGS: readonly Bug[] = [
   [
     "a volume is recovered although its host has joined again",
-    "manager/volumes/core/reconcile/match-reports.ts",
+    "manager/scheduling/volumes/core/reconcile/match-reports.ts",
     "return node.createdAtMs > former.createdAtMs;",
     "return false;",
   ],
   [
     "one volume of a service that needs two is recovered",
-    "manager/volumes/core/lookup/volume-group.ts",
+    "manager/scheduling/volumes/core/lookup/volume-group.ts",
     "group.set(other.key, other);",
     "if (other.policy) group.set(other.key, other);",
   ],
   [
     "the volume of a drained host is recovered",
-    "manager/volume-operations/core/replace/recovery.ts",
+    "manager/features/volumes/operations/core/replace/recovery.ts",
     'nodeAvailability(node) === "active"',
     'nodeAvailability(node) !== "pause"',
   ],
@@ -45,37 +45,37 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "the backup of an empty copy displaces those of the lost one",
-    "manager/volume-operations/core/backups/back-up.ts",
+    "manager/features/volumes/operations/core/backups/back-up.ts",
     'lineage: currentCopy(volume)?.lineage ?? "",',
     'lineage: "",',
   ],
   [
     "retention removes the last verified backup",
-    "manager/volume-operations/core/backup-log/log-limits.ts",
+    "manager/features/volumes/operations/core/backup-log/log-limits.ts",
     'snapshots.filter(({ check, mayExpire }) => check === "passed" && !mayExpire)',
     "[]",
   ],
   [
     "a volume is replaced under a hold that is not sealed",
-    "manager/volume-operations/core/replace/replace.ts",
+    "manager/features/volumes/operations/core/replace/replace.ts",
     'hold(run, "sealed") ??',
     "",
   ],
   [
     "a copy has no last pass",
-    "manager/volume-operations/core/steps/stop.ts",
+    "manager/features/volumes/operations/core/steps/stop.ts",
     "copyParts(run, holdId) ??",
     "",
   ],
   [
     "a restored state removes what it knows as a scratch copy",
-    "manager/volumes/core/reconcile/draft.ts",
+    "manager/scheduling/volumes/core/reconcile/draft.ts",
     '{ ...copy, role: "kept" }',
     "copy",
   ],
   [
     "a service that cannot start after a recovery never returns to its host",
-    "manager/volume-operations/core/replace/failback.ts",
+    "manager/features/volumes/operations/core/replace/failback.ts",
     "hasFailed ? beginRevert(input, volume, copy) : undefined",
     "undefined",
   ],
@@ -106,14 +106,14 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "an ended task claims a volume that arrived later",
-    file: "manager/volumes/core/reconcile/assign-slots.ts",
+    file: "manager/scheduling/volumes/core/reconcile/assign-slots.ts",
     find: "usedMs < copy.origin.atMs",
     replace: "false",
     caughtBy: "test/scenarios/member-volumes.test.ts",
   },
   {
     name: "a member starts on the volume of another member",
-    file: "manager/orchestration/scheduler/core/filters.ts",
+    file: "manager/scheduling/core/filters.ts",
     find: " || reportOf(load.node, name) !== undefined",
     replace: "",
     caughtBy: "test/scenarios/member-volumes.test.ts",

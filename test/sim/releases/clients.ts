@@ -1,13 +1,13 @@
 /** The clients of the simulated stack. They make the writes of the API's routes, and repeat any whose answer is missing. */
-import { requestCancellation } from "../../../manager/operations/operation-records.js";
-import { putUpload } from "../../../manager/releases/deployment-parts.js";
+import { putUpload } from "../../../manager/features/stacks/releases/deployment-parts.js";
 import {
   beginDeployment,
   type Deployer,
   endDeployment,
   leaseOf,
-} from "../../../manager/releases/deployments.js";
-import { startDeployment } from "../../../manager/releases/start-deployment.js";
+} from "../../../manager/features/stacks/releases/deployments.js";
+import { startDeployment } from "../../../manager/features/stacks/releases/start-deployment.js";
+import { requestCancellation } from "../../../manager/leader/operations/operation-records.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { OperationUser } from "../../../shared/docker-api/operation.js";

@@ -1,5 +1,5 @@
 /** One run of the simulation of releases: rounds of concurrent commands and faults, each followed by the final checks. */
-import { stackContent } from "../../../manager/releases/core/stack-content.js";
+import { stackContent } from "../../../manager/features/stacks/releases/core/stack-content.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
 import {

@@ -1,11 +1,11 @@
 // Faults at chosen moments of a deployment, under the checks of the seeds.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
+import { routeOwners } from "../../../manager/features/routes/core/claimed-routes.js";
+import { requestCancellation } from "../../../manager/leader/operations/operation-records.js";
+import { findUndoneReleases } from "../../../manager/monitoring/problems/core/rules/undone-releases.js";
 import { isServing as isServingTask } from "../../../manager/networks/state/core/service-endpoints.js";
-import { requestCancellation } from "../../../manager/operations/operation-records.js";
-import { findUndoneReleases } from "../../../manager/problems/core/rules/undone-releases.js";
-import { releasesOf } from "../../../manager/releases/core/read-releases.js";
-import { routeOwners } from "../../../manager/routes/core/claimed-routes.js";
+import { releasesOf } from "../../../manager/store/records/core/read-releases.js";
 import { DEPLOYMENT_LEASE } from "../../../shared/model/lease.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import type { SimWorker } from "../cluster/sim-worker.js";

@@ -1,6 +1,6 @@
 /** Reads the state of the simulated stack. */
-import { findRecord } from "../../../manager/records/core/read-records.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
+import { findRecord } from "../../../manager/store/records/core/read-records.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { Facts } from "../../../shared/records/record.js";
 import type { CheckContext } from "../whole/check-context.js";

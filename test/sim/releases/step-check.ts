@@ -1,10 +1,10 @@
 /** What must hold at every step of a deployment, a watch or a rollback. */
+import { claimedRoutes } from "../../../manager/features/routes/core/claimed-routes.js";
+import { historyOf } from "../../../manager/features/stacks/releases/deployments.js";
+import { findOperation } from "../../../manager/leader/operations/core/read-operations.js";
 import { isServing } from "../../../manager/networks/state/core/service-endpoints.js";
-import { findOperation } from "../../../manager/operations/core/read-operations.js";
-import { recordChange } from "../../../manager/records/core/read-records.js";
-import { historyOf } from "../../../manager/releases/deployments.js";
-import { claimedRoutes } from "../../../manager/routes/core/claimed-routes.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../shared/model/stack.js";

@@ -1,14 +1,14 @@
 /** A simulated cluster with one stack. Deployments, watches, the orchestration and the agents are the real code. */
 import { EventEmitter } from "node:events";
 
-import type { DeploymentOptions } from "../../../manager/deployments/deployments.js";
-import { releaseLoops } from "../../../manager/deployments/release-loops.js";
-import type { LeaderLoop } from "../../../manager/loops/loop.js";
-import { runningOperations } from "../../../manager/operations/core/read-operations.js";
-import { listRecords, recordChange } from "../../../manager/records/core/read-records.js";
-import { routerKeeper } from "../../../manager/routes/router-keeper.js";
-import { routeMonitor } from "../../../manager/routes/traffic/route-monitor.js";
+import { routerKeeper } from "../../../manager/features/routes/router-keeper.js";
+import { routeMonitor } from "../../../manager/features/routes/traffic/route-monitor.js";
+import type { DeploymentOptions } from "../../../manager/features/stacks/deployments/deployments.js";
+import { releaseLoops } from "../../../manager/features/stacks/deployments/release-loops.js";
+import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
+import { runningOperations } from "../../../manager/leader/operations/core/read-operations.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { listRecords, recordChange } from "../../../manager/store/records/core/read-records.js";
 import { HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
 import type { Operation } from "../../../shared/docker-api/operation.js";
 import type { TaskId } from "../../../shared/model/ids.js";

@@ -1,20 +1,26 @@
 /** The commands of a user, made with the same functions as the API's routes. Time passes while they run. */
 import { Readable } from "node:stream";
 
+import { planRelocation } from "../../../manager/api/services/core/plan-relocation.js";
+import {
+  planServiceCreate,
+  splitSpec,
+} from "../../../manager/api/services/core/service-changes.js";
+import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
+import { beginDrain } from "../../../manager/features/drain/drains.js";
 import {
   putRepository,
   readRepository,
   type Repository,
-} from "../../../manager/backups/repository.js";
-import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
-import { beginDrain } from "../../../manager/drains/drains.js";
-import { planRelocation } from "../../../manager/services/core/plan-relocation.js";
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
+} from "../../../manager/features/volumes/backups/repository.js";
+import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
+import {
+  beginOperation,
+  cancelOperation,
+} from "../../../manager/features/volumes/operations/requests.js";
+import { putDirectories } from "../../../manager/scheduling/volumes/write-volumes.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
-import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
-import { beginOperation, cancelOperation } from "../../../manager/volume-operations/requests.js";
-import { putDirectories } from "../../../manager/volumes/write-volumes.js";
 import { MINUTE_NS } from "../../../shared/core/time.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";

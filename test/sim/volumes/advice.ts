@@ -1,11 +1,11 @@
 /** A user who has lost a volume runs the commands that its waiting task names, until one works. */
-import { findNode } from "../../../manager/lookup/core/find-object.js";
-import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
+import { findNode } from "../../../manager/api/lookup/core/find-object.js";
+import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
 import {
   copyToRevertTo,
   volumeToMove,
-} from "../../../manager/volume-operations/core/user-requests/choose-volume.js";
-import { backupKeyOf } from "../../../manager/volumes/core/lookup/read-volumes.js";
+} from "../../../manager/features/volumes/operations/core/user-requests/choose-volume.js";
+import { backupKeyOf } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
 import { newId } from "../../../shared/model/ids.js";

@@ -1,7 +1,7 @@
 /** A drain that takes volumes along has no client here, and loses its leader during a move. */
 import { expect, test } from "vitest";
 
-import { allOperations } from "../../../manager/volumes/core/lookup/read-volumes.js";
+import { allOperations } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { closeScene, openScene } from "./scene.js";
 import { World } from "./world.js";
 

@@ -1,6 +1,6 @@
 /** What really exists and happens in the simulation, whatever the cluster's records say. */
-import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
-import type { Committed } from "../../../manager/volumes/core/model/operation-kinds.js";
+import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
+import type { Committed } from "../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 import type { TaskId } from "../../../shared/model/ids.js";
 import type { Node } from "../../../shared/model/node.js";
 import type { Snapshot } from "../../../shared/records/backups.js";

@@ -1,9 +1,9 @@
 /** Operations on the volumes of three members, of which two must stay ready. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
-import { allOperations } from "../../../manager/volumes/core/lookup/read-volumes.js";
-import { stopOf } from "../../../manager/volumes/core/model/operation-kinds.js";
+import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
+import { allOperations } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { stopOf } from "../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 import { switchOff } from "./random-events.js";
 import { closeScene, openScene, type Scene } from "./scene.js";
 import type { VolumeHost } from "./volume-host.js";

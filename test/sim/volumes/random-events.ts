@@ -1,6 +1,9 @@
 /** What users, hosts and the network do in a run. The seed chooses the events and their objects. */
-import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
-import { allOperations, allVolumes } from "../../../manager/volumes/core/lookup/read-volumes.js";
+import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
+import {
+  allOperations,
+  allVolumes,
+} from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { Volume } from "../../../shared/records/volume.js";

@@ -1,5 +1,8 @@
 /** Runs the simulation of volumes for one seed: a few workloads, random events, and the repair. */
-import { allOperations, allVolumes } from "../../../manager/volumes/core/lookup/read-volumes.js";
+import {
+  allOperations,
+  allVolumes,
+} from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import { RaftConsensus } from "../agreement/raft-consensus.js";
 import type { RunOptions, RunReport } from "../operation-seeds.js";

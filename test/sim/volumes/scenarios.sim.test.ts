@@ -1,9 +1,12 @@
 /** Sequences that endanger data and that few seeds reach. The checks of the seeds run here too. */
 import { describe, expect, test } from "vitest";
 
-import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
-import { allOperations, allVolumes } from "../../../manager/volumes/core/lookup/read-volumes.js";
-import { isCommitted } from "../../../manager/volumes/core/model/operation-kinds.js";
+import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
+import {
+  allOperations,
+  allVolumes,
+} from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { isCommitted } from "../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 import { cutHost } from "../cluster/faults.js";
 import { createEmpty, followAdvice } from "./advice.js";
 import { servicesThatWait } from "./checks/deviations.js";

@@ -1,5 +1,5 @@
 /** The beginning and the end that all runs share: a cluster with its workloads and checks, and its repair. */
-import { runningOperations } from "../../../manager/operations/core/read-operations.js";
+import { runningOperations } from "../../../manager/leader/operations/core/read-operations.js";
 import { isBackupHelper } from "../../../shared/model/backup.js";
 import { pick } from "../pick.js";
 import { Administrator } from "./administrator.js";

@@ -1,15 +1,15 @@
 /** Archives, and the restored copies of services. An archive is ideal: it always has the live data. */
-import type { StorageJob } from "../../../manager/backups/backup-storage.js";
-import { restoredCopyName } from "../../../manager/backups/core/restored-copy.js";
-import type { Member, Restored } from "../../../manager/backups/core/transfers.js";
-import type { JobContext } from "../../../manager/backups/job-context.js";
+import type { StorageJob } from "../../../manager/features/volumes/backups/backup-storage.js";
+import { restoredCopyName } from "../../../manager/features/volumes/backups/core/restored-copy.js";
+import type { Member, Restored } from "../../../manager/features/volumes/backups/core/transfers.js";
+import type { JobContext } from "../../../manager/features/volumes/backups/job-context.js";
 import {
   allHelpers,
   createHelper,
   removeHelpers,
   untilRunning,
-} from "../../../manager/backups/operation-helpers.js";
-import { policyOf } from "../../../manager/volumes/core/lookup/read-volumes.js";
+} from "../../../manager/features/volumes/backups/operation-helpers.js";
+import { policyOf } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import type { Archive } from "../../../shared/records/backups.js";
 import type { Term } from "../cluster/sim-manager.js";
 

@@ -1,5 +1,5 @@
 /** Carries out orders on simulated disks, as `shared/model/volumes/volume-orders.ts` specifies them. */
-import type { NodeVolumes } from "../../../manager/volume-operations/transport/node-volumes.js";
+import type { NodeVolumes } from "../../../manager/features/volumes/operations/transport/node-volumes.js";
 import { FailedPreconditionError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { VOLUME_COPY_LABEL } from "../../../shared/model/volumes/local-volumes.js";
 import type {

@@ -1,5 +1,5 @@
 /** The room on the simulated disks. While calls fail, a disk is short as often as a call fails. */
-import type { EffectOptions } from "../../../manager/volume-operations/effects.js";
+import type { EffectOptions } from "../../../manager/features/volumes/operations/effects.js";
 import type { Term } from "../cluster/sim-manager.js";
 import type { CallConditions, NodeCalls } from "./node-calls.js";
 

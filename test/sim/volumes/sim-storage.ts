@@ -7,15 +7,18 @@ import type {
   StorageJob,
   Upload,
   Uploaded,
-} from "../../../manager/backups/backup-storage.js";
+} from "../../../manager/features/volumes/backups/backup-storage.js";
 import type {
   ArchiveRestore,
   Member,
   Overwrite,
   Restored,
-} from "../../../manager/backups/core/transfers.js";
-import { allHelpers } from "../../../manager/backups/operation-helpers.js";
-import { putRepository, readRepository } from "../../../manager/backups/repository.js";
+} from "../../../manager/features/volumes/backups/core/transfers.js";
+import { allHelpers } from "../../../manager/features/volumes/backups/operation-helpers.js";
+import {
+  putRepository,
+  readRepository,
+} from "../../../manager/features/volumes/backups/repository.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
 import { newId } from "../../../shared/model/ids.js";
 import type { Archive, Snapshot } from "../../../shared/records/backups.js";

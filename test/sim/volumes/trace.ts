@@ -1,6 +1,6 @@
 /** Prints what happens in a run. */
-import { recordChange } from "../../../manager/records/core/read-records.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import { describeEvent } from "../whole/describe-event.js";
 import { describeCopy } from "./facts.js";
 import type { World } from "./world.js";

@@ -4,16 +4,19 @@
  */
 import { EventEmitter } from "node:events";
 
-import { checkWritesOf } from "../../../manager/access/check-writes.js";
-import { drainKeeper } from "../../../manager/drains/drains.js";
-import type { LeaderLoop } from "../../../manager/loops/loop.js";
-import { recordChange } from "../../../manager/records/core/read-records.js";
+import { checkWritesOf } from "../../../manager/api/access/check-writes.js";
+import { drainKeeper } from "../../../manager/features/drain/drains.js";
+import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
+import { volumeOperationKeeper } from "../../../manager/features/volumes/operations/volume-operations.js";
+import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
+import { backupLogOf } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import {
+  isAutomatic,
+  isCommitted,
+} from "../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
-import type { OperationRequest } from "../../../manager/volume-operations/core/operation-request.js";
-import { volumeOperationKeeper } from "../../../manager/volume-operations/volume-operations.js";
-import { backupLogOf } from "../../../manager/volumes/core/lookup/read-volumes.js";
-import { isAutomatic, isCommitted } from "../../../manager/volumes/core/model/operation-kinds.js";
+import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";

@@ -3,9 +3,12 @@
  * reach while their host is cut off. No run lacks addresses or overlaps another without a fault, and in the end
  * the zone has exactly the routers that run.
  */
-import type { Loop } from "../../../manager/loops/loop.js";
-import { addressJobKeeper } from "../../../manager/routes/address-jobs/address-job-keeper.js";
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
+import {
+  planServiceCreate,
+  splitSpec,
+} from "../../../manager/api/services/core/service-changes.js";
+import { addressJobKeeper } from "../../../manager/features/routes/address-jobs/address-job-keeper.js";
+import type { Loop } from "../../../manager/leader/loops/loop.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";

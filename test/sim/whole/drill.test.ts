@@ -4,9 +4,12 @@
  */
 import { expect, test } from "vitest";
 
-import { predictLosses } from "../../../manager/drill/core/predict-loss.js";
+import {
+  planServiceCreate,
+  splitSpec,
+} from "../../../manager/api/services/core/service-changes.js";
+import { predictLosses } from "../../../manager/features/drill/core/predict-loss.js";
 import { taskName } from "../../../manager/orchestration/explain/core/task-name.js";
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { JudgedLoss, Loss } from "../../../shared/docker-api/drill.js";

@@ -2,8 +2,8 @@
  * The leader keeps the services of the router and of keepalived, while users change routes and settings.
  * In the end, keepalived runs exactly beside the routers, and only if there is an address.
  */
-import type { Loop } from "../../../manager/loops/loop.js";
-import { routerKeeper } from "../../../manager/routes/router-keeper.js";
+import { routerKeeper } from "../../../manager/features/routes/router-keeper.js";
+import type { Loop } from "../../../manager/leader/loops/loop.js";
 import { FLOATING_SERVICE } from "../../../shared/model/floating-address.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
 import { ROUTER_LABELS, routerSettings } from "../../../shared/model/settings/table/router.js";

@@ -1,6 +1,6 @@
 /** Services with a minimum of ready tasks. `convergence-check.ts` lets them wait only without a spare task. */
-import { planDrain } from "../../../manager/drains/core/drain-change.js";
-import { ignoringMinimum } from "../../../manager/services/core/min-available.js";
+import { ignoringMinimum } from "../../../manager/api/services/core/min-available.js";
+import { planDrain } from "../../../manager/features/drain/core/drain-change.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { MIN_AVAILABLE_LABEL } from "../../../shared/model/availability.js";
 import { isJob } from "../../../shared/model/service.js";

@@ -1,5 +1,5 @@
 /** Networks of the simulated cluster, and random network settings for services. */
-import { planNetwork } from "../../../manager/networks/core/network-changes.js";
+import { planNetwork } from "../../../manager/api/networks/core/network-changes.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
 import type { EndpointPortConfig, EndpointSpec } from "../../../shared/docker-api/endpoint.js";

@@ -2,12 +2,15 @@
  * Clients of `skep run`, some of which die or detach. It checks that a command starts at most once and only on
  * request, that its exit status is true, and that its task stays while its lease lasts.
  */
-import { oneOffSpec } from "../../../manager/one-offs/core/one-off-spec.js";
-import { showOneOff } from "../../../manager/one-offs/core/show-one-off.js";
-import { findRecord } from "../../../manager/records/core/read-records.js";
-import { createRecord, updateRecord } from "../../../manager/records/write-records.js";
-import { planServiceCreate, splitSpec } from "../../../manager/services/core/service-changes.js";
+import {
+  planServiceCreate,
+  splitSpec,
+} from "../../../manager/api/services/core/service-changes.js";
+import { oneOffSpec } from "../../../manager/features/one-off/core/one-off-spec.js";
+import { showOneOff } from "../../../manager/features/one-off/core/show-one-off.js";
 import { epochOf } from "../../../manager/store/core/epoch.js";
+import { findRecord } from "../../../manager/store/records/core/read-records.js";
+import { createRecord, updateRecord } from "../../../manager/store/records/write-records.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import { ClusterError } from "../../../shared/errors/cluster-error.js";

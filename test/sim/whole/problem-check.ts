@@ -1,8 +1,11 @@
 /** Compares the stored problems with the conditions, which it observes across all elections. */
-import { type Finding, keyOf } from "../../../manager/problems/core/finding.js";
-import { openProblems, problemKey } from "../../../manager/problems/core/read-problems.js";
-import { recordChange } from "../../../manager/records/core/read-records.js";
+import { type Finding, keyOf } from "../../../manager/monitoring/problems/core/finding.js";
+import {
+  openProblems,
+  problemKey,
+} from "../../../manager/monitoring/problems/core/read-problems.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Problem } from "../../../shared/docker-api/problem.js";
 import { presentFindings } from "../cluster/sim-problems.js";

@@ -3,8 +3,8 @@
  * condition and attempts allow it, and not before its delay and back-off; and a task that has
  * nothing to wait for is started.
  */
-import { findRecord } from "../../../manager/records/core/read-records.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { findRecord } from "../../../manager/store/records/core/read-records.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import type { TaskId } from "../../../shared/model/ids.js";

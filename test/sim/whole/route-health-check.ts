@@ -1,11 +1,11 @@
 /** Each service has a route. Its events alternate across all leaders, and the last one is true in the end. */
-import type { Loop } from "../../../manager/loops/loop.js";
+import { routerService } from "../../../manager/features/routes/core/claimed-routes.js";
+import { RecentTraffic } from "../../../manager/features/routes/traffic/recent-traffic.js";
+import { routeMonitor } from "../../../manager/features/routes/traffic/route-monitor.js";
+import type { Loop } from "../../../manager/leader/loops/loop.js";
 import { routeEvents } from "../../../manager/monitoring/events/core/route-events.js";
-import { recordChange } from "../../../manager/records/core/read-records.js";
-import { routerService } from "../../../manager/routes/core/claimed-routes.js";
-import { RecentTraffic } from "../../../manager/routes/traffic/recent-traffic.js";
-import { routeMonitor } from "../../../manager/routes/traffic/route-monitor.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
+import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import type { ServedRoute } from "../../../shared/model/route-table.js";
 import type { Service } from "../../../shared/model/service.js";

@@ -3,17 +3,17 @@
  * request that does not fit (nothing to roll back to, a node that is not down) is refused, as in
  * the API.
  */
-import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
-import { planDrain } from "../../../manager/drains/core/drain-change.js";
-import { planPromotion, withCanaries } from "../../../manager/services/core/canary-changes.js";
-import { planRebalanceRequest } from "../../../manager/services/core/rebalance-request.js";
+import { planPromotion, withCanaries } from "../../../manager/api/services/core/canary-changes.js";
+import { planRebalanceRequest } from "../../../manager/api/services/core/rebalance-request.js";
 import {
   planRollbackToRevision,
   planServiceCreate,
   planServiceRollback,
   planServiceUpdate,
   splitSpec,
-} from "../../../manager/services/core/service-changes.js";
+} from "../../../manager/api/services/core/service-changes.js";
+import { planNodeRemoval } from "../../../manager/consensus/node-replacement/core/plan-node-removal.js";
+import { planDrain } from "../../../manager/features/drain/core/drain-change.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { StoreView } from "../../../manager/store/core/view.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";

@@ -2,7 +2,7 @@
 import { SECOND_MS } from "../../../shared/core/time.js";
 import type { Metric, Sample } from "../../../shared/metrics/core/metric.js";
 import { LATENCY_BOUNDS_MS } from "../../../shared/model/traffic.js";
-import type { RouteTotal } from "../../router/core/traffic-counter.js";
+import type { RouteTotal } from "../../routes/core/traffic-counter.js";
 
 const BOUNDS = LATENCY_BOUNDS_MS.map((boundMs) => String(boundMs / SECOND_MS));
 

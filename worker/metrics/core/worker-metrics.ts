@@ -1,7 +1,7 @@
 /** The state of a host as metrics: its session, engine, DNS server, and what its tasks use. */
 import { SECOND_MS } from "../../../shared/core/time.js";
 import { gauge, type Metric, oneSample, type Sample } from "../../../shared/metrics/core/metric.js";
-import type { RouteTotal } from "../../router/core/traffic-counter.js";
+import type { RouteTotal } from "../../routes/core/traffic-counter.js";
 import { routeMetrics } from "./route-metrics.js";
 import type { UsageByService } from "./service-usage.js";
 

@@ -1,6 +1,6 @@
 /** The filters of `GET /events`, with Docker's rules. */
-import { type Filters, passes, passesLabels } from "../../../lookup/core/filters.js";
 import type { ClusterEvent } from "../../../monitoring/events/core/cluster-event.js";
+import { type Filters, passes, passesLabels } from "../../lookup/core/filters.js";
 
 /** Keys with the id or name of an object, or the beginning of either. */
 const OBJECT_KEYS = [

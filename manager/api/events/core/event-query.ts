@@ -1,7 +1,7 @@
 /** The parameters of `GET /events`. */
 import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { parseTimestamp } from "../../../../shared/model/timestamp.js";
-import { type Filters, parseFilters } from "../../../lookup/core/filters.js";
+import { type Filters, parseFilters } from "../../lookup/core/filters.js";
 
 export interface EventQuery {
   /** Ns since 1970, inclusive, like `until`. */

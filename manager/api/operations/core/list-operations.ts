@@ -3,12 +3,12 @@ import type { ClientRole } from "../../../../shared/docker-api/client-certificat
 import type { Operation } from "../../../../shared/docker-api/operation.js";
 import { AmbiguousError, NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import { asOperation } from "../../../../shared/model/volumes/volume-operation-view.js";
-import { findOperation } from "../../../operations/core/read-operations.js";
-import { findRecord, listRecords } from "../../../records/core/read-records.js";
+import { showEnded, showRunning } from "../../../features/volumes/api/core/show-operations.js";
+import { findOperation } from "../../../leader/operations/core/read-operations.js";
+import { endedOperations } from "../../../scheduling/volumes/core/lookup/read-operations.js";
+import { allOperations } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { endedOperations } from "../../../volumes/core/lookup/read-operations.js";
-import { allOperations } from "../../../volumes/core/lookup/read-volumes.js";
-import { showEnded, showRunning } from "../../volumes/core/show-operations.js";
+import { findRecord, listRecords } from "../../../store/records/core/read-records.js";
 
 const OPERATOR_KINDS: readonly string[] = ["deploy", "rollback", "watch"];
 

@@ -3,7 +3,7 @@
  * once, whichever manager leads.
  */
 import type { Facts, StoredRecord } from "../../../../shared/records/record.js";
-import type { RecordChange } from "../../../records/core/read-records.js";
+import type { RecordChange } from "../../../store/records/core/read-records.js";
 import type { Attributes, ClusterEvent } from "./cluster-event.js";
 
 export function certificateEvents({ after, before }: RecordChange): readonly ClusterEvent[] {

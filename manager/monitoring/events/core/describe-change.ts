@@ -1,7 +1,7 @@
 /** Translates the changes of the store into events, by type of object. */
 import { isRemoved, type Network } from "../../../../shared/model/network.js";
-import { recordChange } from "../../../records/core/read-records.js";
 import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
+import { recordChange } from "../../../store/records/core/read-records.js";
 import { certificateEvents } from "./certificate-events.js";
 import type { ClusterEvent, EventContext } from "./cluster-event.js";
 import { earlierBackupEvents } from "./earlier-releases.js";

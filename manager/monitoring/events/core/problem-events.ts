@@ -1,7 +1,7 @@
 /** Events of problems: `opened`, `escalated`, `closed`, `silenced`, `unsilenced` and `silence-expired`. */
 import type { ProblemFacts } from "../../../../shared/records/problem.js";
-import { isSilencedAt } from "../../../problems/core/read-problems.js";
-import type { RecordChange } from "../../../records/core/read-records.js";
+import type { RecordChange } from "../../../store/records/core/read-records.js";
+import { isSilencedAt } from "../../problems/core/read-problems.js";
 import type { ClusterEvent } from "./cluster-event.js";
 
 export function problemEvents({ after, before }: RecordChange): readonly ClusterEvent[] {

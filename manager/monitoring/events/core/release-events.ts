@@ -1,5 +1,5 @@
 /** A new release is an event, whose action is its outcome. So is a later change of that outcome. */
-import type { RecordChange } from "../../../records/core/read-records.js";
+import type { RecordChange } from "../../../store/records/core/read-records.js";
 import type { ClusterEvent } from "./cluster-event.js";
 
 export function releaseEvents({ after, before }: RecordChange): readonly ClusterEvent[] {

@@ -1,8 +1,8 @@
 /** The routes of a service that fail or recover together are one event, whichever manager leads. */
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { serviceName } from "../../../../shared/model/service.js";
-import type { RecordChange } from "../../../records/core/read-records.js";
-import { failuresByRoute } from "../../../routes/traffic/core/route-health.js";
+import { failuresByRoute } from "../../../features/routes/traffic/core/route-health.js";
+import type { RecordChange } from "../../../store/records/core/read-records.js";
 import type { Attributes, ClusterEvent, EventContext } from "./cluster-event.js";
 
 export function routeEvents(

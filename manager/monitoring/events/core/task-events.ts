@@ -18,10 +18,10 @@ import { type Service, serviceName } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import type { ObservedState } from "../../../../shared/model/task-state.js";
 import { creationReason, previousTask } from "../../../orchestration/explain/core/task-timeline.js";
+import { volumeNamesOn } from "../../../scheduling/volumes/core/placement/slot-volumes.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
 import { taskName } from "../../../store/core/task-name.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { volumeNamesOn } from "../../../volumes/core/placement/slot-volumes.js";
 import type { Attributes, Change, ClusterEvent, EventContext } from "./cluster-event.js";
 
 const END_ACTIONS: Readonly<Partial<Record<ObservedState, string>>> = {

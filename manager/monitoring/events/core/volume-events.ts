@@ -3,8 +3,8 @@ import { isBackupOperation } from "../../../../shared/model/backup.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
 import type { VolumeCopy, VolumeFacts } from "../../../../shared/records/volume.js";
 import type { EndedOperation } from "../../../../shared/records/volume-operation.js";
-import type { RecordChange } from "../../../records/core/read-records.js";
-import { operationOf } from "../../../volumes/core/lookup/read-volumes.js";
+import { operationOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import type { RecordChange } from "../../../store/records/core/read-records.js";
 import type { Attributes, ClusterEvent, EventContext } from "./cluster-event.js";
 
 type Operation = Partial<EndedOperation> & Pick<EndedOperation, "by" | "operation">;

@@ -11,10 +11,10 @@ import {
 import { NODE_STATES } from "../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { OBSERVED_STATES } from "../../../../shared/model/task-state.js";
-import type { LoadOf } from "../../../autoscaling/core/show-autoscaling.js";
+import type { LoadOf } from "../../../features/autoscaling/core/show-autoscaling.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
 import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
-import type { WaitingReason } from "../../../orchestration/scheduler/core/count-waiting.js";
+import type { WaitingReason } from "../../../scheduling/core/count-waiting.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export interface LeaderFigures {

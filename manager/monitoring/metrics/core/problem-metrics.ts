@@ -1,7 +1,7 @@
 /** The open problems, as a metric. Only the leader reports it. */
 import { gauge, type Metric } from "../../../../shared/metrics/core/metric.js";
-import { openProblems } from "../../../problems/core/read-problems.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { openProblems } from "../../problems/core/read-problems.js";
 
 /** @param view undefined unless this manager leads: the metric then has no samples */
 export function problemMetric(view: StoreView | undefined, nowMs: number): Metric {

@@ -2,8 +2,8 @@
 import { gauge, type Metric } from "../../../../shared/metrics/core/metric.js";
 import { routeAddress } from "../../../../shared/model/route.js";
 import { serviceName } from "../../../../shared/model/service.js";
-import { claimedRoutes } from "../../../routes/core/claimed-routes.js";
-import { failingRoutes } from "../../../routes/traffic/core/route-health.js";
+import { claimedRoutes } from "../../../features/routes/core/claimed-routes.js";
+import { failingRoutes } from "../../../features/routes/traffic/core/route-health.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /** @param view undefined unless this manager leads: the metric then has no samples */

@@ -2,9 +2,9 @@
 import { minAvailable } from "../../../../shared/model/availability.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack } from "../../../../shared/model/task.js";
+import { commonMemberSources } from "../../../scheduling/volumes/core/placement/members.js";
+import { volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { commonMemberSources } from "../../../volumes/core/placement/members.js";
-import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { groupBySlot, isRefused } from "../../orchestrator/core/slot.js";
 import { describeBlockedSuccessor } from "../../orchestrator/core/updater/describe-blocked-successor.js";
 import { type Succession, SuccessorRoom } from "../../orchestrator/core/updater/successor-room.js";

@@ -4,15 +4,15 @@
  */
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { holdsResources } from "../../../../shared/model/resources.js";
-import type { StoreView } from "../../../store/core/view.js";
-import type { PlacementFacts } from "../../scheduler/core/cluster-state.js";
-import { hostPortsOf } from "../../scheduler/core/demand.js";
+import type { PlacementFacts } from "../../../scheduling/core/cluster-state.js";
+import { hostPortsOf } from "../../../scheduling/core/demand.js";
 import {
   FILTER_NAMES,
   type FilterFailure,
   type FilterName,
-} from "../../scheduler/core/filter-failure.js";
-import { filterFailures } from "../../scheduler/core/filters.js";
+} from "../../../scheduling/core/filter-failure.js";
+import { filterFailures } from "../../../scheduling/core/filters.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { taskName } from "./task-name.js";
 
 export interface PlacementExplanation {

@@ -16,9 +16,9 @@ import {
 import { keepsMessage } from "../../../../shared/model/rollback.js";
 import { isUpdatePaused } from "../../../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { avoidanceSettings } from "../../../scheduling/core/failure-log.js";
 import type { ServiceContext } from "../../orchestrator/core/service-context.js";
 import { isRollback, isUpdateInProgress } from "../../orchestrator/core/updater/update-settings.js";
-import { avoidanceSettings } from "../../scheduler/core/failure-log.js";
 import { describePrimary } from "./describe-primary.js";
 import { describeHeldStops } from "./held-stops.js";
 import { hasFailed, rollbackCause, wasRolledBack } from "./last-failure.js";

@@ -4,18 +4,18 @@
  */
 import { runAtOnce } from "../../../../shared/core/steps.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import { decideAllocation } from "../../../allocation/core/allocate.js";
+import { PendingAllocations } from "../../../allocation/core/pending-allocations.js";
+import { ClusterState, type PlacementFacts } from "../../../scheduling/core/cluster-state.js";
+import { isWaiting } from "../../../scheduling/core/event-effects.js";
+import { observeAll, observeCommand, observeInSteps } from "../../../scheduling/core/observe.js";
+import { assignmentOf } from "../../../scheduling/core/place-tasks.js";
 import { applyChange } from "../../../store/core/apply/change.js";
 import type { Change } from "../../../store/core/change.js";
 import { Draft } from "../../../store/core/draft.js";
 import type { State } from "../../../store/core/state.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { decideAllocation } from "../../allocator/core/allocate.js";
-import { PendingAllocations } from "../../allocator/core/pending-allocations.js";
 import type { PlanTime } from "../../orchestrator/core/service-context.js";
-import { ClusterState, type PlacementFacts } from "../../scheduler/core/cluster-state.js";
-import { isWaiting } from "../../scheduler/core/event-effects.js";
-import { observeAll, observeCommand, observeInSteps } from "../../scheduler/core/observe.js";
-import { assignmentOf } from "../../scheduler/core/place-tasks.js";
 
 /** No batch limits: a dry run has no other requests to let through. */
 const NO_LIMIT = Number.MAX_SAFE_INTEGER;

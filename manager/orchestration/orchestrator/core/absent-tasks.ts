@@ -10,10 +10,10 @@ import { canonicalText } from "../../../../shared/model/stable-hash.js";
 import { isReady } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import type { AbsentTasks } from "../../../../shared/records/absent-tasks.js";
-import { findRecord } from "../../../records/core/read-records.js";
 import type { Change } from "../../../store/core/change.js";
 import { isReadableByManagers, RECORDS_FORMAT } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { findRecord } from "../../../store/records/core/read-records.js";
 import type { Action } from "./action.js";
 
 const KIND = "absent-tasks";

@@ -14,12 +14,12 @@ import {
   isTerminal,
   shouldRun,
 } from "../../../../shared/model/task-state.js";
-import { findRecord } from "../../../records/core/read-records.js";
+import { needsAddresses } from "../../../allocation/core/allocate.js";
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { needsAddresses } from "../../allocator/core/allocate.js";
+import { findRecord } from "../../../store/records/core/read-records.js";
 import { absenceChanges } from "./absent-tasks.js";
 import type { Action, NewTask } from "./action.js";
 import { addressEnvironment } from "./address-environment.js";

@@ -3,8 +3,8 @@ import type { ServiceId } from "../../../../shared/model/ids.js";
 import { isIpv6 } from "../../../../shared/model/node-networks.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { PublicRouter } from "../../../../shared/records/address-job.js";
-import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { findRecord } from "../../../store/records/core/read-records.js";
 
 /** The environment of a run's new task. Returns undefined unless the service is an address job. */
 export function addressEnvironment(

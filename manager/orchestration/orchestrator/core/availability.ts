@@ -12,9 +12,9 @@ import type { TaskId } from "../../../../shared/model/ids.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
+import { usesWrongCopy } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { claimsOfTasks } from "../../../scheduling/volumes/core/placement/volume-stops.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { usesWrongCopy } from "../../../volumes/core/placement/volume-node.js";
-import { claimsOfTasks } from "../../../volumes/core/placement/volume-stops.js";
 import { absentTasks } from "./absent-tasks.js";
 import { type SlotKey, slotKey } from "./slot.js";
 

@@ -8,13 +8,16 @@ import type { Network } from "../../../../shared/model/network.js";
 import type { Node } from "../../../../shared/model/node.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { type Demand, demandOf } from "../../../scheduling/core/demand.js";
+import type { FilterFailure } from "../../../scheduling/core/filter-failure.js";
+import { classAccepts, filterFailures, nodeAccepts } from "../../../scheduling/core/filters.js";
+import { NodeLoad } from "../../../scheduling/core/node-load.js";
+import {
+  withMemberVolumes,
+  withNetworkDirectories,
+} from "../../../scheduling/core/revision-state.js";
+import { networkDirectories } from "../../../scheduling/volumes/core/directories/directory-place.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { networkDirectories } from "../../../volumes/core/directories/directory-place.js";
-import { type Demand, demandOf } from "../../scheduler/core/demand.js";
-import type { FilterFailure } from "../../scheduler/core/filter-failure.js";
-import { classAccepts, filterFailures, nodeAccepts } from "../../scheduler/core/filters.js";
-import { NodeLoad } from "../../scheduler/core/node-load.js";
-import { withMemberVolumes, withNetworkDirectories } from "../../scheduler/core/revision-state.js";
 
 export class Destinations {
   readonly #view: StoreView;

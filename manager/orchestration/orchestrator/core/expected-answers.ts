@@ -13,8 +13,8 @@ import { READY } from "../../../../shared/model/settings/table/ready.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import { findRecord } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { findRecord } from "../../../store/records/core/read-records.js";
 
 type Answers = readonly RouteAnswer[] | undefined;
 

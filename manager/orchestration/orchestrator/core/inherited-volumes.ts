@@ -7,16 +7,16 @@ import { isDown, type Node } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import type { StoreView } from "../../../store/core/view.js";
 import {
   canInherit,
   copiesToInherit,
   inheritedCopies,
   mountedCopies,
-} from "../../../volumes/core/model/anonymous-volumes.js";
-import { hasMembers } from "../../../volumes/core/model/distributed.js";
-import type { VolumePlace } from "../../../volumes/core/placement/slot-placement.js";
-import { tieOfSlot, volumePlace } from "../../../volumes/core/placement/volume-node.js";
+} from "../../../scheduling/volumes/core/model/anonymous-volumes.js";
+import { hasMembers } from "../../../scheduling/volumes/core/model/distributed.js";
+import type { VolumePlace } from "../../../scheduling/volumes/core/placement/slot-placement.js";
+import { tieOfSlot, volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import type { StoreView } from "../../../store/core/view.js";
 import { Destinations } from "./destinations.js";
 import { type SlotKey, slotKey } from "./slot.js";
 

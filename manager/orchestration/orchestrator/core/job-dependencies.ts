@@ -11,8 +11,8 @@ import {
   serviceName,
 } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
-import { listRecords } from "../../../records/core/read-records.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { listRecords } from "../../../store/records/core/read-records.js";
 
 export function awaitsDependency(view: StoreView, job: Service): boolean {
   const stack = job.frame.Labels?.[STACK_LABEL];

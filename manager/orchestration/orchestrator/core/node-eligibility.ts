@@ -21,8 +21,8 @@ import {
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { GenericResourcePool } from "../../../scheduling/core/generic-resource-pool.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { GenericResourcePool } from "../../scheduler/core/generic-resource-pool.js";
 
 /**
  * `eligible`: the task may stay. `leaving`: it must leave, and its node can stop it. `lost`: its

@@ -6,9 +6,9 @@
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { orphanedStatus, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
+import { staysOnNode } from "../../../scheduling/volumes/core/placement/volume-node.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { staysOnNode } from "../../../volumes/core/placement/volume-node.js";
 import { orphanedAfterMs } from "./orchestration-settings.js";
 
 /** A task that stays with its volumes has no replacement that needs what it holds. */

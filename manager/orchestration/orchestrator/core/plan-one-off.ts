@@ -13,8 +13,11 @@ import { nodeHostname } from "../../../../shared/model/node.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { OneOffFacts } from "../../../../shared/records/one-off.js";
+import {
+  usesWrongCopy,
+  volumePlace,
+} from "../../../scheduling/volumes/core/placement/volume-node.js";
 import { epochOf } from "../../../store/core/epoch.js";
-import { usesWrongCopy, volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import { type Action, NO_RESTART_HISTORY } from "./action.js";
 import { nodeEligibility } from "./node-eligibility.js";
 import type { ServiceContext } from "./service-context.js";

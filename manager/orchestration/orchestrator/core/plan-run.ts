@@ -5,7 +5,7 @@ import { CRONJOB_LABELS, type Run } from "../../../../shared/model/schedule.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
 import { isHeldBack, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
-import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
+import { volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
 import type { Action } from "./action.js";
 import { failed, isRunning } from "./due-runs.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";

@@ -10,8 +10,11 @@ import { isUpdatePaused } from "../../../../shared/model/service.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
-import type { VolumePlace } from "../../../volumes/core/placement/slot-placement.js";
-import { staysOnNode, usesWrongCopy } from "../../../volumes/core/placement/volume-node.js";
+import type { VolumePlace } from "../../../scheduling/volumes/core/placement/slot-placement.js";
+import {
+  staysOnNode,
+  usesWrongCopy,
+} from "../../../scheduling/volumes/core/placement/volume-node.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { admitStops } from "./admit-stops.js";
 import { leavesDataBehind, passVolumesOn, placeOfTask } from "./inherited-volumes.js";

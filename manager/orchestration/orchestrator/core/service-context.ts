@@ -24,16 +24,16 @@ import { isGlobal, isJob, type Service, serviceName } from "../../../../shared/m
 import { SUCCESSOR_FORMAT } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
-import { isReadableByManagers } from "../../../store/core/manager-formats.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { DirectoryIndex } from "../../../volumes/core/directories/directory-index.js";
+import { DirectoryIndex } from "../../../scheduling/volumes/core/directories/directory-index.js";
 import {
   mayStayOnNode,
   startsTooEarly,
   staysOnNode,
   usesWrongCopy,
-} from "../../../volumes/core/placement/volume-node.js";
-import { holdsOfTasks } from "../../../volumes/core/placement/volume-stops.js";
+} from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { holdsOfTasks } from "../../../scheduling/volumes/core/placement/volume-stops.js";
+import { isReadableByManagers } from "../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../store/core/view.js";
 import type { Goal } from "./action.js";
 import { Availability } from "./availability.js";
 import { type NodeEligibility, nodeEligibility, waitsForNetwork } from "./node-eligibility.js";

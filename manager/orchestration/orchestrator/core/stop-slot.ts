@@ -8,11 +8,11 @@
  * starts it.
  */
 import { isPlaced, isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
+import { operationOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { volumesOfSlot } from "../../../scheduling/volumes/core/lookup/volume-users.js";
+import { isCommitted } from "../../../scheduling/volumes/core/model/operation-kinds.js";
+import { volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { operationOf } from "../../../volumes/core/lookup/read-volumes.js";
-import { volumesOfSlot } from "../../../volumes/core/lookup/volume-users.js";
-import { isCommitted } from "../../../volumes/core/model/operation-kinds.js";
-import { volumePlace } from "../../../volumes/core/placement/volume-node.js";
 import type { Action, NewTask } from "./action.js";
 import type { ServiceContext } from "./service-context.js";
 import { type Slot, slotKey } from "./slot.js";

@@ -2,8 +2,8 @@
  * Follows which copy has the newest content of each volume, by what tasks do on the disks. Checks that
  * no task starts on an empty or outdated copy without the user's choice.
  */
-import { allVolumes } from "../../../../manager/volumes/core/lookup/read-volumes.js";
-import { currentCopy } from "../../../../manager/volumes/core/model/volume-state.js";
+import { allVolumes } from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { currentCopy } from "../../../../manager/scheduling/volumes/core/model/volume-state.js";
 import type { Node } from "../../../../shared/model/node.js";
 import { type Container, type Content, type Copy, describeCopy, missingFrom } from "../facts.js";
 import { workloadNameOf, workloadOf } from "../workloads.js";

@@ -1,7 +1,10 @@
 /** What distinguishes a cluster from one in which everything runs and nothing is left over. */
-import { allHelpers } from "../../../../manager/backups/operation-helpers.js";
-import { allOperations, allVolumes } from "../../../../manager/volumes/core/lookup/read-volumes.js";
-import { whyTaskStaysOnDownNode } from "../../../../manager/volumes/core/placement/volume-node.js";
+import { allHelpers } from "../../../../manager/features/volumes/backups/operation-helpers.js";
+import {
+  allOperations,
+  allVolumes,
+} from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { whyTaskStaysOnDownNode } from "../../../../manager/scheduling/volumes/core/placement/volume-node.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
 import { type Task, waitsForHold } from "../../../../shared/model/task.js";

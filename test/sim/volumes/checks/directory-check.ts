@@ -1,5 +1,5 @@
 /** No task starts on another disk than the one with its workload's directory, or than the one that a user has chosen. */
-import { hasUnreportedNodes } from "../../../../manager/volumes/core/lookup/awaited-nodes.js";
+import { hasUnreportedNodes } from "../../../../manager/scheduling/volumes/core/lookup/awaited-nodes.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import { isUnreported, nodeHostname } from "../../../../shared/model/node.js";
 import { isPlaced } from "../../../../shared/model/task.js";

@@ -2,8 +2,8 @@
  * Replicated and shared data, and what must hold for it. Replication is ideal: the data is lost only with the
  * last member's disk. Only tasks that the cluster can reach write to it.
  */
-import { findRestoredCopy } from "../../../../manager/backups/core/restored-copy.js";
-import { leavesDataAlone } from "../../../../manager/volume-operations/core/nodes/choose-node.js";
+import { findRestoredCopy } from "../../../../manager/features/volumes/backups/core/restored-copy.js";
+import { leavesDataAlone } from "../../../../manager/features/volumes/operations/core/nodes/choose-node.js";
 import { CLUSTER_BACKUP, isKeptBackup } from "../../../../shared/model/backup.js";
 import { type Backup, type Content, missingFrom } from "../facts.js";
 import { type WorkloadName, workloadNameOf, workloadOf } from "../workloads.js";

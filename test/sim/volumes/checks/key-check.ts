@@ -1,5 +1,5 @@
 /** A rotation leaves only a new key of the nodes, and takes no key from the cluster or from a running operation. */
-import { readRepository } from "../../../../manager/backups/repository.js";
+import { readRepository } from "../../../../manager/features/volumes/backups/repository.js";
 import type { World } from "../world.js";
 
 export function checkKeys(world: World): void {

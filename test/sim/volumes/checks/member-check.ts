@@ -2,7 +2,7 @@
  * Each member has a volume of its own. A member that has lost it starts empty beside a kept copy if
  * another member has the data, and only then.
  */
-import { allVolumes } from "../../../../manager/volumes/core/lookup/read-volumes.js";
+import { allVolumes } from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import type { Container, Copy } from "../facts.js";
 import { type WorkloadName, workloadNameOf, workloadOf } from "../workloads.js";
 import type { World } from "../world.js";

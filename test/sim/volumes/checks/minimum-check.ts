@@ -1,5 +1,5 @@
 /** Backups, moves, drains and updates keep the minimum of a service. Restores need not. */
-import { allOperations } from "../../../../manager/volumes/core/lookup/read-volumes.js";
+import { allOperations } from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { KEEPS_MINIMUM, stoppedBelowMinimum } from "../../cluster/minimum-check.js";
 import type { World } from "../world.js";
 

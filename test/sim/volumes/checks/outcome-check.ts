@@ -1,5 +1,5 @@
 /** An operation completes only if what it was asked for has happened. */
-import type { OperationRequest } from "../../../../manager/volume-operations/core/operation-request.js";
+import type { OperationRequest } from "../../../../manager/features/volumes/operations/core/operation-request.js";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import { type Backup, type Content, type Copy, missingFrom } from "../facts.js";

@@ -1,5 +1,5 @@
 /** Retention keeps the last verified backup, and the last backup of content that an empty copy has replaced. */
-import { isAutomatic } from "../../../../manager/volumes/core/model/operation-kinds.js";
+import { isAutomatic } from "../../../../manager/scheduling/volumes/core/model/operation-kinds.js";
 import type { Backup } from "../facts.js";
 import type { World } from "../world.js";
 

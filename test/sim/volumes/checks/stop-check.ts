@@ -1,7 +1,7 @@
 /** An operation stops only the slots that use its volumes, and a backup stops them within its limit. */
-import { findRecord } from "../../../../manager/records/core/read-records.js";
-import { leavesDataAlone } from "../../../../manager/volume-operations/core/nodes/choose-node.js";
-import { findVolume } from "../../../../manager/volumes/core/lookup/read-volumes.js";
+import { leavesDataAlone } from "../../../../manager/features/volumes/operations/core/nodes/choose-node.js";
+import { findVolume } from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
+import { findRecord } from "../../../../manager/store/records/core/read-records.js";
 import type { TaskId } from "../../../../shared/model/ids.js";
 import type { VolumeOperation } from "../../../../shared/records/volume-operation.js";
 import type { Container } from "../facts.js";

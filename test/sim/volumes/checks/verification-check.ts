@@ -2,8 +2,8 @@
 import {
   firstVerificationMs,
   firstVerificationOf,
-} from "../../../../manager/volume-operations/core/backup-log/first-verification.js";
-import { allVolumes } from "../../../../manager/volumes/core/lookup/read-volumes.js";
+} from "../../../../manager/features/volumes/operations/core/backup-log/first-verification.js";
+import { allVolumes } from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import type { Backup } from "../facts.js";
 import type { World } from "../world.js";
 

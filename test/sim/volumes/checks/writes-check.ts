@@ -1,5 +1,8 @@
 /** Skep destroys no acknowledged write, and each is in a copy that it lists. */
-import { allOperations, allVolumes } from "../../../../manager/volumes/core/lookup/read-volumes.js";
+import {
+  allOperations,
+  allVolumes,
+} from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { type Copy, describeCopy, type Write } from "../facts.js";
 import type { World } from "../world.js";
 

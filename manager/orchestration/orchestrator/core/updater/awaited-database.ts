@@ -8,8 +8,8 @@ import { canaryRevision } from "../../../../../shared/model/canary.js";
 import { hasPrimaryCheck } from "../../../../../shared/model/primary.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
+import { hasMembers } from "../../../../scheduling/volumes/core/model/distributed.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { hasMembers } from "../../../../volumes/core/model/distributed.js";
 import { isRollback, isUpdateInProgress } from "./update-settings.js";
 
 export function isDatabase(view: StoreView, service: Service): boolean {

@@ -6,11 +6,11 @@ import { compareRevisions } from "../../../../../shared/model/revision.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { isHeldBack, type Task } from "../../../../../shared/model/task.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
+import { moveCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
+import { sameNameVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { volumesOfSlot } from "../../../../scheduling/volumes/core/lookup/volume-users.js";
+import { describeTiedTask } from "../../../../scheduling/volumes/core/placement/volume-node.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { moveCommand } from "../../../../volumes/core/lookup/advice.js";
-import { sameNameVolumes } from "../../../../volumes/core/lookup/read-volumes.js";
-import { volumesOfSlot } from "../../../../volumes/core/lookup/volume-users.js";
-import { describeTiedTask } from "../../../../volumes/core/placement/volume-node.js";
 import { slotKey } from "../slot.js";
 import { type Succession, SuccessorRoom } from "./successor-room.js";
 

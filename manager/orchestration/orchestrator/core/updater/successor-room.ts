@@ -7,8 +7,8 @@ import { isDown, type Node } from "../../../../../shared/model/node.js";
 import { holdsResources } from "../../../../../shared/model/resources.js";
 import { isPlaced, type Task } from "../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../shared/model/task-state.js";
+import type { FilterFailure } from "../../../../scheduling/core/filter-failure.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import type { FilterFailure } from "../../../scheduler/core/filter-failure.js";
 import { Destinations } from "../destinations.js";
 import { slotKey, slotOf, tasksOfSlot } from "../slot.js";
 

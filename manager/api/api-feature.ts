@@ -1,0 +1,8 @@
+/** What a feature adds to the API. */
+import type { MonitoringFeature } from "../monitoring/monitoring-feature.js";
+import type { OrchestrationFeature } from "../orchestration/orchestration-feature.js";
+import type { Route } from "./route.js";
+
+export interface ApiFeature extends MonitoringFeature, OrchestrationFeature {
+  readonly routes?: readonly Route[];
+}

@@ -1,7 +1,0 @@
-/** Runs the dry runs that requests ask for, on a state that has every acknowledged write. */
-import { dryRunnerOn, type RunDryRun } from "../../deployments/plan/dry-runner.js";
-import { type ApiContext, readCommitted } from "../api-context.js";
-
-export function dryRunner(context: ApiContext): RunDryRun {
-  return dryRunnerOn(context.clock, () => readCommitted(context, (_view, manager) => manager));
-}

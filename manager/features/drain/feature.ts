@@ -1,0 +1,7 @@
+/** Drains nodes together with their volumes, and hands volumes over to a successor. */
+import type { Feature } from "../feature.js";
+import { drainRoutes } from "./drain-routes.js";
+
+export const drain: Feature = {
+  routes: drainRoutes,
+};

@@ -1,0 +1,4 @@
+/** What a feature may bring. Each part of the core declares what it takes from features. */
+import type { ApiFeature } from "../api/api-feature.js";
+
+export type Feature = ApiFeature;

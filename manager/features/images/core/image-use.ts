@@ -1,0 +1,172 @@
+/** Finds stored images, and who needs them. */
+import { HOUR_MS } from "../../../../shared/core/time.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import {
+  AmbiguousError,
+  FailedPreconditionError,
+  InvalidArgumentError,
+  NotFoundError,
+} from "../../../../shared/errors/cluster-error.js";
+import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
+import { type Node, nodeHostname } from "../../../../shared/model/node.js";
+import { serviceName } from "../../../../shared/model/service.js";
+import {
+  parseStoreReference,
+  STORE_HOST,
+  type StoredImage,
+  storeNameOf,
+} from "../../../../shared/model/stored-image.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { allReleases } from "../../../store/records/core/read-releases.js";
+import { hasOtherHolder } from "./kept-blobs.js";
+import { ownImages } from "./own-images.js";
+import { subjectOf } from "./referrers.js";
+
+/**
+ * An image or a blob to which nothing refers stays for this long, because a push or a deployment
+ * may be about to use it.
+ */
+export const GRACE_MS = HOUR_MS;
+
+export function imageNamed(view: StoreView, name: string): StoredImage | undefined {
+  return view.images().find(({ names }) => names.includes(name));
+}
+
+/** The tags of a repository, sorted by their characters' codes. */
+export function tagsOf(view: StoreView, repository: string): readonly string[] {
+  return view
+    .images()
+    .flatMap(({ names }) => names.filter((name) => name.startsWith(`${repository}:`)))
+    .map((name) => name.slice(repository.length + 1))
+    .sort();
+}
+
+/**
+ * @param reference a name with or without the host, a digest, or the beginning of one
+ * @throws NotFoundError, AmbiguousError
+ */
+export function findImage(
+  view: StoreView,
+  reference: string,
+): { readonly image: StoredImage; readonly name?: string } {
+  const name = storeNameOf(reference);
+  const named = reference.includes("@") ? undefined : imageNamed(view, name);
+  if (named !== undefined) return { image: named, name };
+  const start = `sha256:${reference.replace(/^(.*@)?(sha256:)?/, "")}`;
+  const [image, ...more] = view.images().filter(({ id }) => id.startsWith(start));
+  if (image === undefined || start === "sha256:") throw new NotFoundError("image", reference);
+  if (more.length > 0) throw new AmbiguousError("image", reference, more.length + 1);
+  return { image };
+}
+
+/**
+ * Names an image of the cluster by its digest, and limits the tasks to its platforms.
+ * @throws InvalidArgumentError the cluster does not have it
+ */
+export function withStoredImage(view: StoreView, template: TaskSpec): TaskSpec {
+  const { ContainerSpec: container, Placement: placement } = template;
+  const reference = parseStoreReference(container?.Image ?? "");
+  if (reference === undefined) return template;
+  const { digest, repository, tag } = reference;
+  const name = `${repository}:${tag}`;
+  const image = digest === undefined ? imageNamed(view, name) : view.image(digest);
+  if (image === undefined)
+    throw new InvalidArgumentError(
+      `the cluster has no image ${container?.Image ?? ""}: push it with skep image push IMAGE`,
+    );
+  const pinned = digest === undefined ? `${STORE_HOST}/${name}@${image.id}` : container?.Image;
+  const platforms = image.platforms.map((platform) => {
+    const [os = "", architecture = ""] = platform.split("/");
+    // Nodes report "armv7l" and the like, which "arm" would not match.
+    return { Architecture: architecture === "arm" ? "" : architecture, OS: os };
+  });
+  return {
+    ...template,
+    ContainerSpec: { ...container, Image: pinned ?? "" },
+    ...(platforms.length > 0 && { Placement: { ...placement, Platforms: platforms } }),
+  };
+}
+
+/**
+ * The names of the services whose stored revisions or releases have an image, by its digest. Skep's
+ * own services count even while they do not exist.
+ */
+export function usersOfImages(view: StoreView): ReadonlyMap<string, readonly string[]> {
+  const users = new Map<string, string[]>();
+  for (const id of view.servicesWithTasks()) {
+    const service = view.service(id);
+    const name = service === undefined ? id : serviceName(service.frame);
+    for (const digest of digestsOf(view, id))
+      users.set(digest, [...(users.get(digest) ?? []), name]);
+  }
+  const released = allReleases(view).flatMap(({ Services }) =>
+    Services.map(({ Image, Name }) => [Name, Image] as const),
+  );
+  for (const [name, image] of [...released, ...ownImages(view)]) {
+    const reference = parseStoreReference(image);
+    const digest = reference && (reference.digest ?? imageNamed(view, storeNameOf(image))?.id);
+    if (digest !== undefined) users.set(digest, [...new Set(users.get(digest)).add(name)]);
+  }
+  return users;
+}
+
+/** A worker reads only the images of services of which it has a task. */
+export function imagesOfNode(view: StoreView, nodeId: NodeId): readonly StoredImage[] {
+  const services = new Set(view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId));
+  return [...services]
+    .flatMap((id) => [...digestsOf(view, id)])
+    .map((digest) => view.image(digest))
+    .filter((image) => image !== undefined);
+}
+
+export function mayRead(view: StoreView, nodeId: NodeId, digest: string): boolean {
+  return hasBlob(imagesOfNode(view, nodeId), digest);
+}
+
+/**
+ * Images without a name that no stored revision or release has. A referrer's name counts while its
+ * subject is stored.
+ */
+export function expiredImages(view: StoreView, nowMs: number): readonly StoredImage[] {
+  const images = view.images();
+  const counts = (name: string): boolean => {
+    const subject = subjectOf(name);
+    return subject === undefined || view.image(subject) !== undefined || hasBlob(images, subject);
+  };
+  const old = images.filter(
+    ({ names, updatedAtMs }) => nowMs - updatedAtMs >= GRACE_MS && !names.some(counts),
+  );
+  const users = old.length === 0 ? undefined : usersOfImages(view);
+  return old.filter(({ id }) => users?.has(id) !== true);
+}
+
+/** The holders that are still managers. */
+export function holdersOf(view: StoreView, { holders }: StoredImage): readonly NodeId[] {
+  return holders.filter((id) => view.node(id)?.manager !== undefined);
+}
+
+/**
+ * Refuses the demotion of a manager that has the only copy of an image, because a worker serves no
+ * images. A manager that is down can be demoted, or it could never be replaced.
+ * @throws FailedPreconditionError
+ */
+export function checkCopiesRemain(view: StoreView, node: Node): void {
+  if (node.status.state === "down") return;
+  const last = view
+    .images()
+    .find((image) => image.holders.includes(node.id) && !hasOtherHolder(view, image, node.id));
+  if (last === undefined) return;
+  throw new FailedPreconditionError(
+    `${nodeHostname(node)} has the only copy of the image ${last.names[0] ?? last.id}: try again when \`skep image ls\` shows a further copy`,
+  );
+}
+
+function hasBlob(images: readonly StoredImage[], digest: string): boolean {
+  return images.some(({ blobs }) => blobs.some((blob) => blob.digest === digest));
+}
+
+function digestsOf(view: StoreView, id: ServiceId): ReadonlySet<string> {
+  const images = view.revisions(id).map(({ template }) => template.ContainerSpec?.Image ?? "");
+  const digests = images.map((image) => parseStoreReference(image)?.digest);
+  return new Set(digests.filter((digest) => digest !== undefined));
+}

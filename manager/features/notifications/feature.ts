@@ -1,0 +1,7 @@
+/** Delivers the events that need a person to webhooks. */
+import type { Feature } from "../feature.js";
+import { webhookRoutes } from "./api/webhook-routes.js";
+
+export const notifications: Feature = {
+  routes: webhookRoutes,
+};

@@ -1,0 +1,7 @@
+/** Runs jobs at the times of a cron expression. */
+import type { Feature } from "../feature.js";
+import { scheduleRoutes } from "./schedule-routes.js";
+
+export const schedules: Feature = {
+  routes: scheduleRoutes,
+};

@@ -1,0 +1,228 @@
+/**
+ * Decides whether the release or a host is to blame for the failure of a stage. If a host has taken a service
+ * that the failing services need, the stage is tried again once that service is back. So a bad release still
+ * fails, and a good one succeeds. What cannot be tried again fails the deployment, which is then not undone.
+ */
+import { SECOND_MS } from "../../../../../shared/core/time.js";
+import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
+import { isUpdatePaused, type Service, serviceName } from "../../../../../shared/model/service.js";
+import { shortName } from "../../../../../shared/model/stack.js";
+import type { DeploymentFailure, HostFault } from "../../../../../shared/records/deployment.js";
+import { neverRestarts } from "../../../../orchestration/orchestrator/core/restart.js";
+import { isRollback } from "../../../../orchestration/orchestrator/core/updater/update-settings.js";
+import { findRecord } from "../../../../store/records/core/read-records.js";
+import { runsOnce } from "../../releases/core/migrations.js";
+import { RECOVERY_MS } from "../../releases/watch/core/disturbances.js";
+import { isScaledToZero } from "../../releases/watch/core/watched-services.js";
+import {
+  type DeploymentStep,
+  type StageInput,
+  waitAtMost,
+  waitedMs,
+  waitFor,
+} from "./deployment-step.js";
+import {
+  awaitedHost,
+  canServe,
+  disturbingHost,
+  failedTasks,
+  interruptingHost,
+} from "./lost-hosts.js";
+import type { StagedService } from "./stage.js";
+
+/** A task can crash before the leader knows that its database's host is lost, or that the engine there has stopped. */
+const NOTICED_WITHIN_MS = 4 * SECOND_MS;
+
+interface Excuse {
+  /** A clause that completes "Nothing was undone, because". */
+  readonly reason: string;
+  /** The services after whose return the failed service is tried again. Undefined if that cannot help. */
+  readonly awaits?: readonly Service[];
+}
+
+/** Plans the step after services of a rollout have failed, or have not converged in time. */
+export function planServiceFailure(input: StageInput, failure: DeploymentFailure): DeploymentStep {
+  if (failure.reasonToKeep !== undefined) return failWith(failure);
+  const failing = presentServices(input, failure.services);
+  const excuses = failing.map((service) => excuseOf(input, service));
+  const blamed = failing.filter((_, index) => excuses[index] === undefined);
+  if (blamed.length > 0 && blamed.every((service) => mayYetBeExcused(input, service)))
+    return { kind: "wait", name: "cause", wakeInMs: SECOND_MS / 4 };
+  if (blamed.length > 0 || failing.length < failure.services.length) return failWith(failure);
+  return planExcused(
+    input,
+    failure,
+    excuses.filter((excuse) => excuse !== undefined),
+  );
+}
+
+/** Plans the step after the routes of these services have not answered. */
+export function planRouteFailure(
+  input: StageInput,
+  lines: readonly string[],
+  routed: readonly string[],
+): DeploymentStep {
+  const failure = { message: lines.join("\n"), services: [] };
+  const needed = presentServices(input, routed).flatMap((service) => [
+    service,
+    ...dependenciesOf(input, service),
+  ]);
+  const excuse = lostDependency(input, needed, Date.parse(input.operation.StartedAt));
+  return planExcused(input, failure, excuse === undefined ? [] : [excuse]);
+}
+
+function planExcused(
+  input: StageInput,
+  failure: DeploymentFailure,
+  excuses: readonly Excuse[],
+): DeploymentStep {
+  if (excuses.length === 0) return failWith(failure);
+  const reason = [...new Set(excuses.map((excuse) => excuse.reason))].join("; ");
+  if (excuses.some(({ awaits }) => awaits === undefined) || isOverdue(input))
+    return failAndAdvise(failure, reason);
+  const awaited = excuses
+    .flatMap(({ awaits = [] }) => awaits)
+    .map(({ frame }) => serviceName(frame));
+  const hostFault = { failure, reason, awaited: [...new Set(awaited)] };
+  const Text = `WARNING: ${reason}, so the deployment waits and tries again`;
+  return { kind: "change", state: { hostFault }, log: [{ Text, IsWarning: true }] };
+}
+
+/** Waits until the lost services are back, and then lets the failed services continue, one in each step. */
+export function planSecondTry(
+  input: StageInput,
+  hostFault: HostFault,
+  staged: readonly StagedService[],
+): DeploymentStep {
+  const { operation, state, view } = input;
+  const { awaited, failure, reason } = hostFault;
+  const missing = presentServices(input, awaited).find((service) => !canServe(view, service));
+  if (missing !== undefined) {
+    const name = shortName(operation.Subject, serviceName(missing.frame));
+    if (!isOverdue(input)) return waitFor(input, `until ${name} is back`);
+    return awaitedHost(view, missing) ? failAndAdvise(failure, reason) : failWith(failure);
+  }
+  const waiting =
+    awaited.length > 0
+      ? waitAtMost(input, "until the services have connected again", RECOVERY_MS)
+      : undefined;
+  if (waiting !== undefined) return waiting;
+
+  const [name, ...others] = failure.services;
+  const service = staged.find((candidate) => candidate.name === name);
+  if (service === undefined) return { kind: "change", retries: true };
+  // Only a write continues an update that has given up. Other tasks are restarted by their policy.
+  const { update } = view.serviceByName(service.name) ?? {};
+  const write = isUpdatePaused(update) || isRollback(update) ? service.write : "keep";
+  return {
+    kind: "change",
+    name: `deploy ${service.name}`,
+    action: { kind: "deploy-service", service: { ...service, write } },
+    state: {
+      deployed: state.deployed.filter((deployed) => deployed.name !== name),
+      hostFault: { reason, awaited: [], failure: { ...failure, services: others } },
+    },
+  };
+}
+
+function excuseOf(input: StageInput, service: Service): Excuse | undefined {
+  const { operation, view } = input;
+  const name = shortName(operation.Subject, serviceName(service.frame));
+  const consequence = runsOnce(view, service)
+    ? `${name} may have run in part`
+    : `${name} is not restarted`;
+  if (hasFailedByItself(input, service)) {
+    const excuse = lostDependency(
+      input,
+      dependenciesOf(input, service),
+      deployedAtMs(input, service),
+    );
+    const policy = view.revision(service.id, service.revision)?.template.RestartPolicy ?? {};
+    if (excuse === undefined || !neverRestarts(policy)) return excuse;
+    return { reason: `${excuse.reason}, and ${consequence}` };
+  }
+  const interrupting = interruptingHost(view, service);
+  if (interrupting !== undefined)
+    return { reason: `${describeLoss(interrupting)}, and ${consequence}` };
+  const awaited = awaitedHost(view, service);
+  if (awaited === undefined) return undefined;
+  return {
+    reason: `${name} waits for host ${nodeHostname(awaited)}, and starts when that is back`,
+  };
+}
+
+function hasFailedByItself(input: StageInput, service: Service): boolean {
+  const { operation, state, view } = input;
+  const sinceMs = state.retriedAtMs ?? Date.parse(operation.StartedAt);
+  const hasGivenUp = isUpdatePaused(service.update) || service.update?.cause !== undefined;
+  if (hasGivenUp && service.updatedAtMs >= Date.parse(operation.StartedAt)) return true;
+  return failedTasks(view, service).some(({ updatedAtMs }) => updatedAtMs >= sinceMs);
+}
+
+function lostDependency(
+  { operation, state, view }: StageInput,
+  dependencies: readonly Service[],
+  sinceMs: number,
+): Excuse | undefined {
+  for (const dependency of dependencies) {
+    const host = disturbingHost(view, dependency, Math.max(sinceMs, state.retriedAtMs ?? 0));
+    if (host === undefined) continue;
+    const name = shortName(operation.Subject, serviceName(dependency.frame));
+    return { reason: `${describeLoss(host)} while it ran ${name}`, awaits: [dependency] };
+  }
+  return undefined;
+}
+
+function mayYetBeExcused(input: StageInput, service: Service): boolean {
+  if (dependenciesOf(input, service).length === 0) return false;
+  const crashesAtMs = failedTasks(input.view, service)
+    .filter(({ status }) => status.state === "failed")
+    .map(({ updatedAtMs }) => updatedAtMs);
+  const ageMs = input.atMs - Math.min(...crashesAtMs);
+  return ageMs >= 0 && ageMs < NOTICED_WITHIN_MS;
+}
+
+/** Lists the servers to which the `depends_on` of a service leads. */
+function dependenciesOf(input: StageInput, { frame }: Service): Service[] {
+  const { operation, view } = input;
+  const { Source } = findRecord(view, "deployment", operation.Subject)?.facts.release ?? {};
+  const names = new Set([serviceName(frame)]);
+  // The services are in start order, so one pass from the end finds the indirect dependencies too.
+  for (const { DependsOn, Name } of Source?.Services.toReversed() ?? [])
+    if (names.has(Name)) for (const dependency of DependsOn) names.add(dependency.Name);
+  names.delete(serviceName(frame));
+  return presentServices(input, [...names]).filter(
+    (service) => !runsOnce(view, service) && !isScaledToZero(service),
+  );
+}
+
+/** An update that has rolled back by itself has changed the service again, so the start of that update counts. */
+function deployedAtMs({ operation }: StageInput, { update, updatedAtMs }: Service): number {
+  return Math.max(
+    Date.parse(operation.StartedAt),
+    Math.min(updatedAtMs, update?.startedAtMs ?? Infinity),
+  );
+}
+
+function describeLoss(host: Node): string {
+  return `host ${nodeHostname(host)} or its engine was lost`;
+}
+
+function isOverdue(input: StageInput): boolean {
+  return waitedMs(input) >= input.state.timeoutMs;
+}
+
+function failAndAdvise(failure: DeploymentFailure, reason: string): DeploymentStep {
+  return failWith({
+    ...failure,
+    reasonToKeep: `${reason}. To finish the release, deploy again once the host is back`,
+  });
+}
+
+function failWith(failure: DeploymentFailure): DeploymentStep {
+  return { kind: "change", state: { failure } };
+}
+
+function presentServices({ view }: StageInput, names: readonly string[]): Service[] {
+  return names.map((name) => view.serviceByName(name)).filter((service) => service !== undefined);
+}

@@ -1,0 +1,143 @@
+/** The input of the deployments' planner, and the steps that it returns. */
+import { SECOND_MS } from "../../../../../shared/core/time.js";
+import type { Operation, OperationRow } from "../../../../../shared/docker-api/operation.js";
+import type { DeploymentEnd } from "../../../../../shared/docker-api/release.js";
+import type {
+  RouteList,
+  RouteProbe,
+  RouterStatus,
+} from "../../../../../shared/docker-api/routes.js";
+import { canonicalText } from "../../../../../shared/model/stable-hash.js";
+import type {
+  DeploymentFailure,
+  DeploymentState,
+} from "../../../../../shared/records/deployment.js";
+import type { ServiceStates } from "../../../../../shared/rollout/core/rollout.js";
+import type { Progress } from "../../../../leader/operations/core/progress.js";
+import {
+  type PlanningInput,
+  type Step,
+  waitUpTo,
+} from "../../../../leader/operations/core/step.js";
+import type { ExplainedFailure } from "../../releases/watch/core/plan-watch.js";
+import type { Action, StagedPlan } from "./stage.js";
+
+/** A waiting planner polls, because the reports of routers and the silence of a node cause no event in the store. */
+const POLL_MS = 100;
+/** A wait that is shorter than this is routine: a terminal shows it, and a log does not. */
+export const ROUTINE_WAIT_MS = 30 * SECOND_MS;
+const WAITING_ROW = "waiting";
+
+export type DeploymentStep = Step<DeploymentWrites, DeploymentEffect>;
+
+/** The writes of one transaction. They are made in the order of these fields. */
+export interface DeploymentWrites extends Progress {
+  readonly plan?: StagedPlan;
+  readonly action?: Action;
+  readonly state?: Partial<DeploymentState>;
+  /** The fault of a host is over, and the stage is observed anew. */
+  readonly retries?: true;
+  readonly end?: DeploymentEnding;
+}
+
+export interface DeploymentEnding {
+  /** The outcome `refused` means that nothing has changed, and that no release is stored. */
+  readonly outcome: DeploymentEnd["Outcome"];
+  readonly message?: string;
+  readonly lastLines?: readonly string[];
+}
+
+export type DeploymentEffect =
+  | { readonly kind: "dry-run" }
+  | { readonly kind: "probe"; readonly url: string; readonly routers: readonly RouterStatus[] }
+  | { readonly kind: "last-lines"; readonly failure: DeploymentFailure };
+
+export type RouterProbe = RouteProbe & { readonly host: string };
+
+export interface DeploymentAnswer {
+  readonly plan?: StagedPlan;
+  readonly probes?: readonly RouterProbe[];
+  readonly explained?: ExplainedFailure;
+}
+
+/** What this leader has seen of the present stage. The next leader observes it anew. */
+export interface StageObservations {
+  readonly stage: number;
+  readonly retriedAtMs: number | undefined;
+  readonly states: ServiceStates;
+  /** A number that grows as the services of the stage make progress. */
+  readonly progress: number;
+  /** When the stage began, or last made progress. */
+  readonly progressAtMs: number;
+  /** The services are not observed again before this time. */
+  readonly nextAtMs: number;
+  /** The store's sequence number at the last observation. */
+  readonly sequence: number;
+}
+
+export interface DeploymentInput extends PlanningInput<DeploymentAnswer> {
+  readonly operation: Operation;
+  readonly epoch: number;
+  readonly state: DeploymentState;
+  /** The plan is undefined until the dry run has ended. */
+  readonly plan: StagedPlan | undefined;
+  readonly routes: () => RouteList;
+}
+
+export interface StageInput extends DeploymentInput {
+  readonly plan: StagedPlan;
+  readonly seen: StageObservations;
+}
+
+/** Ends the present stage with these writes. */
+export function nextStage(
+  { operation, state }: StageInput,
+  writes: DeploymentWrites = {},
+): DeploymentStep {
+  return {
+    kind: "change",
+    name: `stage ${state.stage}`,
+    rows: serviceRows(operation),
+    ...writes,
+    state: { stage: state.stage + 1, deployed: [] },
+  };
+}
+
+export function waitedMs({ nowMs, seen }: StageInput): number {
+  return nowMs - seen.progressAtMs;
+}
+
+/** @returns undefined once the wait for this reason has lasted `limitMs`; earlier waits of the stage do not count */
+export function waitAtMost(
+  input: StageInput,
+  reason: string,
+  limitMs: number,
+): DeploymentStep | undefined {
+  return waitUpTo(input, reason, limitMs) && waitFor(input, reason);
+}
+
+/** Fails the deployment in a way that an undo would not repair. */
+export function failAndKeep(message: string, reasonToKeep: string): DeploymentStep {
+  return { kind: "change", state: { failure: { message, services: [], reasonToKeep } } };
+}
+
+/** @param reason completes "waiting: " */
+export function waitFor(input: StageInput, reason: string): DeploymentStep {
+  const row = { Name: WAITING_ROW, Text: reason, IsRoutine: waitedMs(input) < ROUTINE_WAIT_MS };
+  const rowsChange = showRows(input, [...serviceRows(input.operation), row]);
+  return rowsChange ?? { kind: "wait", name: reason, wakeInMs: POLL_MS };
+}
+
+/** @returns undefined if the operation already has these rows */
+export function showRows(
+  { operation }: StageInput,
+  rows: readonly OperationRow[],
+): DeploymentStep | undefined {
+  return canonicalText(rows) === canonicalText(operation.Rows)
+    ? undefined
+    : { kind: "change", name: "rows", rows };
+}
+
+export function serviceRows({ Rows }: Operation): OperationRow[] {
+  return Rows.filter(({ Name }) => Name !== WAITING_ROW);
+}

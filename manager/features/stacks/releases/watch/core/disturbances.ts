@@ -1,0 +1,124 @@
+/** Finds what makes even a good release crash or answer with errors. Times are on the wall clock. */
+import { SECOND_MS } from "../../../../../../shared/core/time.js";
+import type { NodeId } from "../../../../../../shared/model/ids.js";
+import { type Node, nodeAvailability, nodeHostname } from "../../../../../../shared/model/node.js";
+import { hasPrimaryCheck, primaryOf } from "../../../../../../shared/model/primary.js";
+import { type Service, serviceName } from "../../../../../../shared/model/service.js";
+import { isPlaced, isReady, type Task } from "../../../../../../shared/model/task.js";
+import { shouldRun } from "../../../../../../shared/model/task-state.js";
+import type { WatchedHosts, WatchState } from "../../../../../../shared/records/watch.js";
+import { isUpdateInProgress } from "../../../../../orchestration/orchestrator/core/updater/update-settings.js";
+import type { StoreView } from "../../../../../store/core/view.js";
+import { isScaledToZero } from "./watched-services.js";
+
+export interface Disturbance {
+  /** The time is Infinity while the disturbance lasts. */
+  readonly endedAtMs: number;
+  /** A clause that explains the disturbance to users. */
+  readonly reason: string;
+}
+
+/** After a disturbance, applications need time to connect again. */
+export const RECOVERY_MS = 15 * SECOND_MS;
+/** The orchestrator creates the tasks of an increase within this time. */
+const CREATED_WITHIN_MS = 5 * SECOND_MS;
+
+export function absentNodes(view: StoreView): Node[] {
+  return view
+    .nodes()
+    .filter((node) => node.status.state !== "ready" || nodeAvailability(node) === "drain");
+}
+
+/**
+ * Records which hosts are absent, and when the services have recovered from the last change. Any host counts,
+ * because even a host without a task of the stack may have a router.
+ * @returns undefined if the stored hosts are up to date
+ */
+export function planAbsentHosts(
+  view: StoreView,
+  stored: WatchedHosts,
+  related: readonly Service[],
+  atMs: number,
+): WatchedHosts | undefined {
+  const absent: string[] = absentNodes(view).map(({ id }) => id);
+  const changed =
+    absent.find((id) => !stored.absent.includes(id)) ??
+    stored.absent.find((id) => !absent.includes(id));
+  if (changed !== undefined) {
+    const node = view.node(changed as NodeId);
+    return { absent, change: { hostname: node === undefined ? changed : nodeHostname(node) } };
+  }
+  if (stored.change === undefined || stored.change.recoveredAtMs !== undefined) return undefined;
+  const hasHost = (task: Task): boolean => isPlaced(task) && !absent.includes(task.nodeId ?? "");
+  const hasRecovered = related.every(
+    (service) => !isUnavailable(view, service) && activeTasks(view, service).every(hasHost),
+  );
+  return hasRecovered ? { absent, change: { ...stored.change, recoveredAtMs: atMs } } : undefined;
+}
+
+export function hostDisturbance({ change }: WatchedHosts): Disturbance | undefined {
+  if (change === undefined) return undefined;
+  return {
+    endedAtMs: change.recoveredAtMs ?? Infinity,
+    reason: `host ${change.hostname} was unavailable`,
+  };
+}
+
+/** Any change of a dependency's tasks counts as a disturbance, because a task that works reports nothing. */
+export function dependencyDisturbance(view: StoreView, service: Service): Disturbance {
+  const tasks = activeTasks(view, service).filter((task) => !isAddedForLoad(service, task));
+  return {
+    endedAtMs: isUnavailable(view, service) ? Infinity : lastChangeMs(tasks),
+    reason: `${serviceName(service.frame)}, which the release did not change, was failing`,
+  };
+}
+
+/** Whether the autoscaler has added a healthy task. That is no disturbance, because a bad release may be the very reason for it. */
+function isAddedForLoad(
+  { scaling }: Service,
+  { createdAtMs, restartsAtMs, status }: Task,
+): boolean {
+  const hasFailed =
+    restartsAtMs !== undefined || (status.state === "running" && status.notReady !== undefined);
+  if (hasFailed) return false;
+  return (scaling?.changes ?? []).some(
+    ({ atMs, from, to }) =>
+      to > from && createdAtMs >= atMs && createdAtMs < atMs + CREATED_WITHIN_MS,
+  );
+}
+
+/** Finds a disturbance by maintenance: a user has scaled or restarted the service, or an operation on its volumes has stopped it. */
+export function maintenanceDisturbance(
+  view: StoreView,
+  service: Service,
+  watch: WatchState,
+): Disturbance | undefined {
+  const reason = `${serviceName(service.frame)} was stopped, restarted or scaled`;
+  const tasks = activeTasks(view, service);
+  const isEdited = service.version > watch.sequence;
+  if (isEdited && (isScaledToZero(service) || isUpdateInProgress(service.update)))
+    return { endedAtMs: Infinity, reason };
+  const started = tasks.filter(
+    (task) => task.holdId !== undefined || (isEdited && (task.restartsAtMs ?? []).length === 0),
+  );
+  if (started.length > 0 && isUnavailable(view, service)) return { endedAtMs: Infinity, reason };
+  const endedAtMs = Math.max(lastChangeMs(started), isEdited ? service.updatedAtMs : 0);
+  return endedAtMs > watch.sinceMs ? { endedAtMs, reason } : undefined;
+}
+
+function isUnavailable(view: StoreView, service: Service): boolean {
+  const { id, revision } = service;
+  // A global service has no task where no node matches it.
+  if (isScaledToZero(service) || view.tasksOfService(id).length === 0) return false;
+  if (hasPrimaryCheck(view.revision(id, revision)?.template) && primaryOf(view, id) === undefined)
+    return true;
+  return !activeTasks(view, service).some(isReady);
+}
+
+export function activeTasks(view: StoreView, { id }: Service): Task[] {
+  return view.tasksOfService(id).filter(({ desired }) => shouldRun(desired));
+}
+
+function lastChangeMs(tasks: readonly Task[]): number {
+  return tasks.reduce((latestMs, task) => Math.max(latestMs, task.updatedAtMs), 0);
+}

@@ -1,0 +1,78 @@
+/** Removes one copy of a volume from its node, or only from its record if no node has it any more. */
+import type { FastifyRequest } from "fastify";
+
+import type { ClusterVolume } from "../../../../shared/docker-api/volume.js";
+import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import type { Volume } from "../../../../shared/records/volume.js";
+import { writerFor } from "../../../api/access/client-writer.js";
+import { type ApiContext, readCommitted } from "../../../api/api-context.js";
+import { idempotent } from "../../../api/request-input.js";
+import { findVolume } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { putVolume } from "../../../scheduling/volumes/write-volumes.js";
+import type { StoreView } from "../../../store/core/view.js";
+import type { Transaction } from "../../../store/store-access.js";
+import { type CopyChoice, copyToAccess } from "../operations/core/user-requests/choose-copy.js";
+import { isOnNoNode } from "../operations/core/user-requests/list-volumes.js";
+import {
+  checkIdle,
+  checkUnused,
+  reachableNode,
+} from "../operations/core/user-requests/volume-checks.js";
+import { untilReported } from "./until-reported.js";
+
+/** @throws NotFoundError, FailedPreconditionError, UnavailableError */
+export async function removeCopy(
+  request: FastifyRequest,
+  context: ApiContext,
+  choice: CopyChoice,
+  signal: AbortSignal,
+): Promise<void> {
+  const copy = await readCommitted(context, (view) => copyToRemove(view, choice));
+  if (isOnNoNode(copy)) {
+    await writerFor(request, context).update(
+      (tx) => forget(tx, choice),
+      idempotent(request, "forget-copy", () => undefined),
+    );
+    return;
+  }
+  const { store, volumes } = context.host.manager();
+  const { CopyID: id, Name: name } = copy;
+  const node = reachableNode(store.committed, copy);
+  checkUnused(store.committed, copy);
+  const key = copy.Key ?? "";
+  if (copy.Role === "current" && predatesRestoredState(findVolume(store.committed, key)))
+    await writerFor(request, context).update((tx) => expectRemoval(tx, key));
+  if (id === undefined || node.description?.VolumeDetails === undefined) {
+    await volumes.remove(node.id, name, signal);
+    return;
+  }
+  await volumes.carryOut(node.id, { kind: "discard", copy: { name, id } }, { signal });
+  await untilReported(context, node.id, (details) => details[name]?.ID !== id);
+}
+
+function copyToRemove(view: StoreView, choice: CopyChoice): ClusterVolume {
+  const copy = copyToAccess(view, choice, "remove");
+  checkIdle(view, copy.Key ?? choice.volume);
+  return copy;
+}
+
+function predatesRestoredState(volume: Volume | undefined): boolean {
+  return volume?.copies.some(({ doubt }) => doubt !== undefined) === true;
+}
+
+/** In a restored state, tasks would otherwise wait for the copy to appear on another host. */
+function expectRemoval(tx: Transaction, key: string): void {
+  const volume = findVolume(tx.view, key);
+  if (volume !== undefined)
+    putVolume(tx, { ...volume, copies: volume.copies.map(({ doubt: _settled, ...copy }) => copy) });
+}
+
+function forget(tx: Transaction, choice: CopyChoice): void {
+  const copy = copyToRemove(tx.view, choice);
+  const volume = findVolume(tx.view, copy.Key ?? "");
+  if (volume === undefined || !isOnNoNode(copy))
+    throw new FailedPreconditionError(
+      `node ${copy.Hostname} has just reported volume ${choice.volume} again, so nothing was removed`,
+    );
+  putVolume(tx, { ...volume, copies: volume.copies.filter(({ id }) => id !== copy.CopyID) });
+}

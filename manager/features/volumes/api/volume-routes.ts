@@ -1,0 +1,138 @@
+/** `/skep/v1/volumes…`: the volumes of all nodes and their content. Extensions to Docker's API. */
+import { Readable } from "node:stream";
+
+import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
+import { formatTime } from "../../../../shared/model/format-time.js";
+import type { Node } from "../../../../shared/model/node.js";
+import { nodeHostname } from "../../../../shared/model/node.js";
+import type { NewVolume } from "../../../../shared/rpc/volumes-rpc.js";
+import { VOLUME_ARCHIVE_TYPE } from "../../../../shared/tar/volume-archive.js";
+import { type ApiContext, readCommitted } from "../../../api/api-context.js";
+import { findNode } from "../../../api/lookup/core/find-object.js";
+import { disconnection, pathId, queryFlag, queryText } from "../../../api/request-input.js";
+import { type RequestWithId, type Route, route } from "../../../api/route.js";
+import { volumesNamed } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { copyToAccess } from "../operations/core/user-requests/choose-copy.js";
+import { listCopies, listVolumes } from "../operations/core/user-requests/list-volumes.js";
+import { planRestore, restoreTimeMs } from "../operations/core/user-requests/plan-restore.js";
+import {
+  checkIdle,
+  checkIsName,
+  reachableNode,
+  unreportedCopy,
+} from "../operations/core/user-requests/volume-checks.js";
+import { showVolume, showVolumes } from "./core/show-volumes.js";
+import { addAttributes, originalOfMove } from "./earlier-moves.js";
+import { hostDataRoutes } from "./host-data-routes.js";
+import { choiceOf, volumeOperationRoutes } from "./operation-routes.js";
+import { removeCopy } from "./remove-copy.js";
+import { untilReported } from "./until-reported.js";
+
+export const volumeRoutes: readonly Route[] = [
+  route("GET /skep/v1/volumes", {
+    summary: "The copies of volumes; with `?all=1` also lost ones",
+    role: "viewer",
+    handle: async (request, context) =>
+      await readCommitted(context, queryFlag(request, "all") ? listCopies : listVolumes),
+  }),
+
+  route("GET /skep/v1/volume-status", {
+    summary: "All volumes with their copies, policies and operations",
+    role: "viewer",
+    handle: async (_request, context) => await readCommitted(context, showVolumes),
+  }),
+
+  route("GET /skep/v1/volumes/:id", {
+    summary: "One volume with its copies, its policy and its operations",
+    role: "viewer",
+    handle: async (request, context) =>
+      await readCommitted(context, (view) => showVolume(view, pathId(request))),
+  }),
+
+  route("DELETE /skep/v1/volumes/:id", {
+    summary: "Remove the only copy that fits: `?node=N`",
+    role: "admin",
+    audit: "request",
+    handle: async (request, context, reply) => {
+      await removeCopy(request, context, choiceOf(request), disconnection(reply));
+      reply.code(204);
+    },
+  }),
+
+  // A manager of an earlier release would ignore `?copy`, and remove the current copy.
+  route("DELETE /skep/v1/volumes/:id/copies/:copy", {
+    summary: "Remove this copy",
+    role: "admin",
+    audit: "request",
+    handle: async (request, context, reply) => {
+      const choice = { ...choiceOf(request), copy: request.params.copy };
+      await removeCopy(request, context, choice, disconnection(reply));
+      reply.code(204);
+    },
+  }),
+
+  route("GET /skep/v1/volumes/:id/content", {
+    summary: "A tar archive: `?node=N`; with `unused=1` it is refused while in use",
+    role: "admin",
+    handle: async (request, context, reply) => {
+      const { name, node, volumes } = await readCommitted(context, (view, { volumes }) => {
+        const copy = copyToAccess(view, choiceOf(request), "read");
+        return { name: copy.Name, node: reachableNode(view, copy), volumes };
+      });
+      const unused = queryFlag(request, "unused");
+      const signal = disconnection(reply);
+      const content = await volumes.read(node.id, { kind: "read", name, unused }, signal);
+      reply.headers({ "content-type": VOLUME_ARCHIVE_TYPE });
+      return Readable.from(content, { objectMode: false });
+    },
+  }),
+
+  route("POST /skep/v1/volumes/:id/content", {
+    summary: "Create a volume from a tar archive: `?node=N&slot=db.1`",
+    role: "admin",
+    audit: "request",
+    upload: VOLUME_ARCHIVE_TYPE,
+    handle: async (request, context, reply) => {
+      if (request.headers["content-type"] !== VOLUME_ARCHIVE_TYPE) {
+        throw new MalformedRequestError(
+          `invalid Content-Type: the content of a volume must be sent as ${VOLUME_ARCHIVE_TYPE}`,
+        );
+      }
+      const name = pathId(request);
+      const reference = queryText(request, "node") ?? context.host.swarm.status().nodeId;
+      const { node, original, volumes } = await readCommitted(context, (view, { volumes }) => {
+        checkIsName(view, name);
+        const node = reachableNode(view, unreportedCopy(findNode(view, reference), name));
+        for (const { key } of volumesNamed(view, name)) checkIdle(view, key);
+        return { node, original: originalOfMove(view, request, node, name), volumes };
+      });
+      const { warnings, ...volume } = await newVolume(context, request, node);
+      const content = request.body as Readable;
+      const signal = disconnection(reply);
+      await volumes.write(node.id, { kind: "write", name, ...volume }, content, signal);
+      await untilReported(context, node.id, (details) => Object.hasOwn(details, name));
+      if (original !== undefined) await addAttributes(context, original, node, signal);
+      return { NodeID: node.id, Hostname: nodeHostname(node), Warnings: warnings };
+    },
+  }),
+
+  ...volumeOperationRoutes,
+  ...hostDataRoutes,
+];
+
+/** A client of an earlier release that moves a volume sends the labels of the original. Any other upload is a restore. */
+async function newVolume(
+  context: ApiContext,
+  request: RequestWithId,
+  node: Node,
+): Promise<Omit<NewVolume, "name"> & { readonly warnings: readonly string[] }> {
+  const slot = queryText(request, "slot");
+  if (slot !== undefined)
+    return { slot, restoredAt: queryText(request, "restoredAt") ?? "", warnings: [] };
+  const plan = await readCommitted(context, (view) => planRestore(view, node, pathId(request)));
+  const atMs = await readCommitted(context, (view) =>
+    restoreTimeMs(view, pathId(request), context.clock.wallMs()),
+  );
+  const restoredAt = plan.replacesCopies ? formatTime(atMs) : "";
+  return { slot: plan.slot, restoredAt, warnings: plan.warnings };
+}

@@ -1,0 +1,109 @@
+/** Finds the volume that a move or a revert means, where replicas have volumes of one name. */
+import type { ClusterVolume } from "../../../../../../shared/docker-api/volume.js";
+import {
+  FailedPreconditionError,
+  UnavailableError,
+} from "../../../../../../shared/errors/cluster-error.js";
+import { isKeptBackup } from "../../../../../../shared/model/backup.js";
+import { type Node, nodeHostname } from "../../../../../../shared/model/node.js";
+import type { Volume } from "../../../../../../shared/records/volume.js";
+import { findNode } from "../../../../../api/lookup/core/find-object.js";
+import {
+  lastKeptCopy,
+  revertCommand,
+} from "../../../../../scheduling/volumes/core/lookup/advice.js";
+import { mayBeOutdated } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
+import {
+  backupKeyOf,
+  findDistributed,
+  findVolume,
+} from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import type { StoreView } from "../../../../../store/core/view.js";
+import { volumeOf } from "../copies.js";
+import type { RequestFor } from "../operation-request.js";
+import { type CopyChoice, matchingCopies, onlyCopy, preferCurrent } from "./choose-copy.js";
+
+/**
+ * A repeated request also finds the volume that has left the node which it names.
+ * @returns its key
+ * @throws NotFoundError, FailedPreconditionError
+ */
+export function volumeToMove(view: StoreView, choice: CopyChoice, target: Node): string {
+  const { node, volume } = choice;
+  const named = matchingCopies(view, choice);
+  const from = node === undefined ? undefined : nodeHostname(findNode(view, node));
+  const arrived = matchingCopies(view, { volume, node: target.id }).find(
+    ({ Origin, Role }) => Role === "current" && Origin?.Kind === "move" && Origin.From === from,
+  );
+  if (arrived && named.every(({ Key }) => Key === arrived.Key)) return keyOf(arrived);
+  const copy = onlyCopy(preferCurrent(named), choice);
+  const key = keyOf(copy);
+  if (copy.Role === "current") return key;
+  throw new FailedPreconditionError(
+    `the copy of volume ${key} on ${copy.Hostname} is not the current one, and only that can be moved: see \`skep volume ls\``,
+  );
+}
+
+/** @throws NotFoundError, FailedPreconditionError */
+export function copyToRevertTo(
+  view: StoreView,
+  choice: CopyChoice,
+): Pick<RequestFor<"revert">, "copy" | "volumes"> {
+  const data = dataToRevert(view, choice);
+  if (data !== undefined)
+    return { volumes: [data.key], ...(choice.copy !== undefined && { copy: choice.copy }) };
+  const all = matchingCopies(view, choice);
+  const needsChoice = ({ Key = "", Role }: ClusterVolume): boolean =>
+    Role === "current" && choice.copy !== undefined && mayBeOutdated(view, volumeOf(view, Key));
+  const kept = all.filter((copy) => copy.Role === "kept" || needsChoice(copy));
+  const keys = new Set(kept.map(keyOf));
+  if (all.length > 0 && kept.length === 0)
+    throw new FailedPreconditionError(
+      choice.copy === undefined
+        ? `volume ${choice.volume} has no kept copy${choice.node === undefined ? "" : ` on ${choice.node}`}${describeWhole(view, choice.volume)}`
+        : `copy ${choice.copy} of volume ${choice.volume} is the current one`,
+    );
+  // Without a choice, the operation takes the copy that was replaced last.
+  if (kept.length > 1 && keys.size === 1 && (choice.copy ?? choice.node) === undefined)
+    return { volumes: [...keys] };
+  const copy = onlyCopy(kept, choice);
+  return { volumes: [keyOf(copy)], copy: copy.CopyID ?? copy.Name };
+}
+
+/**
+ * The replicated or shared data that the choice means as a whole. Undefined if it means one copy.
+ * @throws FailedPreconditionError it could mean either
+ */
+function dataToRevert(view: StoreView, choice: CopyChoice): Volume | undefined {
+  const { volume: data } = findDistributed(view, backupKeyOf(view, choice.volume)) ?? {};
+  if (data === undefined || choice.node !== undefined) return undefined;
+  if (data.key === choice.volume) return data;
+  const { copy: id } = choice;
+  if (id !== undefined) {
+    if (matchingCopies(view, choice).length === 0) return data;
+    if (!data.backups.snapshots.some((backup) => backup.id.startsWith(id))) return undefined;
+    throw new FailedPreconditionError(
+      `${id} is the beginning of the ids of a copy and of a backup: give more of the id`,
+    );
+  }
+  // The name of the data is also the key of its first member.
+  const member = findVolume(view, choice.volume);
+  const kept = member && lastKeptCopy(view, member);
+  if (member === undefined || kept === undefined) return data;
+  throw new FailedPreconditionError(
+    `${member.key} names replicated data, and also one of its members. To revert that member alone, run ${revertCommand(view, member, kept)}${describeWhole(view, member.key)}`,
+  );
+}
+
+/** A further sentence, if the key is a member's and the replicated data can be reverted as a whole. */
+function describeWhole(view: StoreView, key: string): string {
+  const { memberOf } = findVolume(view, key) ?? {};
+  const data = memberOf === undefined ? undefined : findVolume(view, memberOf);
+  if (!data?.backups.snapshots.some(isKeptBackup)) return "";
+  return `. To overwrite the data of all members with what they had before a restore, run \`skep volume revert ${data.key}\``;
+}
+
+function keyOf({ Hostname, Key, Name }: ClusterVolume): string {
+  if (Key !== undefined) return Key;
+  throw new UnavailableError(`the cluster has no record of volume ${Name} on ${Hostname} yet`);
+}

@@ -1,0 +1,20 @@
+/** Services that should share a directory, and are tied to different hosts. Only a user knows which files count. */
+import {
+  adviseReunion,
+  describeSplit,
+  directorySplits,
+} from "../../../../scheduling/volumes/core/directories/directory-splits.js";
+import type { Finding, RuleInput } from "../finding.js";
+import { nodeArguments } from "./node-arguments.js";
+import { serviceSubject } from "./service-causes.js";
+
+export function findSplitDirectories({ view }: Pick<RuleInput, "view">): Finding[] {
+  return directorySplits(view).map((split) => ({
+    kind: "volume.copies",
+    subject: serviceSubject(split.services[0]).subject,
+    severity: "warning",
+    cause: describeSplit(split),
+    remedy: adviseReunion(view, split, nodeArguments(view)),
+    stacks: [...new Set(split.services.flatMap((service) => serviceSubject(service).stacks ?? []))],
+  }));
+}

@@ -1,0 +1,68 @@
+/** Finds the stacks whose deployment has ended while a host was missing, so that no watch judges their new versions. */
+import type { Release } from "../../../../../shared/docker-api/release.js";
+import { type Service, serviceName } from "../../../../../shared/model/service.js";
+import { shortName } from "../../../../../shared/model/stack.js";
+import { awaitedHost } from "../../../../features/stacks/deployments/core/lost-hosts.js";
+import { undoTarget } from "../../../../features/stacks/releases/core/history.js";
+import {
+  isMigration,
+  waitsToMigrate,
+} from "../../../../features/stacks/releases/core/migrations.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import { listRecords } from "../../../../store/records/core/read-records.js";
+import { hasVersionOf, releaseRecords } from "../../../../store/records/core/read-releases.js";
+import type { Finding, RuleInput } from "../finding.js";
+
+export function findUnfinishedReleases({ view }: RuleInput): Finding[] {
+  const findings: Finding[] = [];
+  for (const { facts } of listRecords(view, "release")) {
+    const { release, unfinished } = facts;
+    if (unfinished === undefined) continue;
+    const { Number: number, Stack: stack } = release;
+    const history = releaseRecords(view, stack)
+      .map((record) => record.facts)
+      .filter((entry) => entry.release.Number <= number || entry.release.Outcome !== "found");
+    const unjudged = unfinished.services
+      .map((name) => view.serviceByName(name))
+      .filter((service) => service !== undefined)
+      .filter((service) => hasVersionOf(release, service));
+    if (history.at(-1)?.release.Number !== number || unjudged.length === 0) continue;
+    const servers = unjudged.filter((service) => !isMigration(service));
+    const consequences = [
+      ...unjudged.filter(isMigration).map((service) => describeMigration(view, stack, service)),
+      ...(servers.length > 0 ? [`its changes to ${namesOf(stack, servers)} are not watched`] : []),
+    ];
+    const waiting = servers.filter((service) => awaitedHost(view, service) !== undefined);
+    findings.push({
+      kind: "release.unfinished",
+      subject: { Type: "stack", Name: stack },
+      stacks: [stack],
+      severity: "warning",
+      cause: `Release ${number} of ${stack} ended while it waited for host ${unfinished.host}, so ${consequences.join(", and ")}`,
+      remedy: remedyOf(unfinished.host, undoTarget(history), waiting),
+      opensAfterMs: 0,
+      closesAfterMs: 0,
+    });
+  }
+  return findings;
+}
+
+function describeMigration(view: StoreView, stack: string, service: Service): string {
+  const when = waitsToMigrate(view, service, 0)
+    ? "runs when that host returns"
+    : "has started later";
+  return `its migration ${namesOf(stack, [service])} ${when}, under the former version`;
+}
+
+function namesOf(stack: string, services: readonly Service[]): string {
+  return services.map(({ frame }) => shortName(stack, serviceName(frame))).join(", ");
+}
+
+/** @param waiting the changed services that cannot run without the host */
+function remedyOf(host: string, former: Release | undefined, waiting: readonly Service[]): string {
+  const finish = `Once ${host} is back, repeat the deployment, which finishes the release and watches it.`;
+  if (former === undefined) return finish;
+  const undo = `${finish} If the former images can read the present data, you can undo it instead: \`skep rollback -p ${former.Stack} ${former.Number}\`.`;
+  if (waiting.length === 0) return undo;
+  return `${undo} The rollback restores ${namesOf(former.Stack, waiting)} at once, but then waits for ${host}, and fails if that stays down.`;
+}

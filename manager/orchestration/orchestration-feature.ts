@@ -1,0 +1,3 @@
+/** What a feature adds to the orchestration of services. */
+
+export interface OrchestrationFeature {}

@@ -1,0 +1,70 @@
+/** Reads the stops of running operations, the nodes that have their holds, and the results of ended operations. */
+import { CLUSTER_BACKUP } from "../../../../../shared/model/backup.js";
+import type { NodeId } from "../../../../../shared/model/ids.js";
+import type {
+  EndedOperation,
+  Stop,
+  VolumeOperation,
+} from "../../../../../shared/records/volume-operation.js";
+import { epochOf } from "../../../../store/core/epoch.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import { stopOf } from "../model/operation-kinds.js";
+import { allOperations, allVolumes, findVolume, repositoryFacts } from "./read-volumes.js";
+
+interface Stopping {
+  readonly operation: VolumeOperation;
+  readonly stop: Stop;
+}
+
+/** A stop in a restored state has no effect, because its operation may have ended long ago. */
+export function operationsWithStop(view: StoreView): readonly Stopping[] {
+  const epoch = epochOf(view);
+  const stopping: Stopping[] = [];
+  for (const operation of allOperations(view)) {
+    const stop = stopOf(operation);
+    if (stop !== undefined && operation.epoch === epoch) stopping.push({ operation, stop });
+  }
+  return stopping;
+}
+
+/** The ids of the holds that each node may keep. */
+export function holdsByNode(view: StoreView): ReadonlyMap<NodeId, readonly string[]> {
+  const holds = new Map<NodeId, string[]>();
+  for (const { operation, stop } of operationsWithStop(view)) {
+    const copies = operation.volumes.flatMap((key) => findVolume(view, key)?.copies ?? []);
+    for (const nodeId of new Set(copies.map((copy) => copy.nodeId)))
+      holds.set(nodeId, [...(holds.get(nodeId) ?? []), stop.holdId]);
+  }
+  return holds;
+}
+
+type VolumeResult = EndedOperation & { readonly key: string };
+
+/** An operation has failed if it has for any of its volumes. */
+export function endedOperations(view: StoreView): (EndedOperation & { volumes: string[] })[] {
+  const owners = [{ ...repositoryFacts(view), key: CLUSTER_BACKUP }, ...allVolumes(view)];
+  const byId = new Map<string, [VolumeResult, ...VolumeResult[]]>();
+  for (const { backups, key } of owners) {
+    for (const ended of backups.history) {
+      const results = byId.get(ended.id);
+      if (results === undefined) byId.set(ended.id, [{ ...ended, key }]);
+      else results.push({ ...ended, key });
+    }
+  }
+  return [...byId.values()].map((results) => ({
+    ...(results.find(({ result }) => result === "failed") ?? results[0]),
+    message: joinMessages(results),
+    volumes: results.map(({ key }) => key),
+  }));
+}
+
+/** Names the volumes if their messages differ. A failure that another message quotes is not repeated. */
+function joinMessages(results: readonly { key: string; message: string }[]): string {
+  const shown = results.filter(
+    ({ message }) => !results.some((other) => other.message.endsWith(`failed: ${message}`)),
+  );
+  const [first = "", ...others] = new Set(shown.map(({ message }) => message));
+  return others.length === 0
+    ? first
+    : shown.map(({ key, message }) => `${key}: ${message}`).join("; ");
+}

@@ -1,0 +1,83 @@
+/**
+ * The families of operations on volumes, and the questions that other code asks about an operation of any kind.
+ * In memory, a field that a write has removed can still be present as undefined. So `in` alone answers none of them.
+ */
+import type {
+  DistributedBackup,
+  DistributedRestore,
+  DistributedRevert,
+  LocalBackup,
+  LocalRestore,
+  LocalRevert,
+  Move,
+  Overwrite,
+  Part,
+  Recovery,
+  Stop,
+  Verification,
+  VolumeOperation,
+} from "../../../../../shared/records/volume-operation.js";
+
+/** These operations make other copies current. */
+export type Replacement = LocalRestore | LocalRevert | Move | Recovery;
+
+/** A replacement whose parts have become the current copies. */
+export type Committed = Replacement & Required<Pick<Replacement, "committed" | "nodeId" | "parts">>;
+
+/** These operations have parts. */
+export type Copying = LocalBackup | Replacement | Verification;
+
+/** These operations overwrite replicated or shared data where it is. */
+export type Overwriting = DistributedRestore | DistributedRevert;
+
+export type Distributed = DistributedBackup | Overwriting;
+
+export function isDistributed(operation: VolumeOperation): operation is Distributed {
+  const access = "access" in operation ? operation.access : undefined;
+  return access !== undefined;
+}
+
+export function isOverwriting(operation: VolumeOperation): operation is Overwriting {
+  return isDistributed(operation) && operation.operation !== "backup";
+}
+
+export function isRecovery(operation: VolumeOperation): operation is Recovery {
+  return (
+    operation.operation === "restore" && operation.by === "recovery" && !isDistributed(operation)
+  );
+}
+
+/** A replacement has its node and its parts before it commits. */
+export function isCommitted(operation: VolumeOperation | undefined): operation is Committed {
+  const committed = operation && "committed" in operation ? operation.committed : undefined;
+  return committed !== undefined;
+}
+
+export function isAutomatic(operation: VolumeOperation | undefined): boolean {
+  return operation !== undefined && "isAutomatic" in operation && operation.isAutomatic;
+}
+
+/** Whether a user has cancelled the operation, which waits for the end of its load. */
+export function isBeingCancelled(operation: VolumeOperation | undefined): boolean {
+  return (
+    operation !== undefined && isOverwriting(operation) && operation.cancelledAtMs !== undefined
+  );
+}
+
+/** Whether the operation has chosen the time of a backup, so that it may have stored a snapshot. */
+export function hasMoment(operation: VolumeOperation | undefined): boolean {
+  const momentMs = operation && "momentMs" in operation ? operation.momentMs : undefined;
+  return momentMs !== undefined;
+}
+
+export function partsOf(operation: VolumeOperation): readonly Part[] {
+  return ("parts" in operation ? operation.parts : undefined) ?? [];
+}
+
+export function stopOf(operation: VolumeOperation): Stop | undefined {
+  return "stop" in operation ? operation.stop : undefined;
+}
+
+export function overwriteOf(operation: VolumeOperation): Overwrite | undefined {
+  return isOverwriting(operation) ? operation.overwrite : undefined;
+}

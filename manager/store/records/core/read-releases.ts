@@ -1,0 +1,33 @@
+/** Finds the stored releases of stacks. */
+import type { Release } from "../../../../shared/docker-api/release.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import type { StoredRecord } from "../../../../shared/records/record.js";
+import type { StoreView } from "../../core/view.js";
+import { listRecords } from "./read-records.js";
+
+export function releaseKey({ Number, Stack }: Pick<Release, "Number" | "Stack">): string {
+  return `${Stack}/${Number}`;
+}
+
+/** Lists the releases of a stack, oldest first. A running deployment has no release yet. */
+export function releaseRecords(view: StoreView, stack: string): StoredRecord<"release">[] {
+  return listRecords(view, "release")
+    .filter(({ facts }) => facts.release.Stack === stack)
+    .sort((a, b) => a.facts.release.Number - b.facts.release.Number);
+}
+
+/** Lists the releases of a stack, oldest first. A running deployment has no release yet. */
+export function releasesOf(view: StoreView, stack: string): Release[] {
+  return releaseRecords(view, stack).map(({ facts }) => facts.release);
+}
+
+export function allReleases(view: StoreView): Release[] {
+  return listRecords(view, "release").map(({ facts }) => facts.release);
+}
+
+/** Whether the release has the service's present revision. */
+export function hasVersionOf({ Services }: Release, { frame, revision }: Service): boolean {
+  return Services.some(
+    ({ Name, Revision }) => Name === serviceName(frame) && Revision === revision,
+  );
+}

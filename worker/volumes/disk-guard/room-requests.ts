@@ -1,0 +1,52 @@
+/** Answers the leader's questions about the room on this host's disks. */
+import type { ServerResponse } from "node:http";
+
+import {
+  InvalidArgumentError,
+  UnavailableError,
+  UnknownRouteError,
+} from "../../../shared/errors/cluster-error.js";
+import { isVolumeName } from "../../../shared/model/backup.js";
+import { ROOM_PATHS } from "../../../shared/model/disk-room.js";
+import type { DiskGuard } from "./disk-guard.js";
+import type { GuardedTasks } from "./guarded-tasks.js";
+
+export interface RoomRequestsOptions {
+  readonly guard: DiskGuard;
+  readonly tasks: Pick<GuardedTasks, "lastStop">;
+  /** The space that a volume takes on its disk. */
+  readonly sizeOf: (volume: string, signal: AbortSignal) => Promise<number>;
+}
+
+export class RoomRequests {
+  readonly #options: RoomRequestsOptions;
+
+  constructor(options: RoomRequestsOptions) {
+    this.#options = options;
+  }
+
+  /** @param target the path with its query @param response ends the work when it closes */
+  async answer(target: string, response: ServerResponse): Promise<object> {
+    const { guard, sizeOf, tasks } = this.#options;
+    const [path, query] = target.split("?");
+    const volume = new URLSearchParams(query).get("volume") ?? undefined;
+    if (volume !== undefined && !isVolumeName(volume))
+      throw new InvalidArgumentError(`${JSON.stringify(volume)} is not the name of a volume`);
+    const closed = new AbortController();
+    const close = (): void => closed.abort(new UnavailableError("the manager has hung up"));
+    response.once("close", close).socket?.once("end", close);
+    if (path === ROOM_PATHS.room)
+      return { ...((await guard.readRoom(volume)) ?? throwInvisible()), LastStop: tasks.lastStop };
+    if (path === ROOM_PATHS.shortage)
+      return {
+        Reason: (await guard.untilShort("writer", closed.signal, volume)) ?? throwInvisible(),
+      };
+    if (path !== ROOM_PATHS.size) throw new UnknownRouteError();
+    if (volume === undefined) throw new InvalidArgumentError("name a volume");
+    return { Bytes: await sizeOf(volume, closed.signal) };
+  }
+}
+
+function throwInvisible(): never {
+  throw new UnavailableError("this daemon cannot see the engine's directory");
+}
