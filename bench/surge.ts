@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 
 import { SURGE_ARRIVALS } from "../deploy/lab/built-programs.js";
 import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
-import type { AutoscalingStatus } from "../shared/docker-api/autoscaling.js";
+import type { AutoscalingStatus } from "../shared/docker-api/autoscaling-status.js";
 import { systemClock } from "../shared/ports/system-clock.js";
 import { runDuring, type Visit } from "../test/routes/clients.js";
 import { createApp } from "../test/routes/routed-app.js";

@@ -1,7 +1,7 @@
 /** `skep monitor`: the outside monitor, which raises an alarm when the cluster stops calling it. */
 import { SECOND_MS } from "../../shared/core/time.js";
-import type { MonitorStatus } from "../../shared/docker-api/monitor.js";
 import { UnavailableError } from "../../shared/errors/cluster-error.js";
+import type { MonitorStatus } from "../../shared/records/monitor.js";
 import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
 import { type CommandContext, printLine } from "../context.js";
 import { describeMonitor } from "../output/monitor-status.js";

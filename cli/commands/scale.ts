@@ -1,6 +1,6 @@
 /** `skep scale`: sets the number of replicas of the project's services. */
 import type { Service } from "../../shared/docker-api/service-spec.js";
-import { isAutoscaled } from "../../shared/model/autoscaling.js";
+import { isAutoscaled } from "../../shared/model/scaling.js";
 import { isScheduled } from "../../shared/model/schedule.js";
 import { isJob, serviceName } from "../../shared/model/service.js";
 import { shortName } from "../../shared/model/stack.js";

@@ -1,5 +1,5 @@
 /** Renders `service explain` and `task explain`. */
-import type { AutoscalingStatus } from "../../shared/docker-api/autoscaling.js";
+import type { AutoscalingStatus } from "../../shared/docker-api/autoscaling-status.js";
 import { CANARY_COLUMNS, verdictText } from "../../shared/docker-api/canary-columns.js";
 import type {
   CanaryStatus,
@@ -8,7 +8,7 @@ import type {
   TaskExplanation,
 } from "../../shared/docker-api/plan-and-explain.js";
 import type { ScheduleStatus } from "../../shared/docker-api/service-spec.js";
-import { describeAutoscaling } from "../../shared/model/load-text.js";
+import { describeAutoscaling } from "../../shared/features/autoscaling/core/load-text.js";
 import { nextRunText, runDuration, utcTime } from "../../shared/model/schedule-text.js";
 import { humanDuration, shortId } from "./human.js";
 import { page } from "./page.js";

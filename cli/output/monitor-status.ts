@@ -1,5 +1,5 @@
 /** The state of the outside monitor in one line. */
-import type { MonitorStatus } from "../../shared/docker-api/monitor.js";
+import type { MonitorStatus } from "../../shared/records/monitor.js";
 import { humanDuration } from "./human.js";
 
 /** @returns the text that follows "Outside monitor: " */

@@ -2,11 +2,11 @@
 import { childController } from "../../shared/async/signals.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { BackupList, BackupStatus } from "../../shared/docker-api/backups.js";
-import type { MonitorStatus } from "../../shared/docker-api/monitor.js";
 import type { HostSummary, StackSummary } from "../../shared/docker-api/overview.js";
 import type { Problem, Severity } from "../../shared/docker-api/problem.js";
 import { ClusterError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import { NO_LEADER_REMEDY, worstSeverity } from "../../shared/model/status-text.js";
+import type { MonitorStatus } from "../../shared/records/monitor.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";

@@ -1,8 +1,11 @@
 /** The load of an autoscaled service, its replicas over the last hour, and the reason for each change. */
 import type { VNode } from "preact";
 
-import type { AutoscalingStatus, ScalingPoint } from "../../shared/docker-api/autoscaling.js";
-import { describeAutoscaling } from "../../shared/model/load-text.js";
+import type {
+  AutoscalingStatus,
+  ScalingPoint,
+} from "../../shared/docker-api/autoscaling-status.js";
+import { describeAutoscaling } from "../../shared/features/autoscaling/core/load-text.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatTime } from "./format.js";

@@ -12,8 +12,8 @@
  * - `download`: other bytes;
  * - `connection`: the request turns into a connection.
  */
+import type { FeatureRoutes } from "../features/features.js";
 import type { AuditRoutes } from "./audit.js";
-import type { AutoscalingRoutes } from "./autoscaling.js";
 import type { BackupRoutes } from "./backups.js";
 import type { ClientCertificateRoutes } from "./client-certificate.js";
 import type { UsageRoutes } from "./cluster-usage.js";
@@ -27,7 +27,6 @@ import type { RotationRoutes } from "./file-rotation.js";
 import type { HostDataRoutes } from "./host-data.js";
 import type { MaintenanceRoutes } from "./maintenance.js";
 import type { DashboardRoutes } from "./manual-files.js";
-import type { MonitorRoutes } from "./monitor.js";
 import type { NetworkRoutes } from "./network.js";
 import type { NodeRoutes } from "./node-spec.js";
 import type { OneOffRoutes } from "./one-off.js";
@@ -39,7 +38,6 @@ import type { RaftRoutes } from "./raft-report.js";
 import type { RegistryRoutes } from "./registry.js";
 import type { ReleaseRoutes } from "./release.js";
 import type { RouterRoutes } from "./routes.js";
-import type { ScheduleRoutes } from "./schedule.js";
 import type { SecretRoutes } from "./secret.js";
 import type { ServiceHistoryRoutes } from "./service-history.js";
 import type { ServiceRoutes } from "./service-spec.js";
@@ -55,7 +53,6 @@ import type { WebhookRoutes } from "./webhook.js";
 export interface ApiRoutes
   extends
     AuditRoutes,
-    AutoscalingRoutes,
     BackupRoutes,
     ClientCertificateRoutes,
     ConfigRoutes,
@@ -66,10 +63,10 @@ export interface ApiRoutes
     EngineRoutes,
     EventRoutes,
     ExplainRoutes,
+    FeatureRoutes,
     HostDataRoutes,
     ImageRoutes,
     MaintenanceRoutes,
-    MonitorRoutes,
     NetworkRoutes,
     NodeRoutes,
     OneOffRoutes,
@@ -82,7 +79,6 @@ export interface ApiRoutes
     RestoreRoutes,
     RotationRoutes,
     RouterRoutes,
-    ScheduleRoutes,
     SecretRoutes,
     ServiceHistoryRoutes,
     ServiceRoutes,

@@ -4,7 +4,7 @@
  */
 import { type Static, Type } from "@sinclair/typebox";
 
-import { AutoscalingStatus } from "./autoscaling.js";
+import { AutoscalingStatus } from "./autoscaling-status.js";
 import { choice, Int64, Nanoseconds, reply, Text, TextList, Timestamp } from "./schema.js";
 import { ScheduleStatus, type ServiceSpec } from "./service-spec.js";
 

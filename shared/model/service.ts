@@ -3,10 +3,10 @@
  * in a revision, once for all its tasks.
  */
 import type { ServiceFrame, UpdateState } from "../docker-api/service-spec.js";
-import type { ScalingState } from "./autoscaling.js";
 import type { NodeId, ServiceId } from "./ids.js";
 import type { ServiceEndpoint } from "./network.js";
 import type { RollbackCause } from "./rollback-cause.js";
+import type { ScalingState } from "./scaling.js";
 import type { ScheduleState } from "./schedule.js";
 
 export interface Service {

@@ -22,7 +22,12 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** What core/ may import apart from core/ of its own area: with values, or types only. */
 const CORE_IMPORTS = ["shared/model/", "shared/errors/"];
-const CORE_TYPE_IMPORTS = ["shared/docker-api/", "shared/ports/", "shared/records/"];
+const CORE_TYPE_IMPORTS = [
+  "shared/docker-api/",
+  "shared/features/",
+  "shared/ports/",
+  "shared/records/",
+];
 
 /** Packages without IO, clock, randomness or state. croner has none if it is given the time. */
 const PURE_PACKAGES = ["ipaddr.js", "croner"];

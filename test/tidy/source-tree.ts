@@ -66,7 +66,8 @@ export function areaOf(path: string): string {
 
 /** Whether the file must be pure: in a `core/` folder or `shared/model/`, except tests. */
 export function isCore(path: string): boolean {
-  const pure = /(^|\/)core\//.test(path) || path.startsWith("shared/model/");
+  // The table of settings, which is part of the model, reads the list of features.
+  const pure = /(^|\/)core\/|^shared\/model\/|^shared\/features\/[^/]+$/.test(path);
   return pure && areaOf(path) !== "test" && !isTest(path);
 }
 

@@ -1,12 +1,12 @@
 /** Answers the leader's questions about the load of autoscaled services on this host. */
+import { isBug } from "../../shared/errors/bugs.js";
 import {
   LOAD_COMMAND_LIMIT_MS,
   type LoadCommandRequest,
   type LoadCommandResult,
   type NodeLoadReport,
   type NodeLoadRequest,
-} from "../../shared/docker-api/node-load.js";
-import { isBug } from "../../shared/errors/bugs.js";
+} from "../../shared/features/autoscaling/node-load.js";
 import type { TaskId } from "../../shared/model/ids.js";
 import { variablesToMask } from "../../shared/model/mask-variables.js";
 import type { Clock } from "../../shared/ports/clock.js";

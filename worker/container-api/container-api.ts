@@ -9,14 +9,14 @@ import { json } from "node:stream/consumers";
 import { type NodeReport, USAGE_PATH } from "../../shared/docker-api/cluster-usage.js";
 import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/versioned-path.js";
 import { NODE_ISOLATION_PATH } from "../../shared/docker-api/drill.js";
+import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
+import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
 import {
   type LoadCommandRequest,
   NODE_LOAD_COMMAND_PATH,
   NODE_LOAD_PATH,
   type NodeLoadRequest,
-} from "../../shared/docker-api/node-load.js";
-import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
-import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
+} from "../../shared/features/autoscaling/node-load.js";
 import { type HijackedConnection, sendError, sendJson } from "../../shared/http-proxy.js";
 import { ROOM_PATH } from "../../shared/model/disk-room.js";
 import type { LoadReporter } from "../autoscaling/load-reporter.js";

@@ -1,10 +1,10 @@
 /** `skep service ls`: lists services with running and desired tasks and published ports. */
-import type { AutoscalingStatus } from "../../../shared/docker-api/autoscaling.js";
+import type { AutoscalingStatus } from "../../../shared/docker-api/autoscaling-status.js";
 import type { ScheduleStatus, Service } from "../../../shared/docker-api/service-spec.js";
-import { isAutoscaled } from "../../../shared/model/autoscaling.js";
+import { loadPercentage } from "../../../shared/features/autoscaling/core/load-text.js";
 import { boundPorts } from "../../../shared/model/bound-ports.js";
-import { loadPercentage } from "../../../shared/model/load-text.js";
 import { publishedPorts } from "../../../shared/model/port-ranges.js";
+import { isAutoscaled } from "../../../shared/model/scaling.js";
 import { lastRun, nextRunText, runDuration, utcTime } from "../../../shared/model/schedule-text.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import type { CommandContext } from "../../context.js";

@@ -3,15 +3,13 @@
  * replicas. The orchestrator then starts and stops the tasks, as after a user's `service scale`.
  */
 import { Limiter } from "../../../shared/async/limiter.js";
-import type { LoadCommandResult } from "../../../shared/docker-api/node-load.js";
 import {
   type AutoscaleSettings,
   autoscaleSettings,
-  FULL_HOSTS_KEY,
-  isAutoscaled,
-  replicaCount,
-} from "../../../shared/model/autoscaling.js";
+} from "../../../shared/features/autoscaling/core/settings.js";
+import type { LoadCommandResult } from "../../../shared/features/autoscaling/node-load.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
+import { FULL_HOSTS_KEY, isAutoscaled, replicaCount } from "../../../shared/model/scaling.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { KeyedLoop, LoopContext } from "../../leader/loops/loop.js";
 import { WorkQueue } from "../../leader/loops/work-queue.js";

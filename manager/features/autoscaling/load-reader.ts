@@ -1,6 +1,8 @@
 /** Asks nodes for the load of their tasks. All autoscaled services share a node's report of each second. */
 import { abortable, childController } from "../../../shared/async/signals.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
+import { isBug } from "../../../shared/errors/bugs.js";
+import { UnavailableError } from "../../../shared/errors/cluster-error.js";
 import {
   LOAD_COMMAND_LIMIT_MS,
   type LoadCommandRequest,
@@ -9,9 +11,7 @@ import {
   NODE_LOAD_PATH,
   type NodeLoadReport,
   type NodeLoadRequest,
-} from "../../../shared/docker-api/node-load.js";
-import { isBug } from "../../../shared/errors/bugs.js";
-import { UnavailableError } from "../../../shared/errors/cluster-error.js";
+} from "../../../shared/features/autoscaling/node-load.js";
 import type { NodeId } from "../../../shared/model/ids.js";
 import { callEngine, type ExecOptions } from "../../dispatcher/node-access/tunnels/task-exec.js";
 import type { StoreAccess } from "../../store/store-access.js";

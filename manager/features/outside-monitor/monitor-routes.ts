@@ -1,7 +1,7 @@
 /** `/skep/v1/monitor`: an extension to Docker's API. The URL is never returned or quoted. */
-import { MonitorRequest } from "../../../shared/docker-api/monitor.js";
 import { NotFoundError } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
+import { MonitorRequest } from "../../../shared/features/outside-monitor/api.js";
 import { formatTime } from "../../../shared/model/format-time.js";
 import { MONITOR_KEY } from "../../../shared/records/monitor.js";
 import type { StoredRecord } from "../../../shared/records/record.js";

@@ -1,7 +1,7 @@
 /** Says which nodes get a task only if no other node accepts it. */
 import { MINUTE_MS } from "../../../shared/core/time.js";
-import { isAutoscaled } from "../../../shared/model/autoscaling.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { isAutoscaled } from "../../../shared/model/scaling.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import { avoidanceSettings, type FailureLog } from "./failure-log.js";

@@ -2,7 +2,7 @@
  * Updates the scheduler's state from the store: a full load at startup, then the events of each
  * command.
  */
-import { FULL_HOSTS_KEY } from "../../../shared/model/autoscaling.js";
+import { FULL_HOSTS_KEY } from "../../../shared/model/scaling.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import { findRecord } from "../../store/records/core/read-records.js";

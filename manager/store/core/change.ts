@@ -11,7 +11,6 @@ import type { ServiceFrame } from "../../../shared/docker-api/service-spec.js";
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
 import type { Attachment } from "../../../shared/model/attachment.js";
 import type { AuditEntry } from "../../../shared/model/audit-entry.js";
-import type { ScalingState } from "../../../shared/model/autoscaling.js";
 import type { BackupRecord } from "../../../shared/model/backup.js";
 import type { ClientCertificate } from "../../../shared/model/client-certificate.js";
 import type { Authority, Cluster, DataPath, JoinTokens } from "../../../shared/model/cluster.js";
@@ -33,6 +32,7 @@ import type { NetworkKey } from "../../../shared/model/network-key.js";
 import type { ManagerMember, Node, NodeStatus } from "../../../shared/model/node.js";
 import type { RegistryCredential } from "../../../shared/model/registry-credential.js";
 import type { Revision } from "../../../shared/model/revision.js";
+import type { ScalingState } from "../../../shared/model/scaling.js";
 import type { ScheduleState } from "../../../shared/model/schedule.js";
 import type { Config, Secret } from "../../../shared/model/secret.js";
 import type {

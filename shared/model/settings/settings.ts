@@ -1,10 +1,11 @@
 /**
- * The table of Skep's own settings; `table/` has its rows, by subject. A row gives a label, a flag, a
- * key of Compose files, the check of the value, the role, and a line of `docs/reference/labels.md`.
+ * The table of Skep's own settings; `table/` and the features have its rows, by subject. A row gives a
+ * label, a flag, a key of Compose files, the check of the value, the role, and a line of
+ * `docs/reference/labels.md`.
  * Settings travel as labels, because Docker's clients drop unknown fields of a spec.
  */
+import { SHARED_FEATURES } from "../../features/features.js";
 import type { Group, Setting } from "./setting.js";
-import { AUTOSCALE } from "./table/autoscale.js";
 import { AVAILABILITY } from "./table/availability.js";
 import { BACKUP } from "./table/backup.js";
 import { CANARY } from "./table/canary.js";
@@ -32,7 +33,7 @@ export const GROUPS: readonly Group[] = [
   CANARY,
   WATCH,
   AVAILABILITY,
-  AUTOSCALE,
+  ...SHARED_FEATURES.flatMap(({ settings = [] }) => settings),
   PUBLISH,
   VOLUMES,
   ANONYMOUS_VOLUMES,

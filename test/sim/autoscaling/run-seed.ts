@@ -3,7 +3,7 @@
  * leaders change, hosts are lost, and the load surges.
  */
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
-import { replicaCount } from "../../../shared/model/autoscaling.js";
+import { replicaCount } from "../../../shared/model/scaling.js";
 import { type Random, seededRandom } from "../../../shared/ports/random.js";
 import type { RunOptions, RunReport } from "../operation-seeds.js";
 import { pick } from "../pick.js";

@@ -7,7 +7,10 @@ import { servingTasks } from "../../../manager/features/autoscaling/core/serving
 import type { LoadSource } from "../../../manager/features/autoscaling/load-reader.js";
 import type { StoreAccess } from "../../../manager/store/store-access.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import type { LoadCommandResult, NodeLoadReport } from "../../../shared/docker-api/node-load.js";
+import type {
+  LoadCommandResult,
+  NodeLoadReport,
+} from "../../../shared/features/autoscaling/node-load.js";
 import type { NodeId, TaskId } from "../../../shared/model/ids.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { Clock } from "../../../shared/ports/clock.js";

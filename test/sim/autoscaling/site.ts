@@ -8,9 +8,9 @@ import { findScalingLimits } from "../../../manager/monitoring/problems/core/rul
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import { replicaCount, type ScalingChange } from "../../../shared/model/autoscaling.js";
 import { newId, type NodeId } from "../../../shared/model/ids.js";
 import { ROUTER_SERVICE } from "../../../shared/model/router.js";
+import { replicaCount, type ScalingChange } from "../../../shared/model/scaling.js";
 import type { Service } from "../../../shared/model/service.js";
 import { sampleNode } from "../../samples/objects.js";
 import { World } from "../../scenarios/world.js";

@@ -1,5 +1,5 @@
 /** Reads the number in the output of a service's command. */
-import type { LoadCommandResult } from "../../../shared/docker-api/node-load.js";
+import type { LoadCommandResult } from "../../../shared/features/autoscaling/node-load.js";
 import { endOfOutput } from "../../../shared/model/container-health.js";
 import type { Mask } from "../../engine/core/probe-failure.js";
 

@@ -5,16 +5,12 @@ import type {
 } from "../../../../shared/docker-api/service-spec.js";
 import { InvalidFieldError, invalidServiceLabel } from "../../../../shared/errors/invalid-field.js";
 import {
-  autoscaleSettings,
-  isAutoscaled,
-  replicaCount,
-} from "../../../../shared/model/autoscaling.js";
-import {
   MIN_AVAILABLE_FORMAT,
   MIN_AVAILABLE_LABEL,
   minAvailable,
   requestedMinimum,
 } from "../../../../shared/model/availability.js";
+import { isAutoscaled, replicaCount, replicaRange } from "../../../../shared/model/scaling.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
@@ -58,7 +54,7 @@ export function checkMinAvailable(
 
 export function minimumWarnings({ frame }: Service): string[] {
   const minimum = minAvailable(frame);
-  const fewestReplicas = autoscaleSettings(frame)?.min ?? frame.Mode?.Replicated?.Replicas;
+  const fewestReplicas = replicaRange(frame)?.min ?? frame.Mode?.Replicated?.Replicas;
   if (minimum === 0 || minimum !== fewestReplicas) return [];
   return [
     "its minimum of ready tasks leaves none to spare: an update, a drain, a move or a backup that must stop a task first will wait.",

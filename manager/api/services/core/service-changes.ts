@@ -10,11 +10,6 @@ import {
   NotFoundError,
   UnimplementedError,
 } from "../../../../shared/errors/cluster-error.js";
-import {
-  AUTOSCALING_FORMAT,
-  isAutoscaled,
-  withKeptScale,
-} from "../../../../shared/model/autoscaling.js";
 import { BOUND_PORTS_LABEL, boundPort, boundPorts } from "../../../../shared/model/bound-ports.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import { withSafeOrder } from "../../../../shared/model/default-order.js";
@@ -27,6 +22,11 @@ import {
   revisionHash,
 } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
+import {
+  AUTOSCALING_FORMAT,
+  isAutoscaled,
+  withKeptScale,
+} from "../../../../shared/model/scaling.js";
 import {
   ADDRESS_JOB_FORMAT,
   isAddressJob,

@@ -1,7 +1,7 @@
 /** Finds out how many more tasks of a service could run, by letting the real planners try on a copy of the state. */
-import { replicaCount, type ScalingLimit } from "../../../../shared/model/autoscaling.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
+import { replicaCount, type ScalingLimit } from "../../../../shared/model/scaling.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";

@@ -3,10 +3,10 @@
  * leader starts without any. The load is counted in tasks: the number that it keeps at their target.
  */
 import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import type { LoadReading } from "../../../../shared/docker-api/autoscaling.js";
-import type { AutoscaleSettings } from "../../../../shared/model/autoscaling.js";
+import type { LoadReading } from "../../../../shared/docker-api/autoscaling-status.js";
+import { neededTasks } from "../../../../shared/features/autoscaling/core/load-text.js";
+import type { AutoscaleSettings } from "../../../../shared/features/autoscaling/core/settings.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
-import { neededTasks } from "../../../../shared/model/load-text.js";
 import type { Measurement } from "./measurement.js";
 
 export type Sample = Extract<Measurement, { kind: "measured" }>;

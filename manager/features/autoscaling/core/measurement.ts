@@ -1,8 +1,14 @@
 /** Turns the reports of the nodes into the load of one service. A part that is missing makes all of it missing. */
 import { SECOND_MS } from "../../../../shared/core/time.js";
-import type { LoadReading } from "../../../../shared/docker-api/autoscaling.js";
-import type { LoadCommandResult, NodeLoadReport } from "../../../../shared/docker-api/node-load.js";
-import { type AutoscaleSettings, autoscaleSettings } from "../../../../shared/model/autoscaling.js";
+import type { LoadReading } from "../../../../shared/docker-api/autoscaling-status.js";
+import {
+  type AutoscaleSettings,
+  autoscaleSettings,
+} from "../../../../shared/features/autoscaling/core/settings.js";
+import type {
+  LoadCommandResult,
+  NodeLoadReport,
+} from "../../../../shared/features/autoscaling/node-load.js";
 import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
 import { nodeAvailability, nodeHostname } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";

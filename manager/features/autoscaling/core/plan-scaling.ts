@@ -5,12 +5,12 @@
 import { formatDuration } from "../../../../shared/core/format-duration.js";
 import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
 import {
-  type AutoscaleSettings,
-  replicaCount,
-  type ScalingLimit,
-} from "../../../../shared/model/autoscaling.js";
+  describeReading,
+  neededTasks,
+} from "../../../../shared/features/autoscaling/core/load-text.js";
+import type { AutoscaleSettings } from "../../../../shared/features/autoscaling/core/settings.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
-import { describeReading, neededTasks } from "../../../../shared/model/load-text.js";
+import { replicaCount, type ScalingLimit } from "../../../../shared/model/scaling.js";
 import { isUpdatePaused, type Service } from "../../../../shared/model/service.js";
 import { isUpdateInProgress } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
 import type { Room } from "./find-room.js";

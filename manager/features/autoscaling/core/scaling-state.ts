@@ -1,6 +1,6 @@
 /** Decides what a plan adds to the stored state of a service. A limit is stored only if it lasts. */
 import { SECOND_MS } from "../../../../shared/core/time.js";
-import { replicaCount, type ScalingLimit } from "../../../../shared/model/autoscaling.js";
+import { replicaCount, type ScalingLimit } from "../../../../shared/model/scaling.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { ChangeOf } from "../../../store/core/change.js";
 import type { ScalingDecision } from "./plan-scaling.js";

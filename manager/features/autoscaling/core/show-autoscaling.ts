@@ -4,9 +4,10 @@ import type {
   AutoscalingStatus,
   LoadReading,
   ScalingPoint,
-} from "../../../../shared/docker-api/autoscaling.js";
-import { autoscaleSettings, replicaCount } from "../../../../shared/model/autoscaling.js";
+} from "../../../../shared/docker-api/autoscaling-status.js";
+import { autoscaleSettings } from "../../../../shared/features/autoscaling/core/settings.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
+import { replicaCount } from "../../../../shared/model/scaling.js";
 import type { Service } from "../../../../shared/model/service.js";
 
 export interface ObservedLoad {

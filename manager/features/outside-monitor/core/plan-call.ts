@@ -1,7 +1,7 @@
 /** Whether and when the outside monitor is called, and what the cluster stores about it. */
 import { MINUTE_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import type { MonitorStatus } from "../../../../shared/docker-api/monitor.js";
 import type { Problem } from "../../../../shared/docker-api/problem.js";
+import type { MonitorStatus } from "../../../../shared/records/monitor.js";
 import type { Outcome } from "../../notifications/core/delivery.js";
 
 const PERIOD_MS = MINUTE_MS;

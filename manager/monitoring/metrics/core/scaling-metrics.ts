@@ -1,6 +1,6 @@
 /** The load and the bounds of autoscaled services, as metrics. Only the leader reports them. */
+import { autoscaleSettings } from "../../../../shared/features/autoscaling/core/settings.js";
 import { gauge, type Metric, type Sample } from "../../../../shared/metrics/core/metric.js";
-import { autoscaleSettings } from "../../../../shared/model/autoscaling.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { LeaderFigures } from "./cluster-metrics.js";
 

@@ -3,8 +3,8 @@
  * other commands in between: each action is checked against the current view, and skipped if it no
  * longer fits. The next plan covers what was skipped.
  */
-import { withKeptScale } from "../../../../shared/model/autoscaling.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import { withKeptScale } from "../../../../shared/model/scaling.js";
 import { lastRunNumber } from "../../../../shared/model/schedule.js";
 import type { Service, UpdateProgress } from "../../../../shared/model/service.js";
 import { isPlaced, type Task, type TaskStatus } from "../../../../shared/model/task.js";

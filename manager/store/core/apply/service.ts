@@ -7,11 +7,11 @@ import {
   FailedPreconditionError,
   NameConflictError,
 } from "../../../../shared/errors/cluster-error.js";
-import { replicaCount, withReplicas } from "../../../../shared/model/autoscaling.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { allVips } from "../../../../shared/model/network.js";
 import { type Revision, REVISIONS_KEPT } from "../../../../shared/model/revision.js";
+import { replicaCount, withReplicas } from "../../../../shared/model/scaling.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { ChangeOf } from "../change.js";
 import type { Draft } from "../draft.js";

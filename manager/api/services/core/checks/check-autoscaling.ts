@@ -9,15 +9,14 @@ import {
 import {
   type AutoscaleSettings,
   autoscaleSettings,
-  replicaCount,
-  withReplicas,
-} from "../../../../../shared/model/autoscaling.js";
+} from "../../../../../shared/features/autoscaling/core/settings.js";
+import { AUTOSCALE } from "../../../../../shared/features/autoscaling/core/settings.js";
 import { requestedMinimum } from "../../../../../shared/model/availability.js";
 import { comparableSpec } from "../../../../../shared/model/comparable-spec.js";
 import { isRouted } from "../../../../../shared/model/route.js";
+import { replicaCount, withReplicas } from "../../../../../shared/model/scaling.js";
 import { isScheduled } from "../../../../../shared/model/schedule.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
-import { AUTOSCALE } from "../../../../../shared/model/settings/table/autoscale.js";
 import { canonicalText } from "../../../../../shared/model/stable-hash.js";
 import {
   localVolumes,

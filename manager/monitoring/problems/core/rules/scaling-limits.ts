@@ -1,10 +1,7 @@
 /** Finds the services that cannot follow their load. The autoscaler has already damped its verdicts. */
 import { MINUTE_MS } from "../../../../../shared/core/time.js";
-import {
-  autoscaleSettings,
-  replicaCount,
-  type ScalingLimit,
-} from "../../../../../shared/model/autoscaling.js";
+import { autoscaleSettings } from "../../../../../shared/features/autoscaling/core/settings.js";
+import { replicaCount, type ScalingLimit } from "../../../../../shared/model/scaling.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Finding, RuleInput } from "../finding.js";

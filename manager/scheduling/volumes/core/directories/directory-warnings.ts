@@ -1,7 +1,7 @@
 /** Tells the user of a plan which host a service will wait for, and which tasks will not see the same files. */
-import { replicaCount } from "../../../../../shared/model/autoscaling.js";
 import { canarySettings } from "../../../../../shared/model/canary.js";
 import { describeNodeState, nodeAvailability } from "../../../../../shared/model/node.js";
+import { replicaCount } from "../../../../../shared/model/scaling.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { DIRECTORIES } from "../../../../../shared/model/settings/table/volumes.js";
 import { canonicalText } from "../../../../../shared/model/stable-hash.js";

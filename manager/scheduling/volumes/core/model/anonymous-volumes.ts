@@ -1,9 +1,9 @@
 /** The anonymous volumes that nodes report, which of them a slot's next task takes over, and for which it waits. */
 import type { AnonymousVolume } from "../../../../../shared/docker-api/node-spec.js";
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
-import { isAutoscaled, replicaCount } from "../../../../../shared/model/autoscaling.js";
 import { hasDefaultOrder } from "../../../../../shared/model/default-order.js";
 import type { Node } from "../../../../../shared/model/node.js";
+import { isAutoscaled, replicaCount } from "../../../../../shared/model/scaling.js";
 import { isGlobal, isJob, type Service } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Task } from "../../../../../shared/model/task.js";

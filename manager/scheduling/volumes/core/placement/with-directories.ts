@@ -1,6 +1,6 @@
 /** Reconciles the node of a slot's named volumes with the host of its directories. */
-import { replicaCount } from "../../../../../shared/model/autoscaling.js";
 import { describeNodeState, isDown, nodeHostname } from "../../../../../shared/model/node.js";
+import { replicaCount } from "../../../../../shared/model/scaling.js";
 import { hostDirectories } from "../../../../../shared/model/volumes/host-directories.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { DirectoryIndex } from "../directories/directory-index.js";

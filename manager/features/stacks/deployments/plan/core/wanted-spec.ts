@@ -1,8 +1,8 @@
 /** Completes the spec of a file with what the service has now, where the file says nothing. */
 import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
 import type { Difference, ServiceStep } from "../../../../../../shared/docker-api/stack-plan.js";
-import { withKeptScale } from "../../../../../../shared/model/autoscaling.js";
 import { COMMIT_LABEL } from "../../../../../../shared/model/commit-label.js";
+import { withKeptScale } from "../../../../../../shared/model/scaling.js";
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../../shared/model/stack.js";
 import { modeOf } from "../../../../../api/services/core/service-changes.js";

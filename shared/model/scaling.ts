@@ -1,13 +1,12 @@
 /**
- * A service that scales with its load. The number of replicas stays in the service's spec, where every
- * client and planner reads it. The autoscaler changes it there, and updates and rollbacks keep it.
+ * The number of replicas of a service. It is in the service's spec, where every client and planner
+ * reads it. If a feature chooses it, it changes it there, and updates and rollbacks keep it.
  */
 import type { ServiceFrame } from "../docker-api/service-spec.js";
-import { AUTOSCALE } from "./settings/table/autoscale.js";
+import type { ReplicaRange } from "../features/feature.js";
+import { SHARED_FEATURES } from "../features/features.js";
 
 export const AUTOSCALING_FORMAT = 10;
-
-export type AutoscaleSettings = ReturnType<typeof AUTOSCALE.read>;
 
 /** The key of the only record of the kind `full-hosts`. */
 export const FULL_HOSTS_KEY = "latest";
@@ -33,17 +32,17 @@ export interface ScalingLimit {
   readonly detail: string;
 }
 
-/** @returns undefined unless the service scales with its load */
-export function autoscaleSettings({
-  Labels,
-}: Pick<ServiceFrame, "Labels">): AutoscaleSettings | undefined {
-  if (Labels?.[AUTOSCALE.labels.max] === undefined) return undefined;
-  const settings = AUTOSCALE.read(Labels);
-  return settings.max === 0 ? undefined : settings;
+/** @returns undefined if the user chooses the number of replicas */
+export function replicaRange(frame: Pick<ServiceFrame, "Labels">): ReplicaRange | undefined {
+  for (const feature of SHARED_FEATURES) {
+    const range = feature.replicaRange?.(frame);
+    if (range !== undefined) return range;
+  }
+  return undefined;
 }
 
 export function isAutoscaled(frame: Pick<ServiceFrame, "Labels">): boolean {
-  return autoscaleSettings(frame) !== undefined;
+  return replicaRange(frame) !== undefined;
 }
 
 export function replicaCount({ Mode }: ServiceFrame): number {
@@ -63,10 +62,10 @@ export function withKeptScale<Frame extends ServiceFrame>(
   frame: Frame,
   present: ServiceFrame | undefined,
 ): Frame {
-  const settings = autoscaleSettings(frame);
-  if (settings === undefined || frame.Mode?.Replicated === undefined) return frame;
+  const range = replicaRange(frame);
+  if (range === undefined || frame.Mode?.Replicated === undefined) return frame;
   if (replicaCount(frame) === 0) return frame;
   const isScaling = present !== undefined && isAutoscaled(present) && replicaCount(present) > 0;
   const replicas = replicaCount(isScaling ? present : frame);
-  return withReplicas(frame, Math.min(settings.max, Math.max(settings.min, replicas)));
+  return withReplicas(frame, Math.min(range.max, Math.max(range.min, replicas)));
 }

@@ -1,5 +1,5 @@
 /** The load of autoscaled services, as the leader asks the nodes for it. */
-import type { HostUsage } from "./cluster-usage.js";
+import type { HostUsage } from "../../docker-api/cluster-usage.js";
 
 /** The paths of a node's container API. */
 export const NODE_LOAD_PATH = "/skep/v1/load";

@@ -1,5 +1,5 @@
 /** The load of an autoscaled service in words, for reasons of changes, lists and the dashboard. */
-import type { AutoscalingStatus, LoadReading } from "../docker-api/autoscaling.js";
+import type { AutoscalingStatus, LoadReading } from "../../../docker-api/autoscaling-status.js";
 
 /** The number of tasks that these readings keep at their targets. It need not be whole. */
 export function neededTasks(readings: readonly LoadReading[]): number {

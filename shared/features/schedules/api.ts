@@ -1,5 +1,5 @@
 /** The runs of scheduled jobs, an extension to Docker's API. */
-import type { JobRun } from "./service-spec.js";
+import type { JobRun } from "../../docker-api/service-spec.js";
 
 export interface ScheduleRoutes {
   /** The response to a repeated request is empty if its run is not listed any more. */

@@ -1,8 +1,9 @@
 /** The settings with which a service scales with its load. */
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../core/time.js";
-import { group } from "../setting.js";
-import { DURATION, durationUpTo, numeric, type Syntax } from "../syntax.js";
-import { COMMAND } from "./ready.js";
+import type { ServiceFrame } from "../../../docker-api/service-spec.js";
+import { group } from "../../../model/settings/setting.js";
+import { DURATION, durationUpTo, numeric, type Syntax } from "../../../model/settings/syntax.js";
+import { COMMAND } from "../../../model/settings/table/ready.js";
 
 const POSITIVE_NUMBER = numeric(
   /^(?!0*\.?0*$)\d{1,9}(?:\.\d{1,3})?$/,
@@ -77,3 +78,14 @@ export const AUTOSCALE = group(
     },
   },
 );
+
+export type AutoscaleSettings = ReturnType<typeof AUTOSCALE.read>;
+
+/** @returns undefined unless the service scales with its load */
+export function autoscaleSettings({
+  Labels,
+}: Pick<ServiceFrame, "Labels">): AutoscaleSettings | undefined {
+  if (Labels?.[AUTOSCALE.labels.max] === undefined) return undefined;
+  const settings = AUTOSCALE.read(Labels);
+  return settings.max === 0 ? undefined : settings;
+}

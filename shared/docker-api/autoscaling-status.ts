@@ -44,7 +44,3 @@ export const AutoscalingStatus = reply(
   },
 );
 export type AutoscalingStatus = Static<typeof AutoscalingStatus>;
-
-export interface AutoscalingRoutes {
-  "GET /skep/v1/autoscaling": { response: readonly AutoscalingStatus[] };
-}
