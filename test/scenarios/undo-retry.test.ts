@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { CountedPeriod } from "../../manager/features/routes/traffic/core/counted-periods.js";
 import { planRetry } from "../../manager/features/stacks/releases/watch/core/plan-retry.js";
-import { WATCH_KIND } from "../../manager/features/stacks/releases/watch/core/watched-services.js";
 import { runningOperations } from "../../manager/leader/operations/core/read-operations.js";
+import { WATCH_KIND } from "../../manager/leader/operations/core/read-watches.js";
 import { findRecord } from "../../manager/store/records/core/read-records.js";
 import { releasesOf } from "../../manager/store/records/core/read-releases.js";
 import { updateRecord } from "../../manager/store/records/write-records.js";

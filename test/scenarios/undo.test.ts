@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { NotificationLog } from "../../manager/features/notifications/notification-log.js";
-import { runningWatch } from "../../manager/features/stacks/releases/watch/core/watched-services.js";
+import { runningWatch } from "../../manager/leader/operations/core/read-watches.js";
 import { releasesOf } from "../../manager/store/records/core/read-releases.js";
 import { ReleasedProject, web } from "../setup/released-project.js";
 

@@ -1,12 +1,10 @@
 /** What must hold once all operations have ended and the faults are repaired. */
 import { isDeepStrictEqual } from "node:util";
 
-import {
-  servicesOf,
-  stackContent,
-} from "../../../manager/features/stacks/releases/core/stack-content.js";
+import { stackContent } from "../../../manager/features/stacks/releases/core/stack-content.js";
 import { historyOf } from "../../../manager/features/stacks/releases/deployments.js";
 import { findOperation } from "../../../manager/leader/operations/core/read-operations.js";
+import { servicesOf } from "../../../manager/store/core/stack-services.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { serviceName } from "../../../shared/model/service.js";
 import type { CheckContext, Violation } from "../whole/check-context.js";

@@ -8,12 +8,12 @@ import { goesBack, migrationNote } from "../../../../shared/model/release.js";
 import { wasRequestedByUser } from "../../../../shared/model/rollback.js";
 import { isUpdatePaused, type Service, serviceName } from "../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { runningWatch } from "../../../leader/operations/core/read-watches.js";
 import { isRollback } from "../../../orchestration/orchestrator/core/updater/update-settings.js";
+import { servicesOf } from "../../../store/core/stack-services.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
 import { releasesOf } from "../../../store/records/core/read-releases.js";
-import { servicesOf } from "../../stacks/releases/core/stack-content.js";
-import { runningWatch } from "../../stacks/releases/watch/core/watched-services.js";
 
 /**
  * Identifies a release. That needs its start time, because a stack that is removed and deployed

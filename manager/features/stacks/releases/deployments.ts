@@ -17,6 +17,7 @@ import { serviceName } from "../../../../shared/model/service.js";
 import type { StoredRecord } from "../../../../shared/records/record.js";
 import { runningOperations } from "../../../leader/operations/core/read-operations.js";
 import { requestCancellation } from "../../../leader/operations/operation-records.js";
+import { servicesOf } from "../../../store/core/stack-services.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findRecord, listRecords } from "../../../store/records/core/read-records.js";
 import {
@@ -39,12 +40,7 @@ import {
 } from "./core/history.js";
 import { migrationsSince } from "./core/migrations.js";
 import { OutdatedReleaseError, outdatedVolumesOfRelease } from "./core/outdated-release.js";
-import {
-  isStackRunning,
-  servicesOf,
-  type StackContent,
-  stackContent,
-} from "./core/stack-content.js";
+import { isStackRunning, type StackContent, stackContent } from "./core/stack-content.js";
 import { removeParts } from "./deployment-parts.js";
 import { releasedSpecs, SOURCE_BYTES_MAX, storeRelease } from "./release-records.js";
 import { checkRollbackGuard, guardAfterRefusal } from "./rollback-guard.js";

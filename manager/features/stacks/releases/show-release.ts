@@ -1,7 +1,7 @@
 /** Adds to a stored release the watch that has not judged it yet. */
 import type { Release, ShownRelease } from "../../../../shared/docker-api/release.js";
+import { runningWatch } from "../../../leader/operations/core/read-watches.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { runningWatch } from "./watch/core/watched-services.js";
 
 export function showRelease(
   { atMs, view }: { readonly atMs: number; readonly view: StoreView },

@@ -3,9 +3,9 @@ import type { FileName } from "../../../../../shared/docker-api/deployment.js";
 import { SHIPPED_LABEL } from "../../../../../shared/model/secret.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import { CONFIG, SECRET } from "../../../../api/lookup/core/file-kind.js";
+import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
-import { servicesOf } from "../../releases/core/stack-content.js";
 
 export function unusedFiles(view: StoreView, stack: string): FileName[] {
   const released = releasesOf(view, stack).flatMap(({ Files }) => Files.map(({ ID }) => ID));

@@ -31,6 +31,7 @@ import { hasOtherVersion, usersOf } from "../../../../api/secrets/core/rotation.
 import { modeOf } from "../../../../api/services/core/service-changes.js";
 import { anonymousVolumeWarnings } from "../../../../api/services/core/warnings/anonymous-volume-warnings.js";
 import { directoryWarnings } from "../../../../scheduling/volumes/core/directories/directory-warnings.js";
+import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { routeOwners, stackOf } from "../../../routes/core/claimed-routes.js";
 import {
@@ -42,7 +43,7 @@ import {
   OutdatedReleaseError,
   outdatedVolumesOfRelease,
 } from "../../releases/core/outdated-release.js";
-import { filesToRestore, servicesOf, stackContent } from "../../releases/core/stack-content.js";
+import { filesToRestore, stackContent } from "../../releases/core/stack-content.js";
 import { releasedSpecs } from "../../releases/release-records.js";
 import { strandedServices } from "../core/lost-hosts.js";
 import { checkKeepsLogin } from "../plan/core/check-login.js";

@@ -3,16 +3,11 @@ import type { Release, ReleasedService } from "../../../../../shared/docker-api/
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 import { isRouted } from "../../../../../shared/model/route.js";
 import { isScheduled } from "../../../../../shared/model/schedule.js";
-import { isJob, type Service, serviceName } from "../../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../../shared/model/stack.js";
+import { isJob, type Service } from "../../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import {
-  hasVersionOf,
-  releaseRecords,
-  releasesOf,
-} from "../../../../store/records/core/read-releases.js";
+import { releaseRecords } from "../../../../store/records/core/read-releases.js";
 
 /** The lifetime is `unknown` for a service that restarts on failure, as both servers and migrations commonly do. */
 type Lifetime = "once" | "repeated" | "unknown";
@@ -62,16 +57,6 @@ export function waitsToMigrate(view: StoreView, service: Service, sinceMs: numbe
 /** A rollback to the release removes such a job. Otherwise it would migrate the data under the former version. */
 export function isUnstartedMigration(view: StoreView, service: Service, target: Release): boolean {
   return waitsToMigrate(view, service, Date.parse(target.EndedAt ?? target.StartedAt));
-}
-
-/** Whether the job's last run belongs to a release from which its stack has been rolled back. */
-export function isTakenBack(view: StoreView, service: Service): boolean {
-  const releases = releasesOf(view, service.frame.Labels?.[STACK_LABEL] ?? "");
-  const newest = releases.findLast(({ Outcome }) => Outcome !== "found");
-  return (
-    newest?.Migrations?.includes(serviceName(service.frame)) === true &&
-    hasVersionOf(newest, service)
-  );
 }
 
 /**

@@ -4,11 +4,11 @@ import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.
 import { FailedPreconditionError } from "../../../../../shared/errors/cluster-error.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import { outdatedVolumes } from "../../../../scheduling/volumes/core/history/outdated-volumes.js";
+import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
 import { runsOnce } from "./migrations.js";
 import { restoredFrame } from "./restored-frame.js";
-import { servicesOf } from "./stack-content.js";
 
 /**
  * @param released the specs of the target

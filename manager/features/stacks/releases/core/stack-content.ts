@@ -29,6 +29,7 @@ import { formatHash, stableHash } from "../../../../../shared/model/stable-hash.
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import { isReady } from "../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../shared/model/task-state.js";
+import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { hasCompleted, runsOnce } from "./migrations.js";
 
@@ -39,14 +40,6 @@ export interface StackContent {
   readonly specs: readonly ServiceSpec[];
   /** A hash of the content. Scaling and restarting do not change it, nor does the rotation of an external secret. */
   readonly digest: string;
-}
-
-/** Ordered by name. */
-export function servicesOf(view: StoreView, stack: string): Service[] {
-  return view
-    .services()
-    .filter(({ frame }) => frame.Labels?.[STACK_LABEL] === stack)
-    .sort((a, b) => (serviceName(a.frame) < serviceName(b.frame) ? -1 : 1));
 }
 
 export function stackContent(view: StoreView, stack: string): StackContent {

@@ -1,6 +1,7 @@
 /** The watch that follows the undo of a watched release. It returns to that release if the cause was elsewhere. */
 import type { Operation, OperationUser } from "../../../../../shared/docker-api/operation.js";
 import type { Release } from "../../../../../shared/docker-api/release.js";
+import { WATCH_KIND } from "../../../../leader/operations/core/read-watches.js";
 import {
   beginOperation,
   endOperation,
@@ -12,7 +13,6 @@ import { releasesOf } from "../../../../store/records/core/read-releases.js";
 import type { Transaction } from "../../../../store/store-access.js";
 import { changeRelease } from "../release-records.js";
 import type { RetryWrites, RunningRetry } from "./core/plan-retry.js";
-import { WATCH_KIND } from "./core/watched-services.js";
 
 /** @returns the id of the rollback to the release, or the reason why there is none */
 export type RetryRelease = (

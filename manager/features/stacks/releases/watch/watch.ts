@@ -18,6 +18,7 @@ import {
   findOperation,
   runningOperations,
 } from "../../../../leader/operations/core/read-operations.js";
+import { runningWatch, WATCH_KIND } from "../../../../leader/operations/core/read-watches.js";
 import type { PlanningInput } from "../../../../leader/operations/core/step.js";
 import { OperationKeeper } from "../../../../leader/operations/operation-keeper.js";
 import type { OperationKind } from "../../../../leader/operations/operation-kind.js";
@@ -28,12 +29,13 @@ import {
   updateOperation,
 } from "../../../../leader/operations/operation-records.js";
 import { isReadableByManagers } from "../../../../store/core/manager-formats.js";
+import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { releaseKey, releasesOf } from "../../../../store/records/core/read-releases.js";
 import { updateRecord } from "../../../../store/records/write-records.js";
 import type { Transaction } from "../../../../store/store-access.js";
-import { servicesOf, stackContent } from "../core/stack-content.js";
+import { stackContent } from "../core/stack-content.js";
 import { changeRelease } from "../release-records.js";
 import { baselineKeeper, type BaselineKeeperOptions } from "./baseline-keeper.js";
 import { absentNodes } from "./core/disturbances.js";
@@ -47,7 +49,7 @@ import {
   type WatchWrites,
   withoutVerdict,
 } from "./core/plan-watch.js";
-import { runningWatch, servicesToWatch, WATCH_KIND } from "./core/watched-services.js";
+import { servicesToWatch } from "./core/watched-services.js";
 import { type RetryRelease, withdrawFailure, writeRetry } from "./retry.js";
 
 export interface NewWatch {

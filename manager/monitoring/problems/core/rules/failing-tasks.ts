@@ -8,7 +8,7 @@ import { isRouter } from "../../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Task } from "../../../../../shared/model/task.js";
-import { runningWatch } from "../../../../features/stacks/releases/watch/core/watched-services.js";
+import { runningWatch } from "../../../../leader/operations/core/read-watches.js";
 import { taskName } from "../../../../orchestration/explain/core/task-name.js";
 import { countTasks } from "../../../../orchestration/orchestrator/core/count-tasks.js";
 import { slotKey } from "../../../../orchestration/orchestrator/core/slot.js";

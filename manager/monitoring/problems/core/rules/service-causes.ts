@@ -11,7 +11,7 @@ import { fits, offeredResources, reservationOf } from "../../../../../shared/mod
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Task } from "../../../../../shared/model/task.js";
-import { servicesOf } from "../../../../features/stacks/releases/core/stack-content.js";
+import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";

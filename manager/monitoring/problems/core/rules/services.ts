@@ -12,10 +12,10 @@ import {
   serviceName,
 } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
-import { isTakenBack } from "../../../../features/stacks/releases/core/migrations.js";
 import { describePrimary } from "../../../../orchestration/explain/core/describe-primary.js";
 import { hasFailed } from "../../../../orchestration/explain/core/last-failure.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import { isTakenBack } from "../../../../store/records/core/read-releases.js";
 import { DAMPING_MS } from "../damping.js";
 import { type Finding, findingKey, type RuleInput } from "../finding.js";
 import {

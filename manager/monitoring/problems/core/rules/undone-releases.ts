@@ -5,7 +5,7 @@ import {
   migrationNote,
   OUTSIDE_CAUSE_ADVICE,
 } from "../../../../../shared/model/release.js";
-import { runningRetry } from "../../../../features/stacks/releases/watch/core/watched-services.js";
+import { runningRetry } from "../../../../leader/operations/core/read-watches.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord, listRecords } from "../../../../store/records/core/read-records.js";
 import { allReleases, releaseKey } from "../../../../store/records/core/read-releases.js";

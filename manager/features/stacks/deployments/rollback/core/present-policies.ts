@@ -16,9 +16,9 @@ import { hasFailed } from "../../../../../../shared/model/release.js";
 import { isJob, serviceName } from "../../../../../../shared/model/service.js";
 import { localVolumes } from "../../../../../../shared/model/volumes/local-volumes.js";
 import { sharedVolumes } from "../../../../../../shared/model/volumes/shared-volumes.js";
+import { servicesOf } from "../../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { releasesOf } from "../../../../../store/records/core/read-releases.js";
-import { servicesOf } from "../../../releases/core/stack-content.js";
 import { withoutRoutesOfKept } from "./kept-services.js";
 import { rollbackOrder } from "./rollback-order.js";
 

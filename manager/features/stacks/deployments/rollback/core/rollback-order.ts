@@ -5,6 +5,7 @@ import type { ServiceSpec } from "../../../../../../shared/docker-api/service-sp
 import { hasWorked } from "../../../../../../shared/model/release.js";
 import { splitAtSwitch } from "../../../../../../shared/model/route-moves.js";
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
+import { servicesOf } from "../../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import {
   isUnstartedMigration,
@@ -12,7 +13,6 @@ import {
   presentLifetime,
   runsOnce,
 } from "../../../releases/core/migrations.js";
-import { servicesOf } from "../../../releases/core/stack-content.js";
 
 export interface RollbackOrder {
   /** The services that are restored, in start order, each with its dependencies. */

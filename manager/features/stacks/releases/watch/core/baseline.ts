@@ -8,12 +8,14 @@ import { routeAddress, routesOf } from "../../../../../../shared/model/route.js"
 import { STACK_LABEL } from "../../../../../../shared/model/stack.js";
 import { addCounts, type Counts, NO_COUNTS } from "../../../../../../shared/model/traffic.js";
 import type { BaselineFacts } from "../../../../../../shared/records/watch.js";
+import { runningRetry, runningWatch } from "../../../../../leader/operations/core/read-watches.js";
 import {
   errorInterval,
   errorPercentage,
   isClearlyAbove,
   REQUESTS_MIN,
 } from "../../../../../orchestration/canaries/core/verdict.js";
+import { servicesOf } from "../../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { findRecord, listRecords } from "../../../../../store/records/core/read-records.js";
 import { releasesOf } from "../../../../../store/records/core/read-releases.js";
@@ -21,8 +23,7 @@ import {
   type CountedTraffic,
   countsBetween,
 } from "../../../../routes/traffic/core/counted-periods.js";
-import { servicesOf } from "../../core/stack-content.js";
-import { hasFailedVersion, runningRetry, runningWatch } from "./watched-services.js";
+import { hasFailedVersion } from "./watched-services.js";
 
 /** The latest errors are also counted by themselves, because errors that began just before a deployment are few in the total. */
 const LATEST_MS = 15 * SECOND_MS;

@@ -7,33 +7,11 @@ import { isScheduled } from "../../../../../../shared/model/schedule.js";
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
 import { WATCH } from "../../../../../../shared/model/settings/table/watch.js";
 import { STACK_LABEL } from "../../../../../../shared/model/stack.js";
-import type { OperationFacts } from "../../../../../../shared/records/operation.js";
-import type {
-  RetryState,
-  WatchedService,
-  WatchState,
-} from "../../../../../../shared/records/watch.js";
-import { runningOperations } from "../../../../../leader/operations/core/read-operations.js";
+import type { WatchedService, WatchState } from "../../../../../../shared/records/watch.js";
+import { servicesOf } from "../../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { releasesOf } from "../../../../../store/records/core/read-releases.js";
 import { runsOnce } from "../../core/migrations.js";
-import { servicesOf } from "../../core/stack-content.js";
-
-export const WATCH_KIND = "watch";
-
-/** Finds the running watch of a stack. A stack has at most one. */
-export function runningWatch(view: StoreView, stack: string): OperationFacts | undefined {
-  return runningOperations(view, WATCH_KIND).find(
-    ({ operation, watch }) => operation.Subject === stack && watch !== undefined,
-  );
-}
-
-/** Finds the state of the running watch that follows an undo of the stack. */
-export function runningRetry(view: StoreView, stack: string): RetryState | undefined {
-  return runningOperations(view, WATCH_KIND).find(
-    ({ operation, retry }) => operation.Subject === stack && retry !== undefined,
-  )?.retry;
-}
 
 /** @param earlier the watch that this release cuts short. Its services are watched for the rest of their time. */
 export function servicesToWatch(
