@@ -117,7 +117,7 @@ export class Manager implements ApiManager {
     const { clock, identity, random, logger } = options;
     const { log, managers, store } = consensus;
     this.store = store;
-    this.events = new EventLog({ store, clock, leader: log.status.leader });
+    this.events = new EventLog({ store, clock, features: FEATURES, leader: log.status.leader });
     this.#options = options;
     this.#consensus = consensus;
     this.#leaderClient = new LeaderClient({

@@ -78,7 +78,13 @@ export class Skepd {
         return parts.api.handleForwarded(request);
       },
     });
-    const monitoring = new Monitoring({ membership, measurements, clock, logger });
+    const monitoring = new Monitoring({
+      membership,
+      features: FEATURES,
+      measurements,
+      clock,
+      logger,
+    });
     const host: ApiHost = {
       hostname,
       ...(options.genericResources !== undefined &&

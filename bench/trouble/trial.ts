@@ -1,5 +1,4 @@
 /** One problem from its condition to its end, and what was measured on the way. */
-import type { ProblemKind } from "../../manager/monitoring/problems/core/finding.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { Problem } from "../../shared/docker-api/problem.js";
 import { assert } from "../../shared/errors/assert.js";
@@ -9,7 +8,7 @@ import type { Inbox, Notification } from "./inbox.js";
 import { LIMIT_MS, type Site } from "./site.js";
 
 export interface Trouble {
-  readonly kind: ProblemKind;
+  readonly kind: string;
   /** It distinguishes the troubles of one kind. */
   readonly variant?: string;
   /** The name of the problem's subject. */

@@ -3,6 +3,7 @@ import { text } from "node:stream/consumers";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { FEATURES } from "../../manager/features/features.js";
 import { Measurements } from "../../shared/metrics/measurements.js";
 import { silentLogger } from "../../shared/ports/logger.js";
 import { systemClock } from "../../shared/ports/system-clock.js";
@@ -24,7 +25,9 @@ async function start(): Promise<{
   const measurements = new Measurements();
   const host = createHost(await temporaryFolder(), { measurements });
   const monitoring = new Monitoring({
-    ...{ membership: host, measurements },
+    membership: host,
+    features: FEATURES,
+    measurements,
     clock: systemClock,
     logger: silentLogger,
   });

@@ -6,13 +6,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 
 import type { MonitoringHandler } from "../../manager/api/api-host.js";
-import { backupMetrics } from "../../manager/monitoring/metrics/backup-metrics.js";
-import { certificateMetrics } from "../../manager/monitoring/metrics/certificate-metrics.js";
 import { clusterMetrics } from "../../manager/monitoring/metrics/core/cluster-metrics.js";
 import { problemMetric } from "../../manager/monitoring/metrics/core/problem-metrics.js";
 import { raftMetrics } from "../../manager/monitoring/metrics/core/raft-metrics.js";
-import { routeHealthMetric } from "../../manager/monitoring/metrics/core/route-health-metrics.js";
-import { scalingMetrics } from "../../manager/monitoring/metrics/core/scaling-metrics.js";
+import type { MonitoringFeature } from "../../manager/monitoring/monitoring-feature.js";
 import { gauge, type Metric } from "../../shared/metrics/core/metric.js";
 import type { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -35,6 +32,7 @@ interface Answer extends Exposition {
 
 export interface MonitoringOptions {
   readonly membership: Pick<NodeLifecycle, "node" | "status">;
+  readonly features: readonly MonitoringFeature[];
   readonly measurements: Measurements;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -83,11 +81,12 @@ export class Monitoring implements MonitoringHandler {
   /** The metrics that are read from the state. */
   async read(): Promise<readonly Metric[]> {
     this.#eventLoop.start();
-    const { membership } = this.#options;
+    const { clock, features, membership } = this.#options;
     const manager = membership.node?.manager;
     const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
     const worker = await membership.node?.worker?.readFigures(signal);
     const figures = manager?.leaderFigures;
+    const wallMs = clock.wallMs();
     return [
       gauge("skep_build_info", "The release that runs, as a label.", [
         { value: 1, labels: { version: SKEP_VERSION } },
@@ -100,11 +99,8 @@ export class Monitoring implements MonitoringHandler {
       ]),
       ...raftMetrics(manager?.raftStatus()),
       ...clusterMetrics(figures),
-      ...scalingMetrics(figures),
-      ...certificateMetrics(figures?.view, this.#options.clock.wallMs()),
-      routeHealthMetric(figures?.view),
-      ...backupMetrics(figures?.view, this.#options.clock.wallMs()),
-      problemMetric(figures?.view, this.#options.clock.wallMs()),
+      ...features.flatMap(({ metrics = [] }) => metrics.flatMap((read) => read(figures, wallMs))),
+      problemMetric(figures?.view, wallMs),
       ...workerMetrics(worker),
     ];
   }

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type RequestListener, type Server }
 import type { AddressInfo } from "node:net";
 
 import { ACME_CLIENT } from "../../deploy/lab/built-programs.js";
+import { FEATURES } from "../../manager/features/features.js";
 import { certificateLoops } from "../../manager/features/routes/certificates/certificate-keeper.js";
 import type { DnsOrdersOptions } from "../../manager/features/routes/certificates/dns/dns-orders.js";
 import {
@@ -59,7 +60,7 @@ export class KeeperWorld implements AsyncDisposable {
         nowMs: clock.wallMs(),
         service: () => undefined,
       };
-      const described = events.flatMap((event) => describeChange(event, context));
+      const described = events.flatMap((event) => describeChange(event, context, FEATURES));
       this.events.push(...described.filter(({ type }) => type !== "service"));
     });
   }

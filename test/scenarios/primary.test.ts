@@ -1,6 +1,7 @@
 // Primaries from the flags and Compose files to the state of hosts and to what commands report.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { FEATURES } from "../../manager/features/features.js";
 import { NotificationLog } from "../../manager/features/notifications/notification-log.js";
 import { EventLog } from "../../manager/monitoring/events/event-log.js";
 import { NodeNetworksIndex } from "../../manager/networks/state/core/node-networks.js";
@@ -162,7 +163,7 @@ test("a host name tells a lost host from a task that stops, and is not forwarded
 
 test("a change is notified at once, and no or several primaries once after a minute", async () => {
   const [{ store }, clock] = [swarm.api, swarm.clock];
-  const log = new NotificationLog(new EventLog({ store, clock }), store, clock);
+  const log = new NotificationLog(new EventLog({ store, clock, features: FEATURES }), store, clock);
   await createDb();
   for (const steps of ["1:primary", "2:primary", "2:standby 1:standby", "3:standby"]) {
     await happen(steps);

@@ -1,6 +1,7 @@
 /** A preset of `World`: the stack `shop` with its watches, steady visitors, and the notifications. Nothing is undone. */
 import { onTestFinished } from "vitest";
 
+import { FEATURES } from "../../manager/features/features.js";
 import { NotificationLog } from "../../manager/features/notifications/notification-log.js";
 import { RecentTraffic } from "../../manager/features/routes/traffic/recent-traffic.js";
 import {
@@ -58,7 +59,7 @@ export class WatchWorld {
     this.#traffic = this.#lead();
     this.#count();
     this.#report();
-    const events = new EventLog(world);
+    const events = new EventLog({ store: world.store, clock: world.clock, features: FEATURES });
     new NotificationLog(events, world.store, world.clock).onAdded = ({ event, message }) => {
       if (event === "deployment.failed") this.notifications.push(message);
     };

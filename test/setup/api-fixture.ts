@@ -117,7 +117,7 @@ export class ApiFixture {
         (one) => !BOOKKEEPING.includes(recordChange(one)?.kind),
       ).length;
     });
-    this.events = new EventLog({ store: this.store, clock: this.#clock });
+    this.events = new EventLog({ store: this.store, clock: this.#clock, features: FEATURES });
     this.engineSocket = options.engineSocket;
     const host = this.#host();
     this.leader = new ReleaseLeader(host, this.store, this.#clock);

@@ -1,6 +1,7 @@
 /** A project whose services mount directories of their hosts, in a new simulated swarm for each test. */
 import { afterEach, beforeEach, expect } from "vitest";
 
+import { FEATURES } from "../../manager/features/features.js";
 import { findProblems } from "../../manager/monitoring/problems/core/find-problems.js";
 import type { Finding } from "../../manager/monitoring/problems/core/finding.js";
 import { ruleInput } from "../../manager/monitoring/problems/rule-input.js";
@@ -85,5 +86,8 @@ export async function deployOnN1(compose: string): Promise<string> {
 
 export function findings(): Finding[] {
   const nowMs = project.swarm.clock.wallMs();
-  return findProblems(ruleInput(project.state, { managerStatus: () => undefined }, nowMs));
+  return findProblems(
+    ruleInput(project.state, { managerStatus: () => undefined }, nowMs),
+    FEATURES,
+  );
 }

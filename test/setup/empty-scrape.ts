@@ -1,4 +1,5 @@
 /** The metrics of a host outside a cluster: all of them are declared there, most without a value. */
+import { FEATURES } from "../../manager/features/features.js";
 import { MetricRegistry } from "../../node/monitoring/metric-registry.js";
 import { Monitoring } from "../../node/monitoring/monitoring.js";
 import { Measurements } from "../../shared/metrics/measurements.js";
@@ -10,6 +11,7 @@ export async function emptyScrape(): Promise<string> {
   const measurements = new Measurements();
   const monitoring = new Monitoring({
     membership: { node: undefined, status: () => ({ ...outside, managers: [], error: "" }) },
+    features: FEATURES,
     measurements,
     clock: new ManualClock(),
     logger: silentLogger,

@@ -3,6 +3,7 @@
  * wait. Time passes only while a command, or the test, sleeps.
  */
 import { checkWritesOf } from "../../manager/api/access/check-writes.js";
+import { FEATURES } from "../../manager/features/features.js";
 import { imageChangeKeeper } from "../../manager/features/routes/image-change/image-change.js";
 import { routerKeeper } from "../../manager/features/routes/router-keeper.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
@@ -89,7 +90,11 @@ export class SimulatedSwarm {
       logs: { lastLines: () => Promise.resolve(lastLines) },
     };
     const context = { store: this.api.store, manager, clock: this.clock, logger: testLogger };
-    const ended = runLoops([problemKeeper(context)], context, this.#problemTerm.signal);
+    const ended = runLoops(
+      [problemKeeper({ ...context, features: FEATURES })],
+      context,
+      this.#problemTerm.signal,
+    );
     this.#problemKeeper = Promise.all([this.#problemKeeper, ended]);
   }
 

@@ -30,7 +30,7 @@ export const problemRoutes: readonly Route[] = [
     handle: (_request, context) =>
       readCommitted(context, (view, manager) => {
         checkLeaderKeepsProblems(view, manager);
-        return listProblems(ruleInput(view, manager, context.clock.wallMs()));
+        return listProblems(ruleInput(view, manager, context.clock.wallMs()), context.features);
       }),
   }),
 

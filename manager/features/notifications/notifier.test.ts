@@ -30,6 +30,7 @@ import { createMemoryStore } from "../../store/memory-store.js";
 import { findRecord } from "../../store/records/core/read-records.js";
 import { createRecord, removeRecord } from "../../store/records/write-records.js";
 import type { Store } from "../../store/store.js";
+import { FEATURES } from "../features.js";
 import { Notifier } from "./notifier.js";
 
 /** Records the delays, so that a test advances to the next request and no further. */
@@ -62,7 +63,7 @@ function startManager(): () => () => Promise<void> {
     logger: testLogger,
     measurements,
   };
-  const notifier = new Notifier(new EventLog({ store, clock }), options);
+  const notifier = new Notifier(new EventLog({ store, clock, features: FEATURES }), options);
   return () => {
     const term = new AbortController();
     const ended = notifier.run({ signal: term.signal });

@@ -1,8 +1,17 @@
 /** Deploys stacks, keeps their releases, and undoes a release that fails. */
+import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { stackPlanRoutes } from "./api/plan-route.js";
 import { releaseRoutes } from "./api/release-routes.js";
+import { releaseEvents } from "./monitoring/core/release-events.js";
+import { findUndoneReleases } from "./monitoring/core/undone-releases.js";
+import { findUnfinishedReleases } from "./monitoring/core/unfinished-releases.js";
 
 export const stacks: Feature = {
   routes: [...releaseRoutes, ...stackPlanRoutes],
+  problems: [
+    problemRule(["release.undone"], findUndoneReleases),
+    problemRule(["release.unfinished"], findUnfinishedReleases),
+  ],
+  events: [releaseEvents],
 };

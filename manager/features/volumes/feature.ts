@@ -1,10 +1,28 @@
 /** Backs volumes up, restores and moves them, and recovers them after the loss of a host. */
+import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { archiveRoutes } from "./api/archive-routes.js";
 import { backupRoutes } from "./api/backup-routes.js";
 import { restoreRoutes } from "./api/restore-routes.js";
 import { volumeRoutes } from "./api/volume-routes.js";
+import { findMissedAnonymousVolumes } from "./monitoring/core/anonymous-volumes.js";
+import { findArchiveProblems } from "./monitoring/core/archive-problems.js";
+import { backupMetrics } from "./monitoring/core/backup-metrics.js";
+import { BACKUP_PROBLEM_KINDS, findBackupProblems } from "./monitoring/core/backup-problems.js";
+import { findSplitDirectories } from "./monitoring/core/directory-splits.js";
+import { earlierBackupEvents } from "./monitoring/core/earlier-releases.js";
+import { findUndecidedCopies } from "./monitoring/core/volume-copies.js";
+import { volumeEvents } from "./monitoring/core/volume-events.js";
 
 export const volumes: Feature = {
   routes: [...archiveRoutes, ...backupRoutes, ...restoreRoutes, ...volumeRoutes],
+  problems: [
+    problemRule(["volume.copies"], findUndecidedCopies),
+    problemRule(["volume.copies"], findMissedAnonymousVolumes),
+    problemRule(["volume.copies"], findSplitDirectories),
+    problemRule(BACKUP_PROBLEM_KINDS, findBackupProblems),
+    problemRule(["backup.archive"], findArchiveProblems),
+  ],
+  events: [volumeEvents, earlierBackupEvents],
+  metrics: [backupMetrics],
 };

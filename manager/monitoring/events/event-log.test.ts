@@ -16,6 +16,7 @@ import {
   sampleStatus,
 } from "../../../test/store/samples.js";
 import { change } from "../../../test/store/writes.js";
+import { FEATURES } from "../../features/features.js";
 import type { Change } from "../../store/core/change.js";
 import { createMemoryStore } from "../../store/memory-store.js";
 import type { Store } from "../../store/store.js";
@@ -37,7 +38,7 @@ interface LoggedStore {
 function loggedStore(): LoggedStore {
   const clock = new ManualClock();
   const { store } = createMemoryStore({ clock });
-  const log = new EventLog({ store, clock });
+  const log = new EventLog({ store, clock, features: FEATURES });
   return {
     log,
     store,

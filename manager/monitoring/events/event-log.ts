@@ -10,6 +10,7 @@ import type { Task } from "../../../shared/model/task.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import type { CommittedBatch, StoreReader, StoreWatcher } from "../../store/store-access.js";
+import type { MonitoringFeature } from "../monitoring-feature.js";
 import {
   type Attributes,
   auditEvent,
@@ -55,6 +56,7 @@ export interface AccessLog {
 export interface EventLogOptions {
   readonly store: StoreReader & StoreWatcher;
   readonly clock: Clock;
+  readonly features: readonly MonitoringFeature[];
   /** The leader's Raft member id, if it is known. */
   readonly leader?: string | undefined;
 }
@@ -62,6 +64,7 @@ export interface EventLogOptions {
 export class EventLog implements AccessLog, EventSource {
   readonly #store: StoreReader;
   readonly #clock: Clock;
+  readonly #features: readonly MonitoringFeature[];
   readonly #listeners = new Set<EventListener>();
   /** Tasks outlive their service, and their events have its name. */
   readonly #removedServices = new Map<ServiceId, Service>();
@@ -69,9 +72,10 @@ export class EventLog implements AccessLog, EventSource {
   /** Raft member id of the last known leader. */
   #leader: string | undefined;
 
-  constructor({ store, clock, leader }: EventLogOptions) {
+  constructor({ store, clock, features, leader }: EventLogOptions) {
     this.#store = store;
     this.#clock = clock;
+    this.#features = features;
     this.#leader = leader;
     store.watch((batch) => this.#observe(batch));
   }
@@ -117,7 +121,7 @@ export class EventLog implements AccessLog, EventSource {
     for (const change of changes) this.#trackRemoved(change);
     const context = this.#context();
     this.#publish([
-      ...changes.flatMap((change) => describeChange(change, context)),
+      ...changes.flatMap((change) => describeChange(change, context, this.#features)),
       ...audit.map(auditEvent),
     ]);
   }

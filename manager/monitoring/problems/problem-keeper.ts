@@ -12,6 +12,7 @@ import { isReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-f
 import { findRecord, listRecords } from "../../store/records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../../store/records/write-records.js";
 import type { Transaction } from "../../store/store-access.js";
+import type { MonitoringFeature } from "../monitoring-feature.js";
 import { Damping } from "./core/damping.js";
 import { findProblems } from "./core/find-problems.js";
 import { groupFindings } from "./core/group-findings.js";
@@ -23,17 +24,18 @@ const PERIOD_MS = 5 * SECOND_MS;
 const LAST_LINES_TIMEOUT_MS = 3 * SECOND_MS;
 
 export interface ProblemKeeperOptions extends LoopContext {
+  readonly features: readonly MonitoringFeature[];
   readonly manager: ManagerStatuses & { readonly logs: Pick<LogReader, "lastLines"> };
 }
 
 export function problemKeeper(options: ProblemKeeperOptions): Loop {
-  const { clock, manager, store } = options;
+  const { clock, features, manager, store } = options;
   let damping: Damping | undefined;
   const plan = (): ProblemChange[] => {
     const input = ruleInput(store.committed, manager, clock.wallMs());
     const records = listRecords(input.view, "problem");
     const open = openByKey(records);
-    const groups = groupFindings(findProblems(input), open);
+    const groups = groupFindings(findProblems(input, features), open);
     damping ??= new Damping([...open.values()], clock.nowMs());
     damping.observe(groups.values(), new Set(open.keys()), clock.nowMs());
     const silences = listRecords(input.view, "silence");

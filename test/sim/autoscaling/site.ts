@@ -2,9 +2,9 @@
 import { planNetwork } from "../../../manager/api/networks/core/network-changes.js";
 import { acceptSpec, updateChange } from "../../../manager/api/services/accept-service.js";
 import { Autoscaler } from "../../../manager/features/autoscaling/autoscaler.js";
+import { findScalingLimits } from "../../../manager/features/autoscaling/core/scaling-limits.js";
 import { servingTasks } from "../../../manager/features/autoscaling/core/serving-tasks.js";
 import { runLoops } from "../../../manager/leader/loops/control-loop.js";
-import { findScalingLimits } from "../../../manager/monitoring/problems/core/rules/scaling-limits.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";

@@ -1,4 +1,5 @@
 /** The real keeper of problems and its rules, in a simulated cluster. */
+import { FEATURES } from "../../../manager/features/features.js";
 import { findProblems } from "../../../manager/monitoring/problems/core/find-problems.js";
 import type { Finding } from "../../../manager/monitoring/problems/core/finding.js";
 import { problemKeeper } from "../../../manager/monitoring/problems/problem-keeper.js";
@@ -15,7 +16,11 @@ export function keepProblems(cluster: SimCluster): void {
     const { host, moreLoops } = manager;
     manager.moreLoops = (term) => [
       ...moreLoops(term),
-      problemKeeper({ ...term, manager: { ...statusesSeenBy(cluster, host), logs } }),
+      problemKeeper({
+        ...term,
+        features: FEATURES,
+        manager: { ...statusesSeenBy(cluster, host), logs },
+      }),
     ];
   }
 }
@@ -24,7 +29,7 @@ export function keepProblems(cluster: SimCluster): void {
 export function presentFindings(cluster: SimCluster): Finding[] {
   const { clock, leader, managers, view } = cluster;
   const statuses = statusesSeenBy(cluster, (leader ?? managers[0]!).host);
-  return findProblems(ruleInput(view, statuses, clock.wallMs()));
+  return findProblems(ruleInput(view, statuses, clock.wallMs()), FEATURES);
 }
 
 function statusesSeenBy(cluster: SimCluster, leader: string): ManagerStatuses {

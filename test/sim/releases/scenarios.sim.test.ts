@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { routeOwners } from "../../../manager/features/routes/core/claimed-routes.js";
+import { findUndoneReleases } from "../../../manager/features/stacks/monitoring/core/undone-releases.js";
 import { requestCancellation } from "../../../manager/leader/operations/operation-records.js";
-import { findUndoneReleases } from "../../../manager/monitoring/problems/core/rules/undone-releases.js";
 import { isServing as isServingTask } from "../../../manager/networks/state/core/service-endpoints.js";
 import { releasesOf } from "../../../manager/store/records/core/read-releases.js";
 import { DEPLOYMENT_LEASE } from "../../../shared/model/lease.js";

@@ -1,9 +1,9 @@
 /** Each service has a route. Its events alternate across all leaders, and the last one is true in the end. */
 import { routerService } from "../../../manager/features/routes/core/claimed-routes.js";
+import { routeEvents } from "../../../manager/features/routes/monitoring/core/route-events.js";
 import { RecentTraffic } from "../../../manager/features/routes/traffic/recent-traffic.js";
 import { routeMonitor } from "../../../manager/features/routes/traffic/route-monitor.js";
 import type { Loop } from "../../../manager/leader/loops/loop.js";
-import { routeEvents } from "../../../manager/monitoring/events/core/route-events.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
@@ -32,11 +32,12 @@ export class RouteHealthCheck implements Check {
 
   committed(events: readonly StoreEvent[]): void {
     const { nowMs, view } = this.#context;
-    for (const change of events.map(recordChange)) {
+    for (const event of events) {
+      const change = recordChange(event);
       if (change?.kind !== "route-health") continue;
       const id = change.key as ServiceId;
       if (change.after === undefined) this.#failing.delete(id);
-      for (const { action } of routeEvents(change, { view, nowMs, service: () => undefined })) {
+      for (const { action } of routeEvents(event, { view, nowMs, service: () => undefined })) {
         if (this.#failing.has(id) === (action === "failed"))
           this.#context.reportViolation("the events of a route alternate", `${id} ${action}`);
         if (action === "failed") this.#failing.add(id);

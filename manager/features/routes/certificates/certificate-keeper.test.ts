@@ -15,8 +15,8 @@ import {
   sampleService,
 } from "../../../../test/store/samples.js";
 import { change } from "../../../../test/store/writes.js";
-import { certificateMetrics } from "../../../monitoring/metrics/certificate-metrics.js";
 import { createRecord } from "../../../store/records/write-records.js";
+import { certificateMetrics } from "../monitoring/certificate-metrics.js";
 import { switchRoutes } from "../route-owners.js";
 import { nextFailure } from "./core/attempts.js";
 
@@ -196,7 +196,7 @@ test("expiry has metrics, and one event for each certificate, also across electi
     return (clock.wallMs() + 90 * DAY_MS) / 1_000;
   };
   const values = (): number[][] =>
-    certificateMetrics(world.store.committed, clock.wallMs()).map(({ samples }) =>
+    certificateMetrics({ view: world.store.committed }, clock.wallMs()).map(({ samples }) =>
       samples.map(({ value }) => value),
     );
   const end = await rotate();

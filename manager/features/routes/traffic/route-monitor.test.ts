@@ -12,11 +12,12 @@ import {
 import { testLogger } from "../../../../test/setup/bug-watch.js";
 import { runLoops } from "../../../leader/loops/control-loop.js";
 import { EventLog } from "../../../monitoring/events/event-log.js";
-import { routeHealthMetric } from "../../../monitoring/metrics/core/route-health-metrics.js";
 import type { Change } from "../../../store/core/change.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
 import { createRecord, removeRecord } from "../../../store/records/write-records.js";
+import { FEATURES } from "../../features.js";
 import { NotificationLog } from "../../notifications/notification-log.js";
+import { routeHealthMetrics } from "../monitoring/core/route-health-metrics.js";
 import { RoutePublisher } from "../route-publisher.js";
 import { planRouter } from "../router-service.js";
 import { showRoutes } from "../show-routes.js";
@@ -57,7 +58,7 @@ async function world(running = ["router", "web"], more: Partial<typeof service> 
   const clock = new ManualClock();
   const { store } = createMemoryStore({ clock });
   const options = { store, clock, logger: testLogger, sessions: new Map() };
-  const log = new NotificationLog(new EventLog(options), store, clock);
+  const log = new NotificationLog(new EventLog({ store, clock, features: FEATURES }), store, clock);
   const apply = (...changes: Change[]) =>
     store.update((tx) => changes.forEach((one) => tx.apply(one)));
   await apply(
@@ -170,7 +171,8 @@ test("a quiet route fails by its errors, and only good answers end that", async 
     expect([await pass(5, answered(1, 1)), await pass(60)]).toEqual([[], []]);
   expect(await pass(5, answered(1, 1))).toEqual([ERRORS]);
   expect(shown()?.Problems.join()).toContain("status of 500");
-  expect(routeHealthMetric(store.committed).samples.map(({ value }) => value)).toEqual([1, 0]);
+  const [metric] = routeHealthMetrics({ view: store.committed });
+  expect(metric?.samples.map(({ value }) => value)).toEqual([1, 0]);
   elect();
   expect([await pass(100), await pass(100, answered(10, 4))]).toEqual([[], []]);
   expect([await pass(5, answered(1, 0)), await pass(30)]).toEqual([[], [RECOVERED]]);

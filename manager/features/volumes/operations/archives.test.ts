@@ -7,11 +7,11 @@ import type { Archive } from "../../../../shared/records/backups.js";
 import { N1, type OperationWorld } from "../../../../test/backups/operation-world.js";
 import { emptyDisks, promote, start } from "../../../../test/backups/replicated-world.js";
 import { sampleService } from "../../../../test/samples/objects.js";
-import { findArchiveProblems } from "../../../monitoring/problems/core/rules/archives.js";
 import { predictDrain } from "../../drain/core/predict-drain.js";
 import { showBackups } from "../api/core/show-backups.js";
 import { findRestoredCopy } from "../backups/core/restored-copy.js";
 import { allHelpers } from "../backups/operation-helpers.js";
+import { findArchiveProblems } from "../monitoring/core/archive-problems.js";
 
 const KEY = "a@replicated";
 const GROUP = { volumes: [KEY] };

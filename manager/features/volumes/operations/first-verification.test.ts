@@ -4,7 +4,6 @@ import { describe, expect, test } from "vitest";
 import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
 import { backupState } from "../../../../shared/model/backup-state.js";
 import { N1, N2, OperationWorld } from "../../../../test/backups/operation-world.js";
-import { findBackupProblems } from "../../../monitoring/problems/core/rules/backups.js";
 import {
   allOperations,
   findVolume,
@@ -12,6 +11,7 @@ import {
 } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { putRepository, putVolume } from "../../../scheduling/volumes/write-volumes.js";
 import { showBackups } from "../api/core/show-backups.js";
+import { findBackupProblems } from "../monitoring/core/backup-problems.js";
 import { cancelOperation } from "./requests.js";
 
 const DUMP = { dump: "dump", load: "load" };

@@ -4,24 +4,9 @@ import type { ServiceId } from "../../../../shared/model/ids.js";
 import type { Service } from "../../../../shared/model/service.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-export type EventType =
-  | "node"
-  | "service"
-  | "network"
-  | "secret"
-  | "config"
-  | "task"
-  | "job"
-  | "certificate"
-  | "route"
-  | "release"
-  | "problem"
-  | "backup"
-  | "volume"
-  | "audit";
-
 export interface ClusterEvent {
-  readonly type: EventType;
+  /** The type of the object, such as `node`, `service` or `task`. Features add further types. */
+  readonly type: string;
   /** `create`, `update` or `remove`, as in Docker; for tasks see `task-events.ts`. */
   readonly action: string;
   /** Id of the object. */

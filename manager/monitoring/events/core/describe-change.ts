@@ -2,16 +2,12 @@
 import { isRemoved, type Network } from "../../../../shared/model/network.js";
 import type { ObjectType, StoreEvent } from "../../../store/core/change.js";
 import { recordChange } from "../../../store/records/core/read-records.js";
-import { certificateEvents } from "./certificate-events.js";
+import type { MonitoringFeature } from "../../monitoring-feature.js";
 import type { ClusterEvent, EventContext } from "./cluster-event.js";
-import { earlierBackupEvents } from "./earlier-releases.js";
 import { jobEvents } from "./job-events.js";
 import { nodeEvents, serviceEvents, specEvents } from "./object-events.js";
 import { problemEvents } from "./problem-events.js";
-import { releaseEvents } from "./release-events.js";
-import { routeEvents } from "./route-events.js";
 import { taskEvents } from "./task-events.js";
-import { volumeEvents } from "./volume-events.js";
 
 type Describe<Type extends ObjectType> = (
   change: Extract<StoreEvent, { readonly type: Type }>,
@@ -33,20 +29,24 @@ const DESCRIBE: { readonly [Type in ObjectType]: Describe<Type> } = {
   config: (change, context) => specEvents("config", change, context),
   registryCredential: NONE,
   image: NONE,
-  backup: earlierBackupEvents,
+  backup: NONE,
   record: NONE,
 };
 
-export function describeChange(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
+export function describeChange(
+  change: StoreEvent,
+  context: EventContext,
+  features: readonly MonitoringFeature[],
+): ClusterEvent[] {
+  const described = [...coreEvents(change, context)];
+  for (const { events = [] } of features)
+    for (const describe of events) described.push(...describe(change, context));
+  return described;
+}
+
+function coreEvents(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
   const changedRecord = recordChange(change);
-  if (changedRecord !== undefined)
-    return [
-      ...certificateEvents(changedRecord),
-      ...routeEvents(changedRecord, context),
-      ...problemEvents(changedRecord),
-      ...releaseEvents(changedRecord),
-      ...volumeEvents(changedRecord, context),
-    ];
+  if (changedRecord !== undefined) return problemEvents(changedRecord);
   // TypeScript does not relate the type of the change to that of the function.
   const describe = DESCRIBE[change.type] as Describe<ObjectType>;
   return describe(change, context);

@@ -17,7 +17,6 @@ import {
   type ClusterEvent,
   difference,
   type EventContext,
-  type EventType,
 } from "./cluster-event.js";
 
 interface StoredObject {
@@ -72,7 +71,7 @@ export function serviceEvents(
 
 /** The events for objects that Docker describes by their name alone. */
 export function specEvents(
-  type: EventType,
+  type: string,
   change: Change<NamedObject>,
   context: EventContext,
 ): readonly ClusterEvent[] {
@@ -81,7 +80,7 @@ export function specEvents(
 }
 
 function objectEvents<T extends StoredObject>(
-  type: EventType,
+  type: string,
   { before, after }: Change<T>,
   name: string,
   differencesOf: (before: T, after: T) => Attributes,

@@ -6,39 +6,32 @@ import type { Problem, Severity } from "../../../../shared/docker-api/problem.js
 import type { NodeId, TaskId } from "../../../../shared/model/ids.js";
 import type { StoreView } from "../../../store/core/view.js";
 
-/** The names are stored, so they never change. */
-export type ProblemKind =
-  | "node.down"
-  | "node.disk"
-  | "node.memory"
-  | "node.network"
-  | "node.encryption"
-  | "node.reboot"
-  | "network.exposed"
-  | "network.blocked"
-  | "service.crashing"
-  | "service.replicas"
-  | "service.primary"
-  | "service.update"
-  | "service.scaling"
-  | "route.failing"
-  | "job.failing"
-  | "release.undone"
-  | "release.unfinished"
-  | "volume.copies"
-  | "backup.repository"
-  | "backup.failing"
-  | "backup.overdue"
-  | "backup.unverified"
-  | "backup.archive"
-  | "certificate.route"
-  | "certificate.client"
-  | "certificate.root"
-  | "cluster.quorum";
+/** Features declare further kinds. The name of a kind is stored, so it never changes. */
+export const CORE_KINDS = [
+  "node.down",
+  "node.disk",
+  "node.memory",
+  "node.network",
+  "node.encryption",
+  "node.reboot",
+  "network.exposed",
+  "network.blocked",
+  "service.crashing",
+  "service.replicas",
+  "service.primary",
+  "service.update",
+  "job.failing",
+  "certificate.client",
+  "certificate.root",
+  "cluster.quorum",
+] as const;
 
-export interface Finding {
+type CoreKind = (typeof CORE_KINDS)[number];
+export type CoreFinding = Finding<CoreKind>;
+
+export interface Finding<Kind extends string = string> {
   /** The kind and the subject identify a finding. Its texts and its severity may change. */
-  readonly kind: ProblemKind;
+  readonly kind: Kind;
   readonly subject: Problem["Subject"];
   readonly severity: Severity;
   /**
@@ -54,7 +47,7 @@ export interface Finding {
   /** How long the condition must be absent before it closes. Default: 30 s. */
   readonly closesAfterMs?: number;
   /**
-   * The keys (`findingKey`) of the findings that could explain this one. If any of them exists,
+   * The keys (`keyOf`, `findingKey`) of the findings that could explain this one. If any of them exists,
    * this finding is listed as an effect of the first that does.
    */
   readonly causedBy?: readonly string[];
@@ -70,13 +63,36 @@ export interface RuleInput {
   readonly nowMs: number;
   /** The managers that the leader does not reach. */
   readonly absentManagers: ReadonlyMap<NodeId, "locked" | "unreachable">;
+  /** When the cluster's root certificate expires. Pure code cannot parse a certificate. */
+  readonly rootNotAfterMs?: number;
 }
 
-/** @param name the name of the subject: a node's hostname, a service's name */
-export function findingKey(kind: ProblemKind, name: string): string {
+/** A rule of a feature, with the kinds of problems that it finds. */
+export interface ProblemRule {
+  readonly kinds: readonly string[];
+  readonly find: (input: RuleInput) => readonly Finding[];
+}
+
+/** The compiler checks that the rule finds only these kinds. */
+export function problemRule<Kind extends string>(
+  kinds: readonly Kind[],
+  find: (input: RuleInput) => readonly Finding<NoInfer<Kind>>[],
+): ProblemRule {
+  return { kinds, find };
+}
+
+export function keyOf({ kind, subject }: Pick<Finding, "kind" | "subject">): string {
+  return `${kind}/${subject.Name}`;
+}
+
+/**
+ * The key of a finding that may explain another one.
+ * @param kind a kind of the core, or one of the two kinds of features that explain why a service fails
+ * @param name the name of the subject: a node's hostname, a service's name
+ */
+export function findingKey(
+  kind: CoreKind | "release.undone" | "volume.copies",
+  name: string,
+): string {
   return `${kind}/${name}`;
-}
-
-export function keyOf({ kind, subject }: Finding): string {
-  return findingKey(kind, subject.Name);
 }

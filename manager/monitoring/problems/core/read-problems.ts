@@ -2,7 +2,7 @@
 import type { Problem } from "../../../../shared/docker-api/problem.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { listRecords } from "../../../store/records/core/read-records.js";
-import { findingKey, type ProblemKind } from "./finding.js";
+import { keyOf } from "./finding.js";
 
 /** Critical problems come first, and silenced problems last. */
 export function openProblems(view: StoreView, nowMs: number): Problem[] {
@@ -28,7 +28,7 @@ export function compareProblems(a: Problem, b: Problem): number {
 
 /** The key of the finding from which the problem was opened. */
 export function problemKey({ Kind, Subject }: Problem): string {
-  return findingKey(Kind as ProblemKind, Subject.Name);
+  return keyOf({ kind: Kind, subject: Subject });
 }
 
 /** Infinity while the problem is open. */

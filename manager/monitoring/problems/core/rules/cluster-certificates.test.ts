@@ -19,7 +19,7 @@ import { change } from "../../../../../test/store/writes.js";
 import { rootRotator } from "../../../../certificates/ca/root-rotator.js";
 import { clusterTlsInfo } from "../../../../certificates/ca/tls-info.js";
 import { runLoops } from "../../../../leader/loops/control-loop.js";
-import { readCertificates } from "../../rule-input.js";
+import { ruleInput } from "../../rule-input.js";
 import { findExpiringClients, findExpiringRoot } from "./cluster-certificates.js";
 
 let api: ApiFixture;
@@ -33,8 +33,7 @@ const skep = (line: string) => runSkep(line.split(" "), { socketPath: api.socket
 function findings(daysLater = 0) {
   const view = api.store.committed;
   const nowMs = patientClock.wallMs() + daysLater * DAY_MS;
-  const certificates = readCertificates(view, nowMs);
-  const input = { view, nowMs, certificates, absentManagers: new Map() };
+  const input = ruleInput(view, { managerStatus: () => undefined }, nowMs);
   return [...findExpiringRoot(input), ...findExpiringClients(input)];
 }
 

@@ -2,8 +2,7 @@
 import { DAY_MS } from "../../../../../shared/core/time.js";
 import type { ClientCertificate } from "../../../../../shared/model/client-certificate.js";
 import { docsCommand } from "../../../../../shared/model/docs-command.js";
-import { type CertificateInput, describeExpiry } from "../certificate-input.js";
-import type { Finding, RuleInput } from "../finding.js";
+import type { CoreFinding, RuleInput } from "../finding.js";
 
 const ROOT_NOTICE_MS = 90 * DAY_MS;
 /** Once the root has expired, the hosts reject each other, and no leader is left to report it. */
@@ -11,11 +10,10 @@ const ROOT_CRITICAL_MS = 7 * DAY_MS;
 const CLIENT_NOTICE_MS = 14 * DAY_MS;
 
 export function findExpiringRoot({
-  certificates,
   nowMs,
+  rootNotAfterMs = Infinity,
   view,
-}: RuleInput & CertificateInput): Finding[] {
-  const { rootNotAfterMs = Infinity } = certificates;
+}: RuleInput): CoreFinding[] {
   const leftMs = rootNotAfterMs - nowMs;
   if (leftMs >= ROOT_NOTICE_MS) return [];
   const action =
@@ -33,7 +31,7 @@ export function findExpiringRoot({
   ];
 }
 
-export function findExpiringClients({ nowMs, view }: RuleInput): Finding[] {
+export function findExpiringClients({ nowMs, view }: RuleInput): CoreFinding[] {
   const byExpiry = (view.cluster()?.clientCertificates ?? [])
     .filter((certificate) => certificate.revokedAtMs === undefined && !isTemporary(certificate))
     .sort((a, b) => a.expiresAtMs - b.expiresAtMs);
@@ -52,4 +50,10 @@ export function findExpiringClients({ nowMs, view }: RuleInput): Finding[] {
 /** A short-lived certificate is meant to expire, and would be a problem from its first day. */
 function isTemporary({ createdAtMs, expiresAtMs }: ClientCertificate): boolean {
   return expiresAtMs - createdAtMs <= CLIENT_NOTICE_MS;
+}
+
+/** Returns "expires on DAY" or "expired on DAY". */
+export function describeExpiry(notAfterMs: number, nowMs: number): string {
+  const day = new Date(notAfterMs).toISOString().replace(/T.*/, "");
+  return `${nowMs < notAfterMs ? "expires" : "expired"} on ${day}`;
 }

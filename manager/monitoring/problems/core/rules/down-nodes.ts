@@ -12,7 +12,7 @@ import { majorityOf } from "../../../../../shared/model/quorum.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { listRecords } from "../../../../store/records/core/read-records.js";
 import { DAMPING_MS } from "../damping.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
+import { type CoreFinding, type Finding, findingKey, type RuleInput } from "../finding.js";
 import { nodeArguments } from "./node-arguments.js";
 
 /** A host that has announced its shutdown is usually rebooting. */
@@ -20,7 +20,7 @@ const REBOOT_MS = 5 * MINUTE_MS;
 /** A user is working on a host that is drained, or whose turn in `cluster reboot` has begun. */
 const MAINTENANCE_MS = 15 * MINUTE_MS;
 
-export function findDownNodes({ absentManagers, view }: RuleInput): Finding[] {
+export function findDownNodes({ absentManagers, view }: RuleInput): CoreFinding[] {
   const absent = view
     .nodes()
     .filter((node) => node.status.state !== "ready" || absentManagers.has(node.id));
@@ -41,7 +41,7 @@ export function findDownNodes({ absentManagers, view }: RuleInput): Finding[] {
 }
 
 /** A single manager is the user's choice, and no problem. */
-export function findWeakQuorum({ absentManagers, view }: RuleInput): Finding[] {
+export function findWeakQuorum({ absentManagers, view }: RuleInput): CoreFinding[] {
   const managers = view.nodes().filter((node) => node.manager !== undefined);
   const absent = managers.filter(({ id }) => absentManagers.has(id));
   const reachable = managers.length - absent.length;

@@ -2,13 +2,13 @@
 import { DAY_MS } from "../../../../../shared/core/time.js";
 import { docsCommand } from "../../../../../shared/model/docs-command.js";
 import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
-import type { Finding, RuleInput } from "../finding.js";
+import type { CoreFinding, RuleInput } from "../finding.js";
 import { nodeArguments } from "./node-arguments.js";
 
 /** A cluster that is rebooted once a week has no problem. */
 const OVERDUE_AFTER_MS = 7 * DAY_MS;
 
-export function findDueReboots({ nowMs, view }: Pick<RuleInput, "nowMs" | "view">): Finding[] {
+export function findDueReboots({ nowMs, view }: Pick<RuleInput, "nowMs" | "view">): CoreFinding[] {
   const overdue = view
     .nodes()
     .filter((node) => node.status.state !== "down")

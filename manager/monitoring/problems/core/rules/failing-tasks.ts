@@ -28,16 +28,16 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
 import { DAMPING_MS } from "../damping.js";
-import { type Finding, findingKey } from "../finding.js";
+import { type CoreFinding, findingKey } from "../finding.js";
 import {
   dependencyCauses,
   hostCauses,
   type ServiceRuleInput,
   serviceSubject,
   suspectNodes,
+  volumeCauses,
 } from "./service-causes.js";
 import type { SlotFault } from "./slot-faults.js";
-import { volumeCauses } from "./volume-copies.js";
 
 const OPENS_AFTER_MS: Readonly<Record<SlotFault["kind"], number>> = {
   // The restarts that make a loop have already taken some time.
@@ -67,7 +67,7 @@ export function describeFailingTasks(
   input: ServiceRuleInput,
   service: Service,
   faults: readonly SlotFault[],
-): Finding | undefined {
+): CoreFinding | undefined {
   const { nowMs, view } = input;
   const [fault] = faults;
   if (fault === undefined) return undefined;

@@ -5,7 +5,7 @@
 import { shellWord } from "../../../../../shared/core/shell-word.js";
 import type { DiskShortage } from "../../../../../shared/docker-api/node-spec.js";
 import { isDown, type Node, nodeHostname } from "../../../../../shared/model/node.js";
-import type { Finding, RuleInput } from "../finding.js";
+import type { CoreFinding, RuleInput } from "../finding.js";
 
 const WORST_FIRST = ["full", "nearly-full", "filling"] as const;
 
@@ -25,14 +25,14 @@ const CONDITIONS = {
 /**
  * The last report of a node that is down is still a warning, because the disk may be the reason.
  */
-export function findFullDisks({ view }: Pick<RuleInput, "view">): Finding[] {
+export function findFullDisks({ view }: Pick<RuleInput, "view">): CoreFinding[] {
   return view
     .nodes()
     .map(judgeDisks)
     .filter((finding) => finding !== undefined);
 }
 
-function judgeDisks(node: Node): Finding | undefined {
+function judgeDisks(node: Node): CoreFinding | undefined {
   // An agent of release 0.4.0 reports only `Full`.
   const { Full: refusal, Shortages = [] } = node.description?.Disk ?? {};
   if (refusal === undefined && Shortages.length === 0) return undefined;

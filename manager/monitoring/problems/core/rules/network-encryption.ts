@@ -33,15 +33,15 @@ import {
 } from "../../../../networks/encryption/core/network-hosts.js";
 import { refusalReason } from "../../../../networks/encryption/core/plan-switch.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
+import { type CoreFinding, findingKey, type RuleInput } from "../finding.js";
 
-export function findExposedNetworks({ view }: RuleInput): Finding[] {
+export function findExposedNetworks({ view }: RuleInput): CoreFinding[] {
   const labels = view.cluster()?.spec.Labels;
   const untrusted = new Set(
     view.nodes().filter((node) => !isTrustedAddress(underlayAddress(node), labels)),
   );
   if (untrusted.size === 0) return [];
-  const findings: Finding[] = [];
+  const findings: CoreFinding[] = [];
   for (const network of view.networks().filter(isUnprotected)) {
     const hosts = hostsOn(view, network);
     const exposed = hosts.find((node) => untrusted.has(node));
@@ -62,7 +62,7 @@ export function findExposedNetworks({ view }: RuleInput): Finding[] {
 }
 
 /** One firewall usually blocks many paths, so all of them are one finding. */
-export function findBlockedEncryption({ view }: RuleInput): Finding[] {
+export function findBlockedEncryption({ view }: RuleInput): CoreFinding[] {
   // Packets that are lost in the first stage of a switch are only probes.
   const inUse = new Set(
     view
@@ -93,10 +93,10 @@ export function findBlockedEncryption({ view }: RuleInput): Finding[] {
 }
 
 /** Only networks that visitors need count, because a task that finds no host says why. */
-export function findHostsWithoutEncryption({ view }: RuleInput): Finding[] {
+export function findHostsWithoutEncryption({ view }: RuleInput): CoreFinding[] {
   const effect = effectOnVisitors(view);
   if (effect === undefined) return [];
-  const findings: Finding[] = [];
+  const findings: CoreFinding[] = [];
   for (const node of view.nodes()) {
     const problem = encryptionProblem(node);
     if (problem === undefined || !hasNetworkPlugin(node, "overlay")) continue;

@@ -15,7 +15,7 @@ import { isJob, type Service, serviceName } from "../../../../../shared/model/se
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import { localVolumes } from "../../../../../shared/model/volumes/local-volumes.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import type { Finding, RuleInput } from "../finding.js";
+import type { CoreFinding, RuleInput } from "../finding.js";
 import { serviceSubject } from "./service-causes.js";
 
 /** A kill has happened for certain, and nodes report it long enough to need no damping. */
@@ -27,8 +27,8 @@ interface HostKill extends MemoryKill {
   readonly host: string;
 }
 
-export function findMemoryKills({ view }: RuleInput): Finding[] {
-  const findings: Finding[] = [];
+export function findMemoryKills({ view }: RuleInput): CoreFinding[] {
+  const findings: CoreFinding[] = [];
   const byService = new Map<Service, HostKill[]>();
   for (const node of view.nodes()) {
     if (isDown(node)) continue;
@@ -53,7 +53,7 @@ function canRecur(kill: MemoryKill, { frame, revision }: Service): boolean {
   return kill.Revision === revision && frame.Mode?.Replicated?.Replicas !== 0;
 }
 
-function hostFinding(host: string): Finding {
+function hostFinding(host: string): CoreFinding {
   return {
     ...COMMON,
     subject: { Type: "node", Name: host },
@@ -62,7 +62,11 @@ function hostFinding(host: string): Finding {
   };
 }
 
-function serviceFinding(view: StoreView, service: Service, kills: readonly HostKill[]): Finding {
+function serviceFinding(
+  view: StoreView,
+  service: Service,
+  kills: readonly HostKill[],
+): CoreFinding {
   const name = serviceName(service.frame);
   const stack = service.frame.Labels?.[STACK_LABEL];
   const template = view.revision(service.id, service.revision)?.template ?? {};

@@ -5,15 +5,15 @@ import {
   nodeHostname,
   shownNetworkFault,
 } from "../../../../../shared/model/node.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
+import { type CoreFinding, findingKey, type RuleInput } from "../finding.js";
 
 /**
  * The wait is short, because the host has already tried a repair. It outlasts a firewall's reload.
  */
 const OPENS_AFTER_MS = 15_000;
 
-export function findNetworkFaults({ view }: RuleInput): Finding[] {
-  const findings: Finding[] = [];
+export function findNetworkFaults({ view }: RuleInput): CoreFinding[] {
+  const findings: CoreFinding[] = [];
   for (const node of view.nodes()) {
     const fault = shownNetworkFault(node.description);
     if (fault === undefined || isDown(node)) continue;

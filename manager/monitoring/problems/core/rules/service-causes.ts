@@ -11,6 +11,8 @@ import { fits, offeredResources, reservationOf } from "../../../../../shared/mod
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Task } from "../../../../../shared/model/task.js";
+import { volumesOfUser } from "../../../../scheduling/volumes/core/lookup/volume-users.js";
+import { userOfTask } from "../../../../scheduling/volumes/core/model/mounts.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
@@ -74,6 +76,13 @@ export function hostCauses({ argumentOf }: ServiceRuleInput, nodes: readonly Nod
     ...nodes.filter(hasFullDisk).map((node) => findingKey("node.disk", nodeHostname(node))),
     ...nodes.filter(hasNetworkFault).map((node) => findingKey("node.network", nodeHostname(node))),
   ];
+}
+
+/** The findings that may explain why a task waits for its volumes. */
+export function volumeCauses(view: StoreView, task: Task): string[] {
+  const user = userOfTask(view, task);
+  const volumes = user === undefined ? [] : volumesOfUser(view, user);
+  return volumes.map(({ key }) => findingKey("volume.copies", key));
 }
 
 function isAbsent({ status }: Node): boolean {

@@ -17,7 +17,7 @@ import { hasFailed } from "../../../../orchestration/explain/core/last-failure.j
 import type { StoreView } from "../../../../store/core/view.js";
 import { isTakenBack } from "../../../../store/records/core/read-releases.js";
 import { DAMPING_MS } from "../damping.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
+import { type CoreFinding, findingKey, type RuleInput } from "../finding.js";
 import {
   changeGraceMs,
   describeFailingTasks,
@@ -34,7 +34,7 @@ import {
 } from "./service-causes.js";
 import { type SlotFault, slotFaults } from "./slot-faults.js";
 
-export function findFailingServices(ruleInput: RuleInput): Finding[] {
+export function findFailingServices(ruleInput: RuleInput): CoreFinding[] {
   const input = serviceRuleInput(ruleInput);
   return input.view
     .services()
@@ -48,7 +48,7 @@ function reportsToItsOwner({ frame }: Service): boolean {
   return isOneOff(frame) || isBackupHelper(frame) || isDnsChallenge(frame);
 }
 
-function judgeService(input: ServiceRuleInput, service: Service): (Finding | undefined)[] {
+function judgeService(input: ServiceRuleInput, service: Service): (CoreFinding | undefined)[] {
   const { view } = input;
   const faults = slotFaults(input, service);
   if (service.schedule !== undefined) {
@@ -71,8 +71,8 @@ function judgeService(input: ServiceRuleInput, service: Service): (Finding | und
 function missingPrimary(
   view: StoreView,
   service: Service,
-  tasks: Finding | undefined,
-): Finding | undefined {
+  tasks: CoreFinding | undefined,
+): CoreFinding | undefined {
   const primary = describePrimary(view, service);
   if (primary === undefined || primary.claims === "one") return undefined;
   const name = serviceName(service.frame);
@@ -94,7 +94,7 @@ function missingPrimary(
   };
 }
 
-function pausedUpdate(view: StoreView, service: Service): Finding | undefined {
+function pausedUpdate(view: StoreView, service: Service): CoreFinding | undefined {
   const { frame, update } = service;
   if (update === undefined || !isUpdatePaused(update)) return undefined;
   const name = serviceName(frame);
@@ -119,7 +119,7 @@ function failedRun(
   view: StoreView,
   service: Service,
   { runs }: ScheduleState,
-): Finding | undefined {
+): CoreFinding | undefined {
   const run = runs.findLast(({ state }) => state === "completed" || state === "failed");
   if (run?.state !== "failed" || scheduleOf(service.frame)?.isSuspended === true) return undefined;
   const name = serviceName(service.frame);
@@ -142,7 +142,7 @@ function failingJob(
   input: ServiceRuleInput,
   service: Service,
   faults: readonly SlotFault[],
-): Finding | undefined {
+): CoreFinding | undefined {
   const [fault] = faults;
   const tasks = describeFailingTasks(input, service, faults);
   if (fault === undefined || tasks === undefined) return undefined;

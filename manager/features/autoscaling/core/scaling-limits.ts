@@ -1,18 +1,22 @@
 /** Finds the services that cannot follow their load. The autoscaler has already damped its verdicts. */
-import { MINUTE_MS } from "../../../../../shared/core/time.js";
-import { autoscaleSettings } from "../../../../../shared/features/autoscaling/core/settings.js";
-import { replicaCount, type ScalingLimit } from "../../../../../shared/model/scaling.js";
-import { type Service, serviceName } from "../../../../../shared/model/service.js";
-import { STACK_LABEL } from "../../../../../shared/model/stack.js";
-import type { Finding, RuleInput } from "../finding.js";
-import { changeGraceMs } from "./failing-tasks.js";
-import { dependencyCauses, serviceSubject, taskCauses } from "./service-causes.js";
+import { MINUTE_MS } from "../../../../shared/core/time.js";
+import { autoscaleSettings } from "../../../../shared/features/autoscaling/core/settings.js";
+import { replicaCount, type ScalingLimit } from "../../../../shared/model/scaling.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import type { Finding, RuleInput } from "../../../monitoring/problems/core/finding.js";
+import { changeGraceMs } from "../../../monitoring/problems/core/rules/failing-tasks.js";
+import {
+  dependencyCauses,
+  serviceSubject,
+  taskCauses,
+} from "../../../monitoring/problems/core/rules/service-causes.js";
 
 /** A maximum is meant to cut off short peaks, such as a batch of jobs. */
 const AT_MAXIMUM_MS = 5 * MINUTE_MS;
 
-export function findScalingLimits({ view }: RuleInput): Finding[] {
-  const findings: Finding[] = [];
+export function findScalingLimits({ view }: RuleInput): Finding<"service.scaling">[] {
+  const findings: Finding<"service.scaling">[] = [];
   for (const service of view.services()) {
     const limit = service.scaling?.limit;
     const settings = limit && autoscaleSettings(service.frame);

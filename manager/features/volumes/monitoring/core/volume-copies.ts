@@ -2,38 +2,30 @@
 import { shellWord } from "../../../../../shared/core/shell-word.js";
 import { docsCommand } from "../../../../../shared/model/docs-command.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
-import type { Task } from "../../../../../shared/model/task.js";
 import { shortCopyId } from "../../../../../shared/model/volumes/volume-words.js";
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
+import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import { moveBeforeRevert } from "../../../../scheduling/volumes/core/lookup/advice.js";
 import {
   allVolumes,
   blockingOperationOf,
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { usersOf, volumesOfUser } from "../../../../scheduling/volumes/core/lookup/volume-users.js";
+import { usersOf } from "../../../../scheduling/volumes/core/lookup/volume-users.js";
 import { keptName } from "../../../../scheduling/volumes/core/model/copy-names.js";
-import { slotName, userOfTask } from "../../../../scheduling/volumes/core/model/mounts.js";
+import { slotName } from "../../../../scheduling/volumes/core/model/mounts.js";
 import { currentNode } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
 
 /** How many hosts the cause names. */
 const HOSTS_SHOWN = 5;
 
-export function findUndecidedCopies({ view }: Pick<RuleInput, "view">): Finding[] {
+export function findUndecidedCopies({ view }: Pick<RuleInput, "view">): Finding<"volume.copies">[] {
   return allVolumes(view)
     .map((volume) => findingOf(view, volume))
     .filter((finding) => finding !== undefined);
 }
 
-/** The findings that may explain why a task waits for its volumes. */
-export function volumeCauses(view: StoreView, task: Task): string[] {
-  const user = userOfTask(view, task);
-  const volumes = user === undefined ? [] : volumesOfUser(view, user);
-  return volumes.map(({ key }) => findingKey("volume.copies", key));
-}
-
-function findingOf(view: StoreView, volume: Volume): Finding | undefined {
+function findingOf(view: StoreView, volume: Volume): Finding<"volume.copies"> | undefined {
   const { key } = volume;
   if (currentNode(view, volume) !== undefined) return undefined;
   const copies = volume.copies.filter((copy) => isUndecided(view, volume, copy));

@@ -3,9 +3,10 @@ import { expect, test } from "vitest";
 
 import { nodeHostname } from "../../../../../shared/model/node.js";
 import { ReleasedProject, web } from "../../../../../test/setup/released-project.js";
+import { findProblems } from "../../../../monitoring/problems/core/find-problems.js";
+import { ruleInput } from "../../../../monitoring/problems/rule-input.js";
 import { anonymousCopies } from "../../../../scheduling/volumes/core/model/anonymous-volumes.js";
-import { ruleInput } from "../../rule-input.js";
-import { findProblems } from "../find-problems.js";
+import { FEATURES } from "../../../features.js";
 
 const SETTLE_MS = 20_000;
 
@@ -17,7 +18,10 @@ test.each([
   await using project = await ReleasedProject.start();
   const { swarm } = project;
   const causes = (): string[] =>
-    findProblems(ruleInput(project.state, { managerStatus: () => undefined }, swarm.clock.wallMs()))
+    findProblems(
+      ruleInput(project.state, { managerStatus: () => undefined }, swarm.clock.wallMs()),
+      FEATURES,
+    )
       .filter(({ kind }) => kind === "volume.copies")
       .map(({ cause }) => cause);
   await project.deployed(web("db:1", "volumes: [/data]"));

@@ -13,15 +13,12 @@ import { formatUtc } from "../../../../../shared/model/timestamp.js";
 import type { BackupLog } from "../../../../../shared/records/backups.js";
 import type { EndedOperation } from "../../../../../shared/records/volume-operation.js";
 import {
-  isLasting,
-  lastFailure,
-} from "../../../../features/volumes/operations/core/backup-log/failures.js";
-import { volumeOf } from "../../../../features/volumes/operations/core/copies.js";
-import { doubtAbout } from "../../../../features/volumes/operations/core/distributed/content.js";
-import {
-  isOverdue,
-  policyInEffect,
-} from "../../../../features/volumes/operations/core/schedules/schedule.js";
+  type Finding,
+  keyOf,
+  type RuleInput,
+} from "../../../../monitoring/problems/core/finding.js";
+import { downNodeKeys } from "../../../../monitoring/problems/core/rules/down-nodes.js";
+import { taskCauses } from "../../../../monitoring/problems/core/rules/service-causes.js";
 import {
   allVolumes,
   backupLogOf,
@@ -33,11 +30,22 @@ import {
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { currentCopy } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
-import { downNodeKeys } from "./down-nodes.js";
-import { taskCauses } from "./service-causes.js";
+import { isLasting, lastFailure } from "../../operations/core/backup-log/failures.js";
+import { volumeOf } from "../../operations/core/copies.js";
+import { doubtAbout } from "../../operations/core/distributed/content.js";
+import { isOverdue, policyInEffect } from "../../operations/core/schedules/schedule.js";
+
+export const BACKUP_PROBLEM_KINDS = [
+  "backup.repository",
+  "backup.failing",
+  "backup.overdue",
+  "backup.unverified",
+] as const;
+
+type BackupFinding = Finding<(typeof BACKUP_PROBLEM_KINDS)[number]>;
 
 const REPOSITORY = { Type: "cluster", Name: "repository" };
+const REPOSITORY_KEY = keyOf({ kind: "backup.repository", subject: REPOSITORY });
 /** How many volumes a sentence or a command names. */
 const NAMED_MAX = 5;
 /** A schedule notices a jump of the clock within a minute, and then begins the missed backup. */
@@ -55,7 +63,7 @@ interface Failure extends EndedOperation {
   readonly source: Source;
 }
 
-export function findBackupProblems({ nowMs, view }: RuleInput): Finding[] {
+export function findBackupProblems({ nowMs, view }: RuleInput): BackupFinding[] {
   const sources = sourcesOf(view);
   if (sources.length === 0) return [];
   const { settings } = repositoryFacts(view);
@@ -96,7 +104,7 @@ function hasStoredBackup(failure: EndedOperation, { lastGoodMs = -Infinity }: Ba
   return isBackup(failure) && lastGoodMs > failure.startedAtMs - SECOND_MS;
 }
 
-function missingRepository(sources: readonly Source[]): Finding {
+function missingRepository(sources: readonly Source[]): BackupFinding {
   const named = sources.slice(0, NAMED_MAX).map(({ key }) => key);
   const more = sources.length > NAMED_MAX ? ` and ${sources.length - NAMED_MAX} more` : "";
   return {
@@ -109,7 +117,7 @@ function missingRepository(sources: readonly Source[]): Finding {
   };
 }
 
-function brokenRepository(address: string, all: readonly Failure[]): Finding[] {
+function brokenRepository(address: string, all: readonly Failure[]): BackupFinding[] {
   const failures = all.filter(({ reason }) => reason === "repository");
   const [latest] = failures.toSorted((a, b) => b.endedAtMs - a.endedAtMs);
   if (latest === undefined) return [];
@@ -136,14 +144,19 @@ function commandsToRepeat(failures: readonly Failure[]): string[] {
   return [`\`skep backup run ${keys.join(" ")}\``, ...verifications];
 }
 
-function failedOperation(view: StoreView, failure: Failure, all: readonly Failure[]): Finding {
+function failedOperation(
+  view: StoreView,
+  failure: Failure,
+  all: readonly Failure[],
+): BackupFinding {
   const { id, message, operation, reason, source } = failure;
   const kind = isBackup(failure) ? "backup.failing" : "backup.unverified";
   const causedBy: string[] = [];
-  if (reason === "repository") causedBy.push(findingKey("backup.repository", REPOSITORY.Name));
+  if (reason === "repository") causedBy.push(REPOSITORY_KEY);
   else if (reason !== "check") causedBy.push(...dependenciesOf(view, source));
   const firstOfGroup = all.find((other) => other.id === id) ?? failure;
-  if (firstOfGroup !== failure) causedBy.push(findingKey(kind, firstOfGroup.source.key));
+  if (firstOfGroup !== failure)
+    causedBy.push(keyOf({ kind, ...commonFields(firstOfGroup.source) }));
   return {
     kind,
     ...commonFields(source),
@@ -170,7 +183,7 @@ function remedyOfDoubt(key: string): string {
 }
 
 /** The next scheduled backup would fail for this reason, but that may be a day away. */
-function doubtfulContent(view: StoreView, source: Source): Finding | undefined {
+function doubtfulContent(view: StoreView, source: Source): BackupFinding | undefined {
   const { key } = source;
   const data = findDistributed(view, key);
   if (data === undefined || operationOf(view, key) !== undefined) return undefined;
@@ -185,7 +198,7 @@ function doubtfulContent(view: StoreView, source: Source): Finding | undefined {
   };
 }
 
-function overdueBackup(view: StoreView, source: Source, nowMs: number): Finding | undefined {
+function overdueBackup(view: StoreView, source: Source, nowMs: number): BackupFinding | undefined {
   const { key, log, policy } = source;
   if (!isOverdue(log, policy, nowMs)) return undefined;
   const running = operationOf(view, key);
@@ -206,7 +219,7 @@ function overdueBackup(view: StoreView, source: Source, nowMs: number): Finding 
       running === undefined
         ? `Run ${run}.`
         : `A ${operationNoun(running.operation)} is under way, and \`skep backup ls\` shows its step. If it is stuck, run \`skep backup cancel ${key}\`${afterwards}.`,
-    causedBy: [findingKey("backup.repository", REPOSITORY.Name), ...dependenciesOf(view, source)],
+    causedBy: [REPOSITORY_KEY, ...dependenciesOf(view, source)],
     // After an outage, or with a new repository, the missed backups begin by themselves.
     ...(isCatchingUp && { opensAfterMs: HOUR_MS }),
     ...(isDue && running === undefined && { opensAfterMs: SCHEDULE_DELAY_MS }),

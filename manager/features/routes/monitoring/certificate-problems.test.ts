@@ -1,24 +1,19 @@
 // Each remedy runs as it is printed, against the real API. The tests store what an ACME order would.
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../../../shared/core/time.js";
-import { ROUTER_SERVICE } from "../../../../../shared/model/router.js";
-import { STACK_LABEL } from "../../../../../shared/model/stack.js";
-import { selfSigned } from "../../../../../test/routes/self-signed.js";
-import { runAdvice } from "../../../../../test/setup/advice.js";
-import { ApiFixture } from "../../../../../test/setup/api-fixture.js";
-import { patientClock } from "../../../../../test/setup/patient-clock.js";
-import { runSkep } from "../../../../../test/setup/run-skep.js";
-import {
-  type FailedAttempt,
-  nextFailure,
-  nextStep,
-} from "../../../../features/routes/certificates/core/attempts.js";
-import { acmeState } from "../../../../features/routes/certificates/name-state.js";
-import { noteStatus } from "../../../../features/routes/certificates/note-status.js";
-import { createRecord } from "../../../../store/records/write-records.js";
-import { readCertificates } from "../../rule-input.js";
-import { findFailingCertificates } from "./route-certificates.js";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../../shared/core/time.js";
+import { ROUTER_SERVICE } from "../../../../shared/model/router.js";
+import { STACK_LABEL } from "../../../../shared/model/stack.js";
+import { selfSigned } from "../../../../test/routes/self-signed.js";
+import { runAdvice } from "../../../../test/setup/advice.js";
+import { ApiFixture } from "../../../../test/setup/api-fixture.js";
+import { patientClock } from "../../../../test/setup/patient-clock.js";
+import { runSkep } from "../../../../test/setup/run-skep.js";
+import { createRecord } from "../../../store/records/write-records.js";
+import { type FailedAttempt, nextFailure, nextStep } from "../certificates/core/attempts.js";
+import { acmeState } from "../certificates/name-state.js";
+import { noteStatus } from "../certificates/note-status.js";
+import { findCertificateProblems } from "./certificate-problems.js";
 
 const SHOP = "shop.example.com";
 const WWW = "www.example.com";
@@ -40,8 +35,7 @@ afterEach(() => api[Symbol.asyncDispose]());
 function findings(daysLater = 0) {
   const view = api.store.committed;
   const nowMs = patientClock.wallMs() + daysLater * DAY_MS;
-  const certificates = readCertificates(view, nowMs);
-  return findFailingCertificates({ view, nowMs, certificates, absentManagers: new Map() });
+  return findCertificateProblems({ view, nowMs, absentManagers: new Map() });
 }
 
 const route = (routes: string) =>

@@ -1,14 +1,16 @@
 /** Services that should share a directory, and are tied to different hosts. Only a user knows which files count. */
+import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
+import { nodeArguments } from "../../../../monitoring/problems/core/rules/node-arguments.js";
+import { serviceSubject } from "../../../../monitoring/problems/core/rules/service-causes.js";
 import {
   adviseReunion,
   describeSplit,
   directorySplits,
 } from "../../../../scheduling/volumes/core/directories/directory-splits.js";
-import type { Finding, RuleInput } from "../finding.js";
-import { nodeArguments } from "./node-arguments.js";
-import { serviceSubject } from "./service-causes.js";
 
-export function findSplitDirectories({ view }: Pick<RuleInput, "view">): Finding[] {
+export function findSplitDirectories({
+  view,
+}: Pick<RuleInput, "view">): Finding<"volume.copies">[] {
   return directorySplits(view).map((split) => ({
     kind: "volume.copies",
     subject: serviceSubject(split.services[0]).subject,

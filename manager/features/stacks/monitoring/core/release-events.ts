@@ -1,8 +1,10 @@
 /** A new release is an event, whose action is its outcome. So is a later change of that outcome. */
-import type { RecordChange } from "../../../store/records/core/read-records.js";
-import type { ClusterEvent } from "./cluster-event.js";
+import type { ClusterEvent } from "../../../../monitoring/events/core/cluster-event.js";
+import type { StoreEvent } from "../../../../store/core/change.js";
+import { recordChange } from "../../../../store/records/core/read-records.js";
 
-export function releaseEvents({ after, before }: RecordChange): readonly ClusterEvent[] {
+export function releaseEvents(change: StoreEvent): readonly ClusterEvent[] {
+  const { after, before } = recordChange(change) ?? {};
   if (after?.kind !== "release") return [];
   const { release } = after.facts;
   const { By, Message, Outcome, RollbackOf, Source, Stack } = release;

@@ -1,13 +1,16 @@
 /** The certificates of routes as metrics. Only the leader reports them. */
-import { SECOND_MS } from "../../../shared/core/time.js";
-import { gauge, type Metric } from "../../../shared/metrics/core/metric.js";
-import { securedRoutes } from "../../features/routes/certificates/core/housekeeping.js";
-import { warningMs } from "../../features/routes/certificates/core/lifetime.js";
-import { routeCertificates } from "../../features/routes/certificates/route-certificates.js";
-import type { StoreView } from "../../store/core/view.js";
+import { SECOND_MS } from "../../../../shared/core/time.js";
+import { gauge, type Metric } from "../../../../shared/metrics/core/metric.js";
+import type { LeaderFigures } from "../../../monitoring/metrics/core/cluster-metrics.js";
+import { securedRoutes } from "../certificates/core/housekeeping.js";
+import { warningMs } from "../certificates/core/lifetime.js";
+import { routeCertificates } from "../certificates/route-certificates.js";
 
-/** @param view undefined unless this manager leads: the metrics then have no samples */
-export function certificateMetrics(view: StoreView | undefined, wallMs: number): readonly Metric[] {
+export function certificateMetrics(
+  leader: Pick<LeaderFigures, "view"> | undefined,
+  wallMs: number,
+): readonly Metric[] {
+  const view = leader?.view;
   const certificates = view && routeCertificates(view, wallMs);
   const hosts = [...(view ? securedRoutes(view) : [])].map(([name, route]) => ({
     labels: { name, source: route.tls.kind },

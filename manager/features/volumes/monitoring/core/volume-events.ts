@@ -1,18 +1,21 @@
 /** Events of volumes and their operations. Each follows from one change of a record. */
-import { isBackupOperation } from "../../../../shared/model/backup.js";
-import type { StoredRecord } from "../../../../shared/records/record.js";
-import type { VolumeCopy, VolumeFacts } from "../../../../shared/records/volume.js";
-import type { EndedOperation } from "../../../../shared/records/volume-operation.js";
-import { operationOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import type { RecordChange } from "../../../store/records/core/read-records.js";
-import type { Attributes, ClusterEvent, EventContext } from "./cluster-event.js";
+import { isBackupOperation } from "../../../../../shared/model/backup.js";
+import type { StoredRecord } from "../../../../../shared/records/record.js";
+import type { VolumeCopy, VolumeFacts } from "../../../../../shared/records/volume.js";
+import type { EndedOperation } from "../../../../../shared/records/volume-operation.js";
+import type {
+  Attributes,
+  ClusterEvent,
+  EventContext,
+} from "../../../../monitoring/events/core/cluster-event.js";
+import { operationOf } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import type { StoreEvent } from "../../../../store/core/change.js";
+import { recordChange } from "../../../../store/records/core/read-records.js";
 
 type Operation = Partial<EndedOperation> & Pick<EndedOperation, "by" | "operation">;
 
-export function volumeEvents(
-  { after, before }: RecordChange,
-  context: EventContext,
-): readonly ClusterEvent[] {
+export function volumeEvents(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
+  const { after, before } = recordChange(change) ?? {};
   if (after?.kind === "volume-operation" && before === undefined) {
     const { by, operation, volumes } = after.facts;
     return volumes.map((key) => operationEvent(key, { by, operation }, after.updatedAtMs));

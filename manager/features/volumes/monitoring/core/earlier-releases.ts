@@ -1,13 +1,11 @@
 /** The events of a leader of release 0.3.0, which keeps its operations in the table of backups. */
-import type { BackupRecord } from "../../../../shared/model/backup.js";
-import type { Change, ClusterEvent } from "./cluster-event.js";
+import type { ClusterEvent } from "../../../../monitoring/events/core/cluster-event.js";
+import type { StoreEvent } from "../../../../store/core/change.js";
 import { newlyEnded, operationEvent } from "./volume-events.js";
 
-export function earlierBackupEvents({
-  after,
-  before,
-}: Change<BackupRecord>): readonly ClusterEvent[] {
-  if (after === undefined) return [];
+export function earlierBackupEvents(change: StoreEvent): readonly ClusterEvent[] {
+  if (change.type !== "backup" || change.after === undefined) return [];
+  const { after, before } = change;
   const { history, id, run, updatedAtMs } = after;
   const started = run && run.id !== before?.run?.id ? [run] : [];
   return [...newlyEnded(before?.history ?? [], history), ...started].map((operation) =>

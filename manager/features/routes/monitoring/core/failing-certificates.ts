@@ -1,25 +1,20 @@
 /** Finds the host names whose certificate is missing, expires, or cannot be renewed. */
 import { HOUR_MS, MINUTE_MS } from "../../../../../shared/core/time.js";
+import type { Route } from "../../../../../shared/model/route.js";
 import { ROUTER_SERVICE } from "../../../../../shared/model/router.js";
 import { formatUtc } from "../../../../../shared/model/timestamp.js";
 import {
-  type NameState,
-  presentFailure,
-} from "../../../../features/routes/certificates/core/attempts.js";
-import { warningMs } from "../../../../features/routes/certificates/core/lifetime.js";
-import { allowedMs } from "../../../../features/routes/certificates/core/retry.js";
-import {
-  claimedRoutes,
-  routerService,
-  stackOf,
-} from "../../../../features/routes/core/claimed-routes.js";
+  type Finding,
+  findingKey,
+  keyOf,
+  type RuleInput,
+} from "../../../../monitoring/problems/core/finding.js";
+import { describeExpiry } from "../../../../monitoring/problems/core/rules/cluster-certificates.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import {
-  type CertificateInput,
-  describeExpiry,
-  type RouteCertificate,
-} from "../certificate-input.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
+import { type NameState, presentFailure } from "../../certificates/core/attempts.js";
+import { warningMs } from "../../certificates/core/lifetime.js";
+import { allowedMs } from "../../certificates/core/retry.js";
+import { claimedRoutes, routerService, stackOf } from "../../core/claimed-routes.js";
 
 /**
  * A first order gets this long: the routers pull their image, and a DNS challenge waits for its
@@ -32,18 +27,34 @@ const ORDER_MS = 15 * MINUTE_MS;
  */
 const RENEWAL_MS = HOUR_MS;
 
+export type CertificateFinding = Finding<"certificate.route">;
+
+/** What the rule knows beyond the state, because pure code cannot parse a certificate. */
+export interface RouteCertificate {
+  readonly route: Route;
+  readonly served?: { readonly notBeforeMs: number; readonly notAfterMs: number };
+  /** What is wrong with the certificate, as `skep route ls` shows it. */
+  readonly problem?: string;
+  /** Present if the certificate is ordered from an ACME directory. */
+  readonly acme?: NameState;
+}
+
 interface Diagnosis extends Pick<Finding, "causedBy" | "opensAfterMs" | "remedy"> {
   readonly reason?: string | undefined;
   /** The secret or the authority that is at fault. All its host names are one problem. */
   readonly origin?: string;
 }
 
-export function findFailingCertificates(input: RuleInput & CertificateInput): Finding[] {
-  const { certificates, nowMs, view } = input;
-  const findings: Finding[] = [];
+/** @param certificates one for each host name, sorted by that name */
+export function findFailingCertificates(
+  input: RuleInput,
+  certificates: readonly RouteCertificate[],
+): CertificateFinding[] {
+  const { nowMs, view } = input;
+  const findings: CertificateFinding[] = [];
   const firstHosts = new Map<string, string>();
   let stacks: ReadonlyMap<string, ReadonlySet<string>> | undefined;
-  for (const certificate of certificates.routes) {
+  for (const certificate of certificates) {
     const diagnosis = diagnose(certificate, input);
     if (diagnosis === undefined) continue;
     const { host } = certificate.route;
@@ -53,16 +64,19 @@ export function findFailingCertificates(input: RuleInput & CertificateInput): Fi
     stacks ??= stacksByHost(view);
     const state = defectOf(certificate, nowMs) ?? "cannot be renewed";
     findings.push({
-      kind: "certificate.route",
-      subject: { Type: "certificate", Name: host },
+      ...identityOf(host),
       severity: losesVisitors(certificate, nowMs) ? "critical" : "warning",
       cause: `The certificate of ${host} ${state}${reason === undefined ? "" : `: ${reason}`}`,
       stacks: [...(stacks.get(host) ?? [])],
       ...fields,
-      ...(firstHost !== undefined && { causedBy: [findingKey("certificate.route", firstHost)] }),
+      ...(firstHost !== undefined && { causedBy: [keyOf(identityOf(firstHost))] }),
     });
   }
   return findings;
+}
+
+function identityOf(host: string): Pick<CertificateFinding, "kind" | "subject"> {
+  return { kind: "certificate.route", subject: { Type: "certificate", Name: host } };
 }
 
 /** Says what is wrong with the served certificate. Returns undefined if it is good. */

@@ -1,22 +1,23 @@
 /** Backups and kept copies as metrics. Only the leader reports them. */
-import { SECOND_MS } from "../../../shared/core/time.js";
-import { gauge, type Metric, type Sample } from "../../../shared/metrics/core/metric.js";
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import type { BackupLog } from "../../../shared/records/backups.js";
-import { lastFailure } from "../../features/volumes/operations/core/backup-log/failures.js";
-import {
-  isOverdue,
-  policyInEffect,
-} from "../../features/volumes/operations/core/schedules/schedule.js";
+import { SECOND_MS } from "../../../../../shared/core/time.js";
+import { gauge, type Metric, type Sample } from "../../../../../shared/metrics/core/metric.js";
+import { CLUSTER_BACKUP } from "../../../../../shared/model/backup.js";
+import type { BackupLog } from "../../../../../shared/records/backups.js";
+import type { LeaderFigures } from "../../../../monitoring/metrics/core/cluster-metrics.js";
 import {
   allVolumes,
   backupLogOf,
   type OwnedPolicy,
-} from "../../scheduling/volumes/core/lookup/read-volumes.js";
-import type { StoreView } from "../../store/core/view.js";
+} from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import { lastFailure } from "../../operations/core/backup-log/failures.js";
+import { isOverdue, policyInEffect } from "../../operations/core/schedules/schedule.js";
 
-/** @param view undefined unless this manager leads: the metrics then have no samples */
-export function backupMetrics(view: StoreView | undefined, wallMs: number): readonly Metric[] {
+export function backupMetrics(
+  leader: Pick<LeaderFigures, "view"> | undefined,
+  wallMs: number,
+): readonly Metric[] {
+  const view = leader?.view;
   const all = view ? allVolumes(view) : [];
   const volumes = view
     ? backupSources(

@@ -11,9 +11,9 @@ import {
 } from "../../../../../test/backups/operation-world.js";
 import { emptyDisks, start } from "../../../../../test/backups/replicated-world.js";
 import { runAdvice } from "../../../../../test/setup/advice.js";
-import { RepositoryError } from "../../../../features/volumes/backups/core/repository-error.js";
-import { putRepository, readRepository } from "../../../../features/volumes/backups/repository.js";
-import { findBackupProblems } from "./backups.js";
+import { RepositoryError } from "../../backups/core/repository-error.js";
+import { putRepository, readRepository } from "../../backups/repository.js";
+import { findBackupProblems } from "./backup-problems.js";
 
 const HOUR = 3_600;
 const RETRY = 300;

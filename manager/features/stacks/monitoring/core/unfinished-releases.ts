@@ -2,19 +2,16 @@
 import type { Release } from "../../../../../shared/docker-api/release.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { shortName } from "../../../../../shared/model/stack.js";
-import { awaitedHost } from "../../../../features/stacks/deployments/core/lost-hosts.js";
-import { undoTarget } from "../../../../features/stacks/releases/core/history.js";
-import {
-  isMigration,
-  waitsToMigrate,
-} from "../../../../features/stacks/releases/core/migrations.js";
+import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { listRecords } from "../../../../store/records/core/read-records.js";
 import { hasVersionOf, releaseRecords } from "../../../../store/records/core/read-releases.js";
-import type { Finding, RuleInput } from "../finding.js";
+import { awaitedHost } from "../../deployments/core/lost-hosts.js";
+import { undoTarget } from "../../releases/core/history.js";
+import { isMigration, waitsToMigrate } from "../../releases/core/migrations.js";
 
-export function findUnfinishedReleases({ view }: RuleInput): Finding[] {
-  const findings: Finding[] = [];
+export function findUnfinishedReleases({ view }: RuleInput): Finding<"release.unfinished">[] {
+  const findings: Finding<"release.unfinished">[] = [];
   for (const { facts } of listRecords(view, "release")) {
     const { release, unfinished } = facts;
     if (unfinished === undefined) continue;

@@ -1,14 +1,17 @@
 /** The routes of a service that fail or recover together are one event, whichever manager leads. */
-import type { ServiceId } from "../../../../shared/model/ids.js";
-import { serviceName } from "../../../../shared/model/service.js";
-import { failuresByRoute } from "../../../features/routes/traffic/core/route-health.js";
-import type { RecordChange } from "../../../store/records/core/read-records.js";
-import type { Attributes, ClusterEvent, EventContext } from "./cluster-event.js";
+import type { ServiceId } from "../../../../../shared/model/ids.js";
+import { serviceName } from "../../../../../shared/model/service.js";
+import type {
+  Attributes,
+  ClusterEvent,
+  EventContext,
+} from "../../../../monitoring/events/core/cluster-event.js";
+import type { StoreEvent } from "../../../../store/core/change.js";
+import { recordChange } from "../../../../store/records/core/read-records.js";
+import { failuresByRoute } from "../../traffic/core/route-health.js";
 
-export function routeEvents(
-  { after, before }: RecordChange,
-  context: EventContext,
-): readonly ClusterEvent[] {
+export function routeEvents(change: StoreEvent, context: EventContext): readonly ClusterEvent[] {
+  const { after, before } = recordChange(change) ?? {};
   if (after?.kind !== "route-health") return [];
   const { facts, key, uid, updatedAtMs } = after;
   const former = failuresByRoute(before?.kind === "route-health" ? before.facts : undefined);

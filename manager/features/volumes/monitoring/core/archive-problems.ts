@@ -3,24 +3,24 @@ import { docsCommand } from "../../../../../shared/model/docs-command.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
-import {
-  isLasting,
-  lastFailure,
-} from "../../../../features/volumes/operations/core/backup-log/failures.js";
-import { openSpan } from "../../../../features/volumes/operations/core/backups/archive-spans.js";
+import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
+import { taskCauses } from "../../../../monitoring/problems/core/rules/service-causes.js";
 import { allVolumes, policyOf } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import type { Finding, RuleInput } from "../finding.js";
-import { taskCauses } from "./service-causes.js";
+import { isLasting, lastFailure } from "../../operations/core/backup-log/failures.js";
+import { openSpan } from "../../operations/core/backups/archive-spans.js";
 
-export function findArchiveProblems({ view }: RuleInput): Finding[] {
+export function findArchiveProblems({ view }: RuleInput): Finding<"backup.archive">[] {
   return allVolumes(view)
     .filter(({ backups }) => backups.archive !== undefined)
     .map((volume) => archiveProblem(view, volume))
     .filter((finding) => finding !== undefined);
 }
 
-function archiveProblem(view: StoreView, { backups, key }: Volume): Finding | undefined {
+function archiveProblem(
+  view: StoreView,
+  { backups, key }: Volume,
+): Finding<"backup.archive"> | undefined {
   const { service } = policyOf(view, key) ?? {};
   if (service === undefined || backups.archive === undefined) return undefined;
   const stack = service.frame.Labels?.[STACK_LABEL];

@@ -6,12 +6,12 @@ import {
   OUTSIDE_CAUSE_ADVICE,
 } from "../../../../../shared/model/release.js";
 import { runningRetry } from "../../../../leader/operations/core/read-watches.js";
+import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord, listRecords } from "../../../../store/records/core/read-records.js";
 import { allReleases, releaseKey } from "../../../../store/records/core/read-releases.js";
-import type { Finding, RuleInput } from "../finding.js";
 
-export function findUndoneReleases({ view }: RuleInput): Finding[] {
+export function findUndoneReleases({ view }: RuleInput): Finding<"release.undone">[] {
   const runningUndos = listRecords(view, "deployment")
     .map(({ facts }) => facts.release)
     .filter(isUndo);
@@ -29,7 +29,7 @@ function isUndo({ UndoOf }: Release): boolean {
   return UndoOf !== undefined;
 }
 
-function describeUndo(view: StoreView, undo: Release): Finding {
+function describeUndo(view: StoreView, undo: Release): Finding<"release.undone"> {
   const { RollbackOf: target = 0, Stack: stack, UndoOf: failedNumber = 0 } = undo;
   const failedKey = releaseKey({ Stack: stack, Number: failedNumber });
   const failed = findRecord(view, "release", failedKey)?.facts.release;

@@ -4,12 +4,23 @@ import type { ServiceId } from "../../../../../shared/model/ids.js";
 import { ROUTER_SERVICE } from "../../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import type { RouteFailure } from "../../../../../shared/records/route-health.js";
-import { routerService } from "../../../../features/routes/core/claimed-routes.js";
+import {
+  type Finding,
+  findingKey,
+  type RuleInput,
+} from "../../../../monitoring/problems/core/finding.js";
+import {
+  adviseRepair,
+  changeGraceMs,
+} from "../../../../monitoring/problems/core/rules/failing-tasks.js";
+import {
+  dependencyCauses,
+  serviceSubject,
+  taskCauses,
+} from "../../../../monitoring/problems/core/rules/service-causes.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { listRecords } from "../../../../store/records/core/read-records.js";
-import { type Finding, findingKey, type RuleInput } from "../finding.js";
-import { adviseRepair, changeGraceMs } from "./failing-tasks.js";
-import { dependencyCauses, serviceSubject, taskCauses } from "./service-causes.js";
+import { routerService } from "../../core/claimed-routes.js";
 
 /**
  * The watch of a release needs this much longer than the route monitor for its verdict. The finding
@@ -17,8 +28,8 @@ import { dependencyCauses, serviceSubject, taskCauses } from "./service-causes.j
  */
 const VERDICT_MS = 15 * SECOND_MS;
 
-export function findFailingRoutes({ view }: RuleInput): Finding[] {
-  const findings: Finding[] = [];
+export function findFailingRoutes({ view }: RuleInput): Finding<"route.failing">[] {
+  const findings: Finding<"route.failing">[] = [];
   for (const { facts, key } of listRecords(view, "route-health")) {
     const service = view.service(key as ServiceId);
     const failure = service && facts.failures.find((stored) => stillHolds(view, service, stored));

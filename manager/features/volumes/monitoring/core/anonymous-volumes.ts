@@ -10,6 +10,7 @@ import type { Service } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import { hostDirectories } from "../../../../../shared/model/volumes/host-directories.js";
 import { localVolumes } from "../../../../../shared/model/volumes/local-volumes.js";
+import type { Finding, RuleInput } from "../../../../monitoring/problems/core/finding.js";
 import {
   anonymousCopies,
   type AnonymousCopy,
@@ -18,10 +19,11 @@ import {
 import { parseSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
-import type { Finding, RuleInput } from "../finding.js";
 
-export function findMissedAnonymousVolumes({ view }: Pick<RuleInput, "view">): Finding[] {
-  const findings: Finding[] = [];
+export function findMissedAnonymousVolumes({
+  view,
+}: Pick<RuleInput, "view">): Finding<"volume.copies">[] {
+  const findings: Finding<"volume.copies">[] = [];
   const written = anonymousCopies(view.nodes(), ({ Untouched }) => Untouched === false);
   for (const copy of written) {
     const service = view.service(copy.ServiceID as ServiceId);
@@ -48,7 +50,10 @@ function wasMissed(view: StoreView, service: Service, copy: AnonymousCopy): bool
   return relocatedMs < Date.parse(copy.CreatedAt);
 }
 
-function findingOf({ frame }: Service, { Name, node, Slot, Target }: AnonymousCopy): Finding {
+function findingOf(
+  { frame }: Service,
+  { Name, node, Slot, Target }: AnonymousCopy,
+): Finding<"volume.copies"> {
   const stack = frame.Labels?.[STACK_LABEL];
   // A host chooses the names of its volumes, and users paste remedies into a shell.
   const volume = /^[\w-]+$/.test(Name) ? Name : shellWord(Name);

@@ -2,7 +2,7 @@
 import { autoscaleSettings } from "../../../../shared/features/autoscaling/core/settings.js";
 import { gauge, type Metric, type Sample } from "../../../../shared/metrics/core/metric.js";
 import { serviceName } from "../../../../shared/model/service.js";
-import type { LeaderFigures } from "./cluster-metrics.js";
+import type { LeaderFigures } from "../../../monitoring/metrics/core/cluster-metrics.js";
 
 /** @param figures undefined unless this manager leads: the metrics then have no samples */
 export function scalingMetrics(figures: LeaderFigures | undefined): readonly Metric[] {

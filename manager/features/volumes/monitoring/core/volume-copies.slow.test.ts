@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 import { OperationWorld } from "../../../../../test/backups/operation-world.js";
 import { checkedCommands, runAdvice } from "../../../../../test/setup/advice.js";
-import { findFailingServices } from "./services.js";
+import { findFailingServices } from "../../../../monitoring/problems/core/rules/services.js";
 import { findUndecidedCopies } from "./volume-copies.js";
 
 const WITH_BACKUPS = "skep.backup.data.keep=all";

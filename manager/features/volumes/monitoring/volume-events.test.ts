@@ -1,11 +1,11 @@
 /** The events, notifications and metrics that follow from the records of volumes. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { VolumeApi } from "../../../test/setup/volume-api.js";
-import { notificationOf } from "../../features/notifications/core/notification.js";
-import { findVolume } from "../../scheduling/volumes/core/lookup/read-volumes.js";
-import { putVolume } from "../../scheduling/volumes/write-volumes.js";
-import { backupMetrics } from "../metrics/backup-metrics.js";
+import { VolumeApi } from "../../../../test/setup/volume-api.js";
+import { findVolume } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { putVolume } from "../../../scheduling/volumes/write-volumes.js";
+import { notificationOf } from "../../notifications/core/notification.js";
+import { backupMetrics } from "./core/backup-metrics.js";
 
 let world: VolumeApi;
 beforeEach(async () => {
@@ -51,7 +51,7 @@ test("a kept copy and the end of a policy are announced once", async () => {
     KEPT,
     "volume policy-removed: Volume data has no backup policy any more",
   ]);
-  expect(backupMetrics(world.api.store.committed, 0).at(-1)).toMatchObject({
+  expect(backupMetrics({ view: world.api.store.committed }, 0).at(-1)).toMatchObject({
     name: "skep_volume_kept_copies",
     samples: [{ labels: { volume: "data" }, value: 1 }],
   });

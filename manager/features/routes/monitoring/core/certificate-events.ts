@@ -2,11 +2,13 @@
  * Events of the certificates of routes. Each follows from one change of a record, so it occurs
  * once, whichever manager leads.
  */
-import type { Facts, StoredRecord } from "../../../../shared/records/record.js";
-import type { RecordChange } from "../../../store/records/core/read-records.js";
-import type { Attributes, ClusterEvent } from "./cluster-event.js";
+import type { Facts, StoredRecord } from "../../../../../shared/records/record.js";
+import type { Attributes, ClusterEvent } from "../../../../monitoring/events/core/cluster-event.js";
+import type { StoreEvent } from "../../../../store/core/change.js";
+import { recordChange } from "../../../../store/records/core/read-records.js";
 
-export function certificateEvents({ after, before }: RecordChange): readonly ClusterEvent[] {
+export function certificateEvents(change: StoreEvent): readonly ClusterEvent[] {
+  const { after, before } = recordChange(change) ?? {};
   if (after === undefined || after.isMigrated) return [];
   const name = after.kind === "local-certificate" ? after.facts.hosts.join(",") : after.key;
   return actionsOf(before, after).map(([action, attributes]) => ({
