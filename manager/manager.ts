@@ -163,7 +163,14 @@ export class Manager implements ApiManager {
     this.usage = this.#nodeAccess.usage;
     this.#volumeTransport = createVolumeTransport(toAgents, this.tunnels.bulk);
     this.volumes = this.#volumeTransport.access;
-    this.#serviceLoops = new ServiceLoops({ store, tunnels: this.tunnels, clock, random, logger });
+    this.#serviceLoops = new ServiceLoops({
+      features: FEATURES,
+      store,
+      tunnels: this.tunnels,
+      clock,
+      random,
+      logger,
+    });
     this.#loops = this.#createLoops(consensus);
     const locking = { ...options, store, catchUp: () => this.#catchUp() };
     const spareKeys = new SpareKeys(options.dataDir, random);

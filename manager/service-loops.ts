@@ -8,9 +8,11 @@ import type { Tunnels } from "./dispatcher/node-access/tunnels/tunnels.js";
 import { Autoscaler } from "./features/autoscaling/autoscaler.js";
 import { LoadReader } from "./features/autoscaling/load-reader.js";
 import type { LeaderLoop, LoopContext } from "./leader/loops/loop.js";
+import type { OrchestrationFeature } from "./orchestration/orchestrator/core/orchestration-feature.js";
 import { TaskLoops } from "./orchestration/task-loops.js";
 
 interface ServiceLoopsOptions extends LoopContext {
+  readonly features: readonly OrchestrationFeature[];
   readonly tunnels: Pick<Tunnels, "open">;
   readonly random: Random;
 }
@@ -29,11 +31,17 @@ export class ServiceLoops {
   }
 
   createForTerm(): readonly LeaderLoop[] {
-    const { clock, logger, store } = this.#options;
+    const { clock, features, logger, store } = this.#options;
     const random = this.#options.random.fork("orchestrator");
     const recentlyReleased = this.#recentlyReleased;
-    this.tasks = new TaskLoops({ store, clock, random, logger, recentlyReleased });
-    this.autoscaler = new Autoscaler({ store, load: new LoadReader(this.#options), clock, logger });
+    this.tasks = new TaskLoops({ store, clock, random, logger, features, recentlyReleased });
+    this.autoscaler = new Autoscaler({
+      store,
+      load: new LoadReader(this.#options),
+      clock,
+      logger,
+      features,
+    });
     return [...this.tasks.all, this.autoscaler];
   }
 }

@@ -1,6 +1,6 @@
 /** What a feature adds to the API. */
 import type { MonitoringFeature } from "../monitoring/monitoring-feature.js";
-import type { OrchestrationFeature } from "../orchestration/orchestration-feature.js";
+import type { OrchestrationFeature } from "../orchestration/orchestrator/core/orchestration-feature.js";
 import type { Route } from "./route.js";
 
 export interface ApiFeature extends MonitoringFeature, OrchestrationFeature {

@@ -8,6 +8,7 @@ import { seededRandom } from "../../shared/ports/random.js";
 import { sampleNode, sampleService } from "../../test/samples/objects.js";
 import { sampleNetwork } from "../../test/store/samples.js";
 import { RecentlyReleased } from "../allocation/core/recently-released.js";
+import { FEATURES } from "../features/features.js";
 import { runLoops } from "../leader/loops/control-loop.js";
 import { createMemoryStore } from "../store/memory-store.js";
 import { TaskLoops } from "./task-loops.js";
@@ -20,7 +21,12 @@ async function loseNode(Constraints: string[] = [], lostWithIt = 0) {
   const { log, store } = createMemoryStore({ clock });
   const recentlyReleased = new RecentlyReleased();
   const context = { store, clock, logger: silentLogger };
-  const loops = new TaskLoops({ ...context, recentlyReleased, random: seededRandom("loops") });
+  const loops = new TaskLoops({
+    ...context,
+    features: FEATURES,
+    recentlyReleased,
+    random: seededRandom("loops"),
+  });
   const end = new AbortController();
   onTestFinished(() => end.abort());
   void runLoops(loops.all, context, end.signal);

@@ -4,6 +4,7 @@ import { expect, onTestFinished } from "vitest";
 import { checkWritesOf } from "../../manager/api/access/check-writes.js";
 import { createAuthority } from "../../manager/certificates/ca/authority.js";
 import { drainKeeper } from "../../manager/features/drain/drains.js";
+import { FEATURES } from "../../manager/features/features.js";
 import type { OperationRequest } from "../../manager/features/volumes/operations/core/operation-request.js";
 import { beginOperation } from "../../manager/features/volumes/operations/requests.js";
 import { volumeOperationKeeper } from "../../manager/features/volumes/operations/volume-operations.js";
@@ -188,7 +189,7 @@ export class OperationWorld {
       storage: ports,
     };
     const loops = [
-      ...new Orchestrator(options).loops,
+      ...new Orchestrator({ ...options, features: FEATURES }).loops,
       new Scheduler(options),
       volumeKeeper(options),
       drainKeeper({ ...options, checkWrites: checkWritesOf }),

@@ -5,6 +5,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../manager/features/features.js";
 import {
   NO_TIMERS,
   reconcileService,
@@ -218,5 +219,6 @@ function expectConverged(world: World): void {
 }
 
 function replan(world: World, serviceId: ServiceId) {
-  return reconcileService(world.view, serviceId, { nowMs: 0, atMs: 0 }, NO_TIMERS).actions;
+  return reconcileService(world.view, serviceId, FEATURES, { nowMs: 0, atMs: 0 }, NO_TIMERS)
+    .actions;
 }

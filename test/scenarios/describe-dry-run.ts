@@ -6,6 +6,7 @@ import {
   showServiceExplanation,
   showTaskExplanation,
 } from "../../manager/api/services/core/explain/show-explanation.js";
+import { FEATURES } from "../../manager/features/features.js";
 import {
   type ExplainContext,
   explainService,
@@ -44,6 +45,7 @@ export function explainTaskOf(world: World, task: Task): string {
 export function explainContextOf({ store, clock, observations }: World): ExplainContext {
   return {
     copyState: () => store.fork(),
+    features: FEATURES,
     time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },
     observations,
   };

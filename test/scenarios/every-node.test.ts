@@ -5,6 +5,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { FEATURES } from "../../manager/features/features.js";
 import {
   NO_TIMERS,
   reconcileService,
@@ -129,6 +130,6 @@ function expectEverywhere(world: World): void {
     .filter((task) => !shouldRun(task.desired) && !isTerminal(task.status.state));
   expect(others).toEqual([]);
   expect(
-    reconcileService(world.view, service.id, { nowMs: 0, atMs: 0 }, NO_TIMERS).actions,
+    reconcileService(world.view, service.id, FEATURES, { nowMs: 0, atMs: 0 }, NO_TIMERS).actions,
   ).toEqual([]);
 }

@@ -9,6 +9,7 @@ import {
   planRollbackToRevision,
   planServiceRollback,
 } from "../../manager/api/services/core/service-changes.js";
+import { FEATURES } from "../../manager/features/features.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import { encryptionSwitcher } from "../../manager/networks/encryption/encryption-switcher.js";
 import {
@@ -266,7 +267,7 @@ export interface Term {
 export function lead(store: StoreAccess, clock: ManualClock, random: Random): Term {
   const stop = new AbortController();
   const options = { store, clock, logger: testLogger };
-  const orchestrator = new Orchestrator({ ...options, random });
+  const orchestrator = new Orchestrator({ ...options, features: FEATURES, random });
   const loops = [
     ...orchestrator.loops,
     new Allocator({ ...options, recentlyReleased: new RecentlyReleased() }),

@@ -1,5 +1,6 @@
 /** Carries out the deployments that an `ApiFixture` accepts. */
 import type { ApiHost } from "../../manager/api/api-host.js";
+import { FEATURES } from "../../manager/features/features.js";
 import { releaseLoops } from "../../manager/features/stacks/deployments/release-loops.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import type { StoreAccess } from "../../manager/store/store-access.js";
@@ -15,7 +16,11 @@ export class ReleaseLeader {
   constructor(host: ApiHost, store: StoreAccess, clock: Clock) {
     const options = { store, clock, random: seededRandom("releases"), logger: testLogger };
     this.#lead = (term) =>
-      runLoops(releaseLoops({ ...options, manager: host.manager() }), options, term);
+      runLoops(
+        releaseLoops({ ...options, features: FEATURES, manager: host.manager() }),
+        options,
+        term,
+      );
   }
 
   /** The loops of a new term know only what is stored. */

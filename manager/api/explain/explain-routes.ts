@@ -104,7 +104,7 @@ async function plan(
 ): Promise<ServicePlan> {
   return await readCommitted(context, (committed, manager) => {
     const input = dryRunInput(context, manager);
-    const simulation = new SimulatedState(input.copyState(), input.time);
+    const simulation = new SimulatedState(input.copyState(), input.time, input.features);
     const planned = dryRunChange(input, (view) => changeOf(view, input.time.atMs), simulation);
     const before = committed.serviceByName(planned.Name);
     // The dry run has replaced the tasks that the real change would find.

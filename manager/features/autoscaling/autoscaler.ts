@@ -13,6 +13,7 @@ import { FULL_HOSTS_KEY, isAutoscaled, replicaCount } from "../../../shared/mode
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import type { KeyedLoop, LoopContext } from "../../leader/loops/loop.js";
 import { WorkQueue } from "../../leader/loops/work-queue.js";
+import type { OrchestrationFeature } from "../../orchestration/orchestrator/core/orchestration-feature.js";
 import type { ChangeOf, StoreEvent } from "../../store/core/change.js";
 import type { State } from "../../store/core/state.js";
 import { createRecord } from "../../store/records/write-records.js";
@@ -26,6 +27,7 @@ import { type LoadOf, type ObservedLoad, withPoint } from "./core/show-autoscali
 import type { LoadSource } from "./load-reader.js";
 
 export interface AutoscalerOptions extends LoopContext {
+  readonly features: readonly OrchestrationFeature[];
   readonly load: LoadSource;
 }
 
@@ -96,7 +98,7 @@ export class Autoscaler implements KeyedLoop<ServiceId> {
   }
 
   async #decide({ asked, measurement, settings, tasks }: MeasuredService): Promise<void> {
-    const { clock, store } = this.#options;
+    const { clock, store, features } = this.#options;
     const service = store.committed.service(asked.id);
     if (service?.version !== asked.version) return;
     const followed = this.#follow(service.id);
@@ -114,7 +116,8 @@ export class Autoscaler implements KeyedLoop<ServiceId> {
       measurement,
       memory: followed.memory,
       nowMs: time.nowMs,
-      findRoom: (wanted, fullHosts) => findRoom({ copyState, time, service, wanted, fullHosts }),
+      findRoom: (wanted, fullHosts) =>
+        findRoom({ copyState, time, features, service, wanted, fullHosts }),
     });
     followed.memory = plan.memory;
     followed.streak = followLimit(followed.streak, plan.limit, time.nowMs);

@@ -21,10 +21,11 @@ export const drainRoutes: readonly Route[] = [
     body: DrainPlanRequest,
     handle: async (request, context, reply) => {
       const sent = readJson(request);
+      const { clock, features } = context;
       const steps = await readCommitted(context, (view) =>
-        predictDrain(view, sent, { nowMs: context.clock.nowMs(), atMs: context.clock.wallMs() }),
+        predictDrain(view, sent, { nowMs: clock.nowMs(), atMs: clock.wallMs() }, features),
       );
-      return await runInSlices(steps, context.clock, disconnection(reply));
+      return await runInSlices(steps, clock, disconnection(reply));
     },
   }),
 

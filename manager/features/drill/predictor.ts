@@ -64,7 +64,7 @@ export class Predictor {
     compute: (view: StoreView, facts: Omit<DrillRequest, keyof Selection>) => Steps<T>,
     signal: AbortSignal,
   ): Promise<T> {
-    const { clock } = this.#context;
+    const { clock, features } = this.#context;
     const asking = await readCommitted(this.#context, (view, manager) =>
       imagesToAskFor(view).map(
         async (image) => [image, await findImageHosts(manager, view.nodes(), image)] as const,
@@ -73,7 +73,7 @@ export class Predictor {
     const images = new Map(await Promise.all(asking));
     const steps = await readCommitted(this.#context, (view, manager) => {
       const time = { nowMs: clock.nowMs(), atMs: clock.wallMs() };
-      return compute(view, { images, members: manager.raftStatus().members, time });
+      return compute(view, { features, images, members: manager.raftStatus().members, time });
     });
     return await runInSlices(steps, clock, signal);
   }

@@ -1,7 +1,9 @@
 /** Runs the temporary service of `skep run`. */
 import type { Feature } from "../feature.js";
+import { planOneOff } from "./core/plan-one-off.js";
 import { oneOffRoutes } from "./one-off-routes.js";
 
 export const oneOff: Feature = {
   routes: oneOffRoutes,
+  planService: planOneOff,
 };

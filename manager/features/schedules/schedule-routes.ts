@@ -6,7 +6,6 @@ import { readCommitted } from "../../api/api-context.js";
 import { findService } from "../../api/lookup/core/find-object.js";
 import { idempotent, pathId } from "../../api/request-input.js";
 import { type Route, route } from "../../api/route.js";
-import { planRunRequest } from "../../api/services/core/run-request.js";
 import { showSchedule } from "../../api/services/core/show/show-schedule.js";
 import {
   ACTIONS_PER_COMMAND,
@@ -15,6 +14,7 @@ import {
 import type { StoreView } from "../../store/core/view.js";
 import { factsOfRequestedRun } from "../routes/address-jobs/core/plan-address-job.js";
 import { storeAddressJob } from "../routes/address-jobs/store-address-job.js";
+import { planRunRequest } from "./core/run-request.js";
 
 export const scheduleRoutes: readonly Route[] = [
   route("POST /skep/v1/services/:id/run", {

@@ -10,6 +10,7 @@ import {
   sampleService,
   sampleTask,
 } from "../../../test/samples/objects.js";
+import { FEATURES } from "../../features/features.js";
 import { runLoops } from "../../leader/loops/control-loop.js";
 import type { Change } from "../../store/core/change.js";
 import { Head } from "../../store/core/head.js";
@@ -22,7 +23,7 @@ function start() {
   const schedule = (commit: () => void): void => void clock.after(1, commit);
   const { store, log } = createMemoryStore({ clock, schedule });
   const random = seededRandom("orchestrator");
-  const context = { store, clock, random, logger: silentLogger };
+  const context = { store, clock, random, logger: silentLogger, features: FEATURES };
   const orchestrator = new Orchestrator(context);
   const stop = new AbortController();
   const ended = runLoops(orchestrator.loops, context, stop.signal);
@@ -117,6 +118,7 @@ test("two successive leaders create no task twice", async () => {
   const { sequence } = world.store.committed;
   await world.end();
   const context = {
+    features: FEATURES,
     store: world.store,
     clock: world.clock,
     random: seededRandom("another"),

@@ -24,6 +24,7 @@ import { ClockJumps } from "./clock-jumps.js";
 import type { Action } from "./core/action.js";
 import { affectedBy, type AffectedObjects, allObjects } from "./core/affected-objects.js";
 import type { LeaderObservations } from "./core/leader-observations.js";
+import type { OrchestrationFeature } from "./core/orchestration-feature.js";
 import { ReadyTimeTracker } from "./core/rebalancer/ready-times.js";
 import { NO_TIMERS, reconcileService, type ServiceTimers } from "./core/reconcile-service.js";
 import { isUpdateInProgress } from "./core/updater/update-settings.js";
@@ -31,6 +32,7 @@ import { ACTIONS_PER_COMMAND, executeAction } from "./execute-action.js";
 import { NodeReconciler } from "./node-reconciler.js";
 
 export interface OrchestratorOptions extends LoopContext {
+  readonly features: readonly OrchestrationFeature[];
   readonly random: Random;
 }
 
@@ -178,6 +180,7 @@ export class Orchestrator implements KeyedLoop<ServiceId> {
     const { actions, dueAtMs, timers, wakeInMs } = reconcileService(
       tx.view,
       serviceId,
+      this.#options.features,
       time,
       before,
       this.#readySince.at(time.nowMs),

@@ -4,6 +4,7 @@ import { acceptSpec, updateChange } from "../../../manager/api/services/accept-s
 import { Autoscaler } from "../../../manager/features/autoscaling/autoscaler.js";
 import { findScalingLimits } from "../../../manager/features/autoscaling/core/scaling-limits.js";
 import { servingTasks } from "../../../manager/features/autoscaling/core/serving-tasks.js";
+import { FEATURES } from "../../../manager/features/features.js";
 import { runLoops } from "../../../manager/leader/loops/control-loop.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
@@ -147,7 +148,7 @@ export class Site {
     const { clock, store } = this.world;
     this.#term = new AbortController();
     const context = { store, load: this.load, clock, logger: testLogger };
-    this.#autoscaler = new Autoscaler(context);
+    this.#autoscaler = new Autoscaler({ ...context, features: FEATURES });
     this.#ended = runLoops([this.#autoscaler], context, this.#term.signal);
   }
 

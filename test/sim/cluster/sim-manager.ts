@@ -4,6 +4,7 @@
  */
 import { RecentlyReleased } from "../../../manager/allocation/core/recently-released.js";
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
+import { FEATURES } from "../../../manager/features/features.js";
 import { LeaderLoops } from "../../../manager/leader/loops/leader-loops.js";
 import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
 import { TaskLoops } from "../../../manager/orchestration/task-loops.js";
@@ -121,7 +122,14 @@ export class SimManager implements Listener {
       loops: () => {
         // A separate random stream per term: the same one would generate the same ids again.
         const ids = random.fork(`orchestrator in term ${this.#leadership.term}`);
-        taskLoops = new TaskLoops({ store, clock: process, random: ids, recentlyReleased, logger });
+        taskLoops = new TaskLoops({
+          store,
+          clock: process,
+          random: ids,
+          recentlyReleased,
+          logger,
+          features: FEATURES,
+        });
         const more = this.moreLoops({
           store,
           clock: process,

@@ -1,6 +1,7 @@
 /** A simulated cluster with one stack. Deployments, watches, the orchestration and the agents are the real code. */
 import { EventEmitter } from "node:events";
 
+import { FEATURES } from "../../../manager/features/features.js";
 import { routerKeeper } from "../../../manager/features/routes/router-keeper.js";
 import { routeMonitor } from "../../../manager/features/routes/traffic/route-monitor.js";
 import type { DeploymentOptions } from "../../../manager/features/stacks/deployments/deployments.js";
@@ -161,7 +162,7 @@ export class World {
       },
     };
     return [
-      ...releaseLoops({ ...term, manager }),
+      ...releaseLoops({ ...term, features: FEATURES, manager }),
       routerKeeper({ ...term, random: random.fork("router") }),
       routeMonitor({ ...term, routers: () => dispatcher.routers }),
     ];

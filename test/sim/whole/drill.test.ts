@@ -9,6 +9,7 @@ import {
   splitSpec,
 } from "../../../manager/api/services/core/service-changes.js";
 import { predictLosses } from "../../../manager/features/drill/core/predict-loss.js";
+import { FEATURES } from "../../../manager/features/features.js";
 import { taskName } from "../../../manager/orchestration/explain/core/task-name.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
@@ -132,9 +133,9 @@ function predict(
   });
   const time = { nowMs, atMs: clock.wallMs() };
   const images = new Map([["plain", { Having: workers.map(({ name }) => name), Lacking: [] }]]);
-  return [...predictLosses(view, { nodes: [], images, label, members, time })].flatMap(
-    (one) => one ?? [],
-  );
+  return [
+    ...predictLosses(view, { nodes: [], images, label, members, time, features: FEATURES }),
+  ].flatMap((one) => one ?? []);
 }
 
 /** The host of each task that an engine runs, by the name of the task. */

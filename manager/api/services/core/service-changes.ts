@@ -39,7 +39,7 @@ import {
   type Service,
   serviceName,
 } from "../../../../shared/model/service.js";
-import { currentState } from "../../../orchestration/orchestrator/core/due-runs.js";
+import { currentState } from "../../../orchestration/orchestrator/core/runs/run-state.js";
 import {
   nextRevision,
   restoreRevision,

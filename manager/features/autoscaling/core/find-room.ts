@@ -6,10 +6,7 @@ import type { Service } from "../../../../shared/model/service.js";
 import { isPlaced } from "../../../../shared/model/task.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { actionChanges } from "../../../orchestration/orchestrator/core/action-changes.js";
-import {
-  NO_TIMERS,
-  reconcileService,
-} from "../../../orchestration/orchestrator/core/reconcile-service.js";
+import type { OrchestrationFeature } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
 import type { PlanTime } from "../../../orchestration/orchestrator/core/service-context.js";
 import type { State } from "../../../store/core/state.js";
 
@@ -17,6 +14,7 @@ export interface RoomQuery {
   /** Returns a fresh copy of the committed state. */
   readonly copyState: () => State;
   readonly time: PlanTime;
+  readonly features: readonly OrchestrationFeature[];
   readonly service: Service;
   readonly wanted: number;
   /** These hosts have no CPU time to spare, so their room does not count. */
@@ -50,9 +48,9 @@ interface Trial {
 }
 
 function tryPlacement(query: RoomQuery, excluded: readonly NodeId[]): Trial {
-  const { copyState, service, time, wanted } = query;
+  const { copyState, features, service, time, wanted } = query;
   const serviceId = service.id;
-  const simulation = new SimulatedState(copyState(), time);
+  const simulation = new SimulatedState(copyState(), time, features);
   // The orchestrator may not have created the tasks of another service's increase yet.
   for (const other of simulation.view.services().filter(({ scaling }) => scaling !== undefined))
     if (simulation.view.countTasksOfService(other.id).desired < replicaCount(other.frame))
@@ -78,7 +76,7 @@ function startMissingTasks(simulation: SimulatedState, serviceId: ServiceId): vo
   const { time } = simulation;
   const context = { serviceId, atMs: time.atMs, newTaskId: () => simulation.newTaskId() };
   simulation.update(({ apply, view }) => {
-    const { actions } = reconcileService(view, serviceId, time, NO_TIMERS);
+    const { actions } = simulation.plan(serviceId);
     for (const action of actions.filter(({ kind }) => kind === "create-task"))
       actionChanges(view, action, context).forEach(apply);
   });

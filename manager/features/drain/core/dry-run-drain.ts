@@ -11,10 +11,6 @@ import { shouldRun } from "../../../../shared/model/task-state.js";
 import { simulateReports } from "../../../orchestration/explain/core/simulate-agents.js";
 import type { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { actionChanges } from "../../../orchestration/orchestrator/core/action-changes.js";
-import {
-  NO_TIMERS,
-  reconcileService,
-} from "../../../orchestration/orchestrator/core/reconcile-service.js";
 import { type SlotKey, slotKey } from "../../../orchestration/orchestrator/core/slot.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { planDrain } from "./drain-change.js";
@@ -59,7 +55,7 @@ export function readySlots(view: StoreView, serviceId: ServiceId): ReadonlySet<S
 
 function reconcile(simulation: SimulatedState, serviceId: ServiceId): boolean {
   const { time } = simulation;
-  const { actions } = reconcileService(simulation.view, serviceId, time, NO_TIMERS);
+  const { actions } = simulation.plan(serviceId);
   const context = { serviceId, atMs: time.atMs, newTaskId: () => simulation.newTaskId() };
   return simulation.update(({ view, apply }) => {
     for (const action of actions) actionChanges(view, action, context).forEach(apply);

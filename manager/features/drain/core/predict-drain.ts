@@ -16,6 +16,7 @@ import { findNode } from "../../../api/lookup/core/find-object.js";
 import { SimulatedState } from "../../../orchestration/explain/core/simulated-state.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { minimumViolations } from "../../../orchestration/orchestrator/core/availability.js";
+import type { OrchestrationFeature } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
 import type { PlanTime } from "../../../orchestration/orchestrator/core/service-context.js";
 import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
 import { mountedCopies } from "../../../scheduling/volumes/core/model/anonymous-volumes.js";
@@ -33,6 +34,7 @@ export function* predictDrain(
   view: StoreView,
   request: DrainPlanRequest,
   time: PlanTime,
+  features: readonly OrchestrationFeature[],
 ): Generator<undefined, DrainPlan> {
   const before = yield* copyState(view);
   const nodes = [...new Set(request.Nodes.map((reference) => findNode(before, reference)))];
@@ -46,7 +48,7 @@ export function* predictDrain(
     .filter(({ frame }) => !outlastsDrain(frame) && !isDnsChallenge(frame))
     .sort((a, b) => (serviceName(a.frame) < serviceName(b.frame) ? -1 : 1));
   const { carried, members, moves, refusals, unconfirmed } = drainedVolumes(before, nodes, request);
-  const simulation = new SimulatedState(new Head(before), time);
+  const simulation = new SimulatedState(new Head(before), time, features);
   const { view: after } = simulation;
   const lasting = services
     .filter(({ frame }) => !isJob(frame) && !isRestoredCopy(frame))

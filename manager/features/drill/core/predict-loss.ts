@@ -26,6 +26,7 @@ import { SimulatedState } from "../../../orchestration/explain/core/simulated-st
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { waitingTasks } from "../../../orchestration/explain/core/waiting-tasks.js";
 import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import type { OrchestrationFeature } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
 import type { PlanTime } from "../../../orchestration/orchestrator/core/service-context.js";
 import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
 import { whyTaskStaysOnDownNode } from "../../../scheduling/volumes/core/placement/volume-node.js";
@@ -50,6 +51,7 @@ export interface DrillRequest {
   /** The answers of the engines about the images that a node may be unable to pull. */
   readonly images: SimulatedLoss["images"];
   readonly time: PlanTime;
+  readonly features: readonly OrchestrationFeature[];
 }
 
 interface Zone {
@@ -108,7 +110,7 @@ function* predictLoss(
   before: Tables,
   { name: Name, nodes }: Zone,
   { copies, facts }: { copies: readonly ClusterVolume[]; facts: readonly ServiceFacts[] },
-  { images, members, time }: DrillRequest,
+  { features, images, members, time }: DrillRequest,
 ): Generator<undefined, JudgedLoss> {
   const Managers = quorumWithout(members, nodes);
   const hasQuorum = Managers.Left >= Managers.Needed;
@@ -116,7 +118,7 @@ function* predictLoss(
   const services = [...new Set(lost.map(({ serviceId }) => before.service(serviceId)))]
     .filter((service) => service !== undefined)
     .filter(isDrilled);
-  const simulation = new SimulatedState(new Head(before), time);
+  const simulation = new SimulatedState(new Head(before), time, features);
   const { view: after } = simulation;
   markDown(simulation, nodes);
   if (hasQuorum) yield* replaceLostTasks(simulation, services);

@@ -3,5 +3,5 @@ import { type ApiContext, readCommitted } from "../../../api/api-context.js";
 import { dryRunnerOn, type RunDryRun } from "../deployments/plan/dry-runner.js";
 
 export function dryRunner(context: ApiContext): RunDryRun {
-  return dryRunnerOn(context.clock, () => readCommitted(context, (_view, manager) => manager));
+  return dryRunnerOn(context, () => readCommitted(context, (_view, manager) => manager));
 }

@@ -24,6 +24,7 @@ import {
 } from "../../../orchestration/explain/core/explain-service.js";
 import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { dryRunInput, type DryRunSource } from "../../../orchestration/explain/dry-run-input.js";
+import type { OrchestrationFeature } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
 import { stackOf } from "../../routes/core/claimed-routes.js";
 import type { RouterObservations } from "../../routes/route-publisher.js";
 import type { ExplainedFailure } from "../releases/watch/core/plan-watch.js";
@@ -39,6 +40,7 @@ const READ_LIMIT_MS = 5 * SECOND_MS;
 const SERVICES_READ_MAX = 3;
 
 export interface NodeAsker {
+  readonly features: readonly OrchestrationFeature[];
   readonly manager: DryRunSource & {
     /** This is undefined unless the manager leads. */
     readonly routers?: RouterObservations | undefined;

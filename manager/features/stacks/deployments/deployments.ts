@@ -61,7 +61,7 @@ export class Deployments implements OperationKind<
 
   constructor(options: DeploymentOptions) {
     this.#options = options;
-    this.#runDry = dryRunnerOn(options.clock, () => Promise.resolve(options.manager));
+    this.#runDry = dryRunnerOn(options, () => Promise.resolve(options.manager));
   }
 
   allSubjects(view: StoreView): string[] {

@@ -8,6 +8,7 @@ import { N1, type OperationWorld } from "../../../../test/backups/operation-worl
 import { emptyDisks, promote, start } from "../../../../test/backups/replicated-world.js";
 import { sampleService } from "../../../../test/samples/objects.js";
 import { predictDrain } from "../../drain/core/predict-drain.js";
+import { FEATURES } from "../../features.js";
 import { showBackups } from "../api/core/show-backups.js";
 import { findRestoredCopy } from "../backups/core/restored-copy.js";
 import { allHelpers } from "../backups/operation-helpers.js";
@@ -209,7 +210,7 @@ describe("a restore beside the live data", () => {
     await world.run("restore-beside", GROUP);
     const { id: nodeId, spec } = world.view.node(findRestoredCopy(world.view, KEY)!.task!.nodeId!)!;
     const time = { nowMs: 0, atMs: world.clock.wallMs() };
-    const plan = runAtOnce(predictDrain(world.view, { Nodes: [nodeId] }, time));
+    const plan = runAtOnce(predictDrain(world.view, { Nodes: [nodeId] }, time, FEATURES));
     expect(plan.Services.find(({ Name }) => Name === "app-restored")).toMatchObject({
       Tasks: [{ Outcome: "stops" }],
     });

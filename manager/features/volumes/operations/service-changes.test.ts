@@ -6,6 +6,7 @@ import { N1, N2, OperationWorld } from "../../../../test/backups/operation-world
 import { sampleService } from "../../../../test/samples/objects.js";
 import { dryRunService } from "../../../orchestration/explain/core/explain-service.js";
 import { NO_OBSERVATIONS } from "../../../orchestration/orchestrator/core/leader-observations.js";
+import { FEATURES } from "../../features.js";
 
 const DB = "db" as ServiceId;
 const RECOVER = { recover_after: "10s", stop: "true" };
@@ -126,7 +127,12 @@ test("no start is predicted on a host that was lost during a stop", async () => 
   await world.run("move", TO_N2);
   const { clock, store } = world;
   const time = { nowMs: clock.nowMs(), atMs: clock.wallMs() };
-  const context = { copyState: () => store.fork(), time, observations: NO_OBSERVATIONS };
+  const context = {
+    copyState: () => store.fork(),
+    time,
+    features: FEATURES,
+    observations: NO_OBSERVATIONS,
+  };
   const steps: unknown[] = [];
   store.watch(() => void steps.push(...dryRunService(context, DB).steps));
   await world.setState(N1, "down");

@@ -9,7 +9,6 @@ import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
 import { actionChanges } from "../../orchestrator/core/action-changes.js";
-import { NO_TIMERS, reconcileService } from "../../orchestrator/core/reconcile-service.js";
 import type { SimulatedState } from "./simulated-state.js";
 
 /** Replacements need one pass, and one more for each service that waits for a shared volume. */
@@ -49,7 +48,7 @@ export function* replaceLostTasks(
 
 function reconcile(simulation: SimulatedState, serviceId: ServiceId): "done" | "waits" {
   const { time } = simulation;
-  const { actions } = reconcileService(simulation.view, serviceId, time, NO_TIMERS);
+  const { actions } = simulation.plan(serviceId);
   const context = { serviceId, atMs: time.atMs, newTaskId: () => simulation.newTaskId() };
   simulation.update(({ view, apply }) => {
     for (const action of actions) actionChanges(view, action, context).forEach(apply);

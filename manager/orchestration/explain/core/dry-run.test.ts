@@ -10,6 +10,7 @@ import {
   sampleService,
   sampleTask,
 } from "../../../../test/samples/objects.js";
+import { FEATURES } from "../../../features/features.js";
 import type { Change } from "../../../store/core/change.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
 import { NO_OBSERVATIONS } from "../../orchestrator/core/leader-observations.js";
@@ -50,7 +51,7 @@ async function dryRunUpdate(options: Options): Promise<DryRunResult> {
   const newRevision = { ...revision, number: 2, template: forced, hash: "another" };
   changes.push({ kind: "update-service", serviceId: WEB, frame, revision: 2, newRevision });
   for (const change of changes) await store.update((tx) => tx.apply(change));
-  const simulation = new SimulatedState(store.fork(), { nowMs, atMs: 1e12 });
+  const simulation = new SimulatedState(store.fork(), { nowMs, atMs: 1e12 }, FEATURES);
   return dryRun(simulation, WEB, NO_OBSERVATIONS);
 }
 

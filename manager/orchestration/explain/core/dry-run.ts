@@ -13,7 +13,6 @@ import type { StoreView } from "../../../store/core/view.js";
 import type { Action } from "../../orchestrator/core/action.js";
 import { actionChanges } from "../../orchestrator/core/action-changes.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
-import { reconcileService } from "../../orchestrator/core/reconcile-service.js";
 import { ServiceContext } from "../../orchestrator/core/service-context.js";
 import type { Succession } from "../../orchestrator/core/updater/successor-room.js";
 import { PlanRecorder } from "./plan-recorder.js";
@@ -66,9 +65,8 @@ export function dryRun(
   for (;;) {
     taskReads += TASK_READS_PER_PASS + simulation.view.tasksOfService(serviceId).length;
     if (taskReads > TASK_READS_MAX || recorder.stepCount >= STEPS_MAX) return result("more");
-    const { view, time } = simulation;
-    const ready = observations.readyTimesAt(time.nowMs);
-    const plan = reconcileService(view, serviceId, time, timers, ready);
+    const ready = observations.readyTimesAt(simulation.time.nowMs);
+    const plan = simulation.plan(serviceId, timers, ready);
     timers = plan.timers;
     blocked ??= plan.blocked;
     const executed = executeActions(simulation, serviceId, plan.actions, recorder);

@@ -11,6 +11,7 @@ import {
   sampleService,
   sampleTask,
 } from "../../../../test/samples/objects.js";
+import { FEATURES } from "../../../features/features.js";
 import { createMemoryStore, type MemoryStore } from "../../../store/memory-store.js";
 import { SimulatedState } from "./simulated-state.js";
 import { type WaitingTasks, waitingTasks } from "./waiting-tasks.js";
@@ -37,7 +38,7 @@ async function waiting(nodes: readonly NodeSketch[], template: TaskSpec): Promis
       task: sampleTask({ id: "asks", service: DB, state: "pending" }),
     });
   });
-  const simulation = new SimulatedState(store.fork(), { nowMs: 0, atMs: 0 });
+  const simulation = new SimulatedState(store.fork(), { nowMs: 0, atMs: 0 }, FEATURES);
   simulation.schedule();
   const [first] = waitingTasks(simulation, DB);
   if (first === undefined) throw new Error("no task is waiting");

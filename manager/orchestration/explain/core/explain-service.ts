@@ -10,6 +10,7 @@ import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { State } from "../../../store/core/state.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
 import { isOnDownNode } from "../../orchestrator/core/node-eligibility.js";
+import type { OrchestrationFeature } from "../../orchestrator/core/orchestration-feature.js";
 import { type PlanTime, ServiceContext } from "../../orchestrator/core/service-context.js";
 import { groupBySlot } from "../../orchestrator/core/slot.js";
 import { dryRun, type DryRunResult } from "./dry-run.js";
@@ -38,6 +39,7 @@ export interface ExplainContext {
   /** Returns a fresh copy of the committed state: the dry run writes to it. */
   readonly copyState: () => State;
   readonly time: PlanTime;
+  readonly features: readonly OrchestrationFeature[];
   readonly observations: LeaderObservations;
 }
 
@@ -45,8 +47,8 @@ export function explainService(
   explainContext: ExplainContext,
   service: Service,
 ): ServiceExplanation {
-  const { time, observations } = explainContext;
-  const simulation = new SimulatedState(explainContext.copyState(), time);
+  const { time, features, observations } = explainContext;
+  const simulation = new SimulatedState(explainContext.copyState(), time, features);
   const context = contextFor(simulation, service, observations);
   const tasks = simulation.view.tasksOfService(service.id);
   const running = tasks.filter((task) => isRunning(task) && !isOnDownNode(simulation.view, task));
@@ -82,10 +84,10 @@ export function contextFor(
 }
 
 export function dryRunService(
-  { copyState, time, observations }: ExplainContext,
+  { copyState, time, features, observations }: ExplainContext,
   serviceId: ServiceId,
 ): DryRunResult {
-  return dryRun(new SimulatedState(copyState(), time), serviceId, observations);
+  return dryRun(new SimulatedState(copyState(), time, features), serviceId, observations);
 }
 
 /** A task that some node accepts is waiting for the scheduler's next pass only. */

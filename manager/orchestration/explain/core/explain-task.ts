@@ -39,7 +39,11 @@ export function explainTask(
       dryRun: { steps: [], outlook: "rest" },
     };
   }
-  const simulation = new SimulatedState(explainContext.copyState(), explainContext.time);
+  const simulation = new SimulatedState(
+    explainContext.copyState(),
+    explainContext.time,
+    explainContext.features,
+  );
   const context = contextFor(simulation, service, explainContext.observations);
   const key = slotKey(task);
   const placement = isUnplaced(task) ? explainTaskPlacement(simulation, task).placement : undefined;

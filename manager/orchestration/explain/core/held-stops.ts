@@ -11,7 +11,8 @@ const SHOWN_MAX = 3;
 export function describeHeldStops(context: ServiceContext): string[] {
   const { availability, service, time, view } = context;
   if (availability === undefined) return [];
-  const { held = [] } = reconcileService(view, service.id, time, NO_TIMERS);
+  // The plan of a feature holds no stops back.
+  const { held = [] } = reconcileService(view, service.id, [], time, NO_TIMERS);
   const descriptions: string[] = [];
   for (const action of held.slice(0, SHOWN_MAX)) {
     const task = stoppedTask(action, context);

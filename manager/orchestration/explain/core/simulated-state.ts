@@ -1,6 +1,6 @@
 /**
- * A copy of the cluster state for dry runs. The real allocator and scheduler decide on it, changes
- * are applied to the copy alone, and its clock advances only on request.
+ * A copy of the cluster state for dry runs. The real orchestrator, allocator and scheduler decide on
+ * it, changes are applied to the copy alone, and its clock advances only on request.
  */
 import { runAtOnce } from "../../../../shared/core/steps.js";
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
@@ -15,6 +15,13 @@ import type { Change } from "../../../store/core/change.js";
 import { Draft } from "../../../store/core/draft.js";
 import type { State } from "../../../store/core/state.js";
 import type { StoreView } from "../../../store/core/view.js";
+import type { OrchestrationFeature } from "../../orchestrator/core/orchestration-feature.js";
+import type { ReadyTimes } from "../../orchestrator/core/rebalancer/ready-times.js";
+import {
+  NO_TIMERS,
+  reconcileService,
+  type ServicePlan,
+} from "../../orchestrator/core/reconcile-service.js";
 import type { PlanTime } from "../../orchestrator/core/service-context.js";
 
 /** No batch limits: a dry run has no other requests to let through. */
@@ -28,6 +35,7 @@ export interface SimulatedTransaction {
 
 export class SimulatedState {
   readonly #state: State;
+  readonly #features: readonly OrchestrationFeature[];
   #scheduler: ClusterState | undefined;
   #pending: PendingAllocations | undefined;
   #time: PlanTime;
@@ -36,8 +44,9 @@ export class SimulatedState {
   #tasksCreated = 0;
 
   /** @param state a private copy: it is modified */
-  constructor(state: State, time: PlanTime) {
+  constructor(state: State, time: PlanTime, features: readonly OrchestrationFeature[]) {
     this.#state = state;
+    this.#features = features;
     this.#time = time;
     this.#sequence = state.sequence;
   }
@@ -90,6 +99,11 @@ export class SimulatedState {
     if (this.#scheduler !== undefined) observeCommand(this.#scheduler, events);
     this.#pending?.observe(events, this.#time.nowMs);
     return events.length > 0;
+  }
+
+  /** The orchestrator's plan for the service, which is not executed yet. */
+  plan(serviceId: ServiceId, timers = NO_TIMERS, readyTimes?: ReadyTimes): ServicePlan {
+    return reconcileService(this.#state, serviceId, this.#features, this.#time, timers, readyTimes);
   }
 
   /** One allocator pass; a task that gets no addresses gets the reason. */

@@ -13,6 +13,7 @@ import {
   sampleTask,
   type TaskSketch,
 } from "../../../../test/samples/objects.js";
+import { FEATURES } from "../../../features/features.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
 import type { Action } from "./action.js";
 import { NO_TIMERS, reconcileService } from "./reconcile-service.js";
@@ -43,7 +44,13 @@ async function planned({ mode, nodes, tasks, policy, constraint }: Options): Pro
       tx.apply({ kind: "create-task", task: sampleTask({ revision: 2, ...task }) });
     }
   });
-  const plan = reconcileService(store.committed, service, { nowMs: 0, atMs: 0 }, NO_TIMERS);
+  const plan = reconcileService(
+    store.committed,
+    service,
+    FEATURES,
+    { nowMs: 0, atMs: 0 },
+    NO_TIMERS,
+  );
   return plan.actions.map(describeAction);
 }
 

@@ -5,7 +5,6 @@
  */
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
 import type { SeenRenewal } from "../../../../shared/model/lease.js";
-import { isOneOff } from "../../../../shared/model/one-off.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import type { Task } from "../../../../shared/model/task.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -16,13 +15,13 @@ import { admitStops } from "./admit-stops.js";
 import { planCanarySlots } from "./canary-slots.js";
 import { planGlobalSlots } from "./global.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
-import { planOneOff } from "./plan-one-off.js";
-import { planSchedule } from "./plan-schedule.js";
+import type { FeaturePlan, OrchestrationFeature } from "./orchestration-feature.js";
 import { historyLimit, reapSlot } from "./reap.js";
 import { planRebalance } from "./rebalancer/plan-rebalance.js";
 import { NO_READY_TIMES, type ReadyTimes } from "./rebalancer/ready-times.js";
 import { fillSlots, NO_REPAIR, repairSlot } from "./repair-slot.js";
 import { planReplicatedSlots } from "./replicated.js";
+import { planJobWithRuns } from "./runs/plan-runs.js";
 import { type PlanTime, ServiceContext } from "./service-context.js";
 import { groupBySlot, type Slot } from "./slot.js";
 import { removeSlot, type SlotGroup, type SlotPlan } from "./slot-plan.js";
@@ -52,7 +51,7 @@ export interface ServicePlan {
   readonly blocked?: Succession;
   /** Reconcile again after this time (ms). */
   readonly wakeInMs?: number;
-  /** Reconcile again at this time of the wall clock, for a schedule. */
+  /** Reconcile again at this time of the wall clock, for a run. */
   readonly dueAtMs?: number;
   readonly timers: ServiceTimers;
 }
@@ -60,6 +59,7 @@ export interface ServicePlan {
 export function reconcileService(
   view: StoreView,
   serviceId: ServiceId,
+  features: readonly OrchestrationFeature[],
   time: PlanTime,
   timers: ServiceTimers,
   readyTimes: ReadyTimes = NO_READY_TIMES,
@@ -68,21 +68,18 @@ export function reconcileService(
   const tasks = view.tasksOfService(serviceId);
   const slots = groupBySlot(tasks);
   const limit = historyLimit(view);
-  const mayBeOneOff = service === undefined || isOneOff(service.frame);
-  const oneOff = mayBeOneOff ? findRecord(view, "one-off", serviceId)?.facts : undefined;
   const absences = planAbsences(view, serviceId, time.atMs);
   if (service === undefined)
-    return oneOff
+    return findRecord(view, "one-off", serviceId)
       ? { actions: [{ kind: "remove-one-off" }], timers }
       : removeService(slots, limit, absences.actions);
   const readySince = trackReady(view, tasks, timers, time);
   const context = new ServiceContext(view, service, time, readySince);
-  if (oneOff !== undefined) {
-    const { lease, ...plan } = planOneOff(context, oneOff, timers.lease);
+  const special = planByFeature(features, context, timers) ?? planJobWithRuns(context);
+  if (special !== undefined) {
+    const { lease, ...plan } = special;
     return { ...plan, timers: { ...NO_TIMERS, readySince, lease } };
   }
-  const scheduled = planSchedule(context);
-  if (scheduled !== undefined) return { ...scheduled, timers: { ...NO_TIMERS, readySince } };
   const deleted = slots.flatMap((slot) =>
     reapSlot(slot, limit, (task) => isNeededByUpdate(task, service)),
   );
@@ -117,6 +114,18 @@ export function reconcileService(
     ...(wakes.length === 0 ? {} : { wakeInMs: wakes.reduce((a, b) => Math.min(a, b)) }),
     timers: { readySince, settledTimes: update.settledTimes },
   };
+}
+
+function planByFeature(
+  features: readonly OrchestrationFeature[],
+  context: ServiceContext,
+  { lease }: ServiceTimers,
+): FeaturePlan | undefined {
+  for (const { planService } of features) {
+    const plan = planService?.(context, lease);
+    if (plan !== undefined) return plan;
+  }
+  return undefined;
 }
 
 function planGroups(

@@ -36,7 +36,7 @@ import { serviceWarnings } from "../warnings/service-warnings.js";
 export function dryRunChange(
   input: ExplainContext,
   change: (view: StoreView) => Change,
-  simulation = new SimulatedState(input.copyState(), input.time),
+  simulation = new SimulatedState(input.copyState(), input.time, input.features),
 ): ServicePlan {
   const { serviceId, before } = applyChange(simulation, change);
   const Warnings = serviceWarnings(simulation.view, serviceId, before);

@@ -4,7 +4,7 @@ import { formatTime } from "../../../../../shared/model/format-time.js";
 import { cronText, type Run, scheduleOf } from "../../../../../shared/model/schedule.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
-import { currentState } from "../../../../orchestration/orchestrator/core/due-runs.js";
+import { currentState } from "../../../../orchestration/orchestrator/core/runs/run-state.js";
 
 /**
  * @param tasks returns the service's tasks, if each run should list its tasks

@@ -12,7 +12,7 @@ import { isPlaced } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
 import type { AddressJobFacts, AddressRun } from "../../../../../shared/records/address-job.js";
 import type { Action } from "../../../../orchestration/orchestrator/core/action.js";
-import { planNewRun } from "../../../../orchestration/orchestrator/core/plan-schedule.js";
+import { planNewRun } from "../../../../orchestration/orchestrator/core/runs/plan-runs.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";

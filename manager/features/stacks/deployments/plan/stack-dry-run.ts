@@ -141,7 +141,7 @@ class StackDryRun {
     this.#input = input;
     this.#changes = changes;
     this.#head = head;
-    this.#simulation = new SimulatedState(head, input.time);
+    this.#simulation = new SimulatedState(head, input.time, input.features);
   }
 
   *run(): Steps<StackOutcome> {

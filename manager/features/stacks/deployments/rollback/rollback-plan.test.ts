@@ -6,6 +6,7 @@ import { seededRandom } from "../../../../../shared/ports/random.js";
 import { ReleasedProject } from "../../../../../test/setup/released-project.js";
 import { NO_OBSERVATIONS } from "../../../../orchestration/orchestrator/core/leader-observations.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
+import { FEATURES } from "../../../features.js";
 import { planRollback } from "./rollback-plan.js";
 
 const DATA = "volumes: [data:/data]";
@@ -22,6 +23,7 @@ async function plan(releases: readonly string[], kept: string) {
     planRollback({
       copyState: () => api.store.fork(),
       time: { nowMs: clock.nowMs(), atMs: clock.wallMs() },
+      features: FEATURES,
       observations: NO_OBSERVATIONS,
       client: { name: "me", role: "admin", address: "" },
       random: seededRandom(1),

@@ -5,6 +5,7 @@ import type { NodeId } from "../../../../../shared/model/ids.js";
 import type { RebalanceProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { sampleNode, sampleService, sampleTask } from "../../../../../test/samples/objects.js";
+import { FEATURES } from "../../../../features/features.js";
 import { applyCommand } from "../../../../store/core/apply.js";
 import type { Change } from "../../../../store/core/change.js";
 import { emptyReplicatedState } from "../../../../store/core/replicated-state.js";
@@ -35,7 +36,8 @@ function planWith(
     const command = { format: 1, atMs: 0, changes: [change] };
     expect(applyCommand(replica, command)).toMatchObject({ kind: "applied" });
   }
-  return reconcileService(replica.tables, service.id, { nowMs: 10, atMs: 10 }, NO_TIMERS).actions;
+  return reconcileService(replica.tables, service.id, FEATURES, { nowMs: 10, atMs: 10 }, NO_TIMERS)
+    .actions;
 }
 
 function describeAction(action: Action): string {

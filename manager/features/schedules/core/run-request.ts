@@ -6,8 +6,11 @@ import {
 import { scheduleOf } from "../../../../shared/model/schedule.js";
 import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { Action } from "../../../orchestration/orchestrator/core/action.js";
-import { currentState, overlapRefusal } from "../../../orchestration/orchestrator/core/due-runs.js";
-import { planNewRun } from "../../../orchestration/orchestrator/core/plan-schedule.js";
+import { planNewRun } from "../../../orchestration/orchestrator/core/runs/plan-runs.js";
+import {
+  currentState,
+  overlapRefusal,
+} from "../../../orchestration/orchestrator/core/runs/run-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /**

@@ -10,17 +10,23 @@ import {
   type SeenRenewal,
 } from "../../../../shared/model/lease.js";
 import { nodeHostname } from "../../../../shared/model/node.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { OneOffFacts } from "../../../../shared/records/one-off.js";
+import {
+  type Action,
+  NO_RESTART_HISTORY,
+} from "../../../orchestration/orchestrator/core/action.js";
+import { nodeEligibility } from "../../../orchestration/orchestrator/core/node-eligibility.js";
+import type { FeaturePlan } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
+import type { ServiceContext } from "../../../orchestration/orchestrator/core/service-context.js";
 import {
   usesWrongCopy,
   volumePlace,
 } from "../../../scheduling/volumes/core/placement/volume-node.js";
 import { epochOf } from "../../../store/core/epoch.js";
-import { type Action, NO_RESTART_HISTORY } from "./action.js";
-import { nodeEligibility } from "./node-eligibility.js";
-import type { ServiceContext } from "./service-context.js";
+import { findRecord } from "../../../store/records/core/read-records.js";
 
 /** After an election, nodes need a moment before the scheduler accepts them again. */
 const UNPLACED_MAX_MS = 5 * SECOND_MS;
@@ -32,18 +38,14 @@ const DETACHED_KEPT_MS = HOUR_MS;
  */
 const WAITING_PERIOD_MS = SECOND_MS;
 
-interface OneOffPlan {
-  readonly actions: readonly Action[];
-  readonly wakeInMs?: number;
-  readonly lease?: SeenRenewal;
-}
-
 export function planOneOff(
   context: ServiceContext,
-  facts: OneOffFacts,
   before: SeenRenewal | undefined,
-): OneOffPlan {
+): FeaturePlan | undefined {
   const { service, time, view } = context;
+  if (!isOneOff(service.frame)) return undefined;
+  const facts = findRecord(view, "one-off", service.id)?.facts;
+  if (facts === undefined) return undefined;
   const { epoch, failure, renewals, started } = facts;
   if (epoch !== epochOf(view)) return { actions: [{ kind: "remove-one-off" }] };
   const [task] = view.tasksOfService(service.id);

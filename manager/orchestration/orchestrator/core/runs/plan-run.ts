@@ -1,18 +1,18 @@
-/** Plans one run of a schedule as an ordinary job that has only the tasks of this run. */
-import type { ReplicatedJob } from "../../../../shared/docker-api/service-spec.js";
-import { nodeHostname } from "../../../../shared/model/node.js";
-import { CRONJOB_LABELS, type Run } from "../../../../shared/model/schedule.js";
-import { isGlobal, type Service } from "../../../../shared/model/service.js";
-import { isHeldBack, type Task } from "../../../../shared/model/task.js";
-import { isTerminal } from "../../../../shared/model/task-state.js";
-import { volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
-import type { Action } from "./action.js";
-import { failed, isRunning } from "./due-runs.js";
-import { planGlobalJobSlots, planReplicatedJobSlots } from "./job.js";
-import { isOnDownNode } from "./node-eligibility.js";
-import { fillSlots, type Repair, repairSlot } from "./repair-slot.js";
-import type { ServiceContext } from "./service-context.js";
-import { groupBySlot, hasStopped, latestTask, slotKey } from "./slot.js";
+/** Plans one run as an ordinary job that has only the tasks of this run. */
+import type { ReplicatedJob } from "../../../../../shared/docker-api/service-spec.js";
+import { nodeHostname } from "../../../../../shared/model/node.js";
+import { CRONJOB_LABELS, type Run } from "../../../../../shared/model/schedule.js";
+import { isGlobal, type Service } from "../../../../../shared/model/service.js";
+import { isHeldBack, type Task } from "../../../../../shared/model/task.js";
+import { isTerminal } from "../../../../../shared/model/task-state.js";
+import { volumePlace } from "../../../../scheduling/volumes/core/placement/volume-node.js";
+import type { Action } from "../action.js";
+import { planGlobalJobSlots, planReplicatedJobSlots } from "../job.js";
+import { isOnDownNode } from "../node-eligibility.js";
+import { fillSlots, type Repair, repairSlot } from "../repair-slot.js";
+import type { ServiceContext } from "../service-context.js";
+import { groupBySlot, hasStopped, latestTask, slotKey } from "../slot.js";
+import { failed, isRunning } from "./run-state.js";
 
 export interface RunPlan {
   readonly repairs: readonly Repair[];

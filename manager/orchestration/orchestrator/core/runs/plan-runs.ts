@@ -1,8 +1,8 @@
 /**
- * Reconciles a scheduled job: ends the runs that are over, begins those that are due, keeps the
- * tasks of the running ones, and stops all others.
+ * Reconciles a job that has runs: ends the runs that are over, keeps the tasks of the running ones,
+ * and stops all others.
  */
-import { goDuration, NS_PER_MS } from "../../../../shared/core/time.js";
+import { goDuration, NS_PER_MS } from "../../../../../shared/core/time.js";
 import {
   isScheduled,
   lastRunNumber,
@@ -11,43 +11,43 @@ import {
   SCHEDULE_FORMAT,
   scheduleOf,
   type ScheduleState,
-} from "../../../../shared/model/schedule.js";
-import type { Service } from "../../../../shared/model/service.js";
-import { shouldRun } from "../../../../shared/model/task-state.js";
-import { isReadableByManagers } from "../../../store/core/manager-formats.js";
-import type { StoreView } from "../../../store/core/view.js";
-import type { Action } from "./action.js";
-import { currentState, failed, isRunning, withDueRun, withStart } from "./due-runs.js";
+} from "../../../../../shared/model/schedule.js";
+import type { Service } from "../../../../../shared/model/service.js";
+import { shouldRun } from "../../../../../shared/model/task-state.js";
+import { isReadableByManagers } from "../../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import type { Action } from "../action.js";
+import type { FeaturePlan } from "../orchestration-feature.js";
+import { historyLimit, NO_HISTORY_LIMIT, reapSlot } from "../reap.js";
+import { ServiceContext } from "../service-context.js";
+import { groupBySlot } from "../slot.js";
+import { removeSlot } from "../slot-plan.js";
 import { endsWait, isRunStopped, planRun } from "./plan-run.js";
-import { historyLimit, NO_HISTORY_LIMIT, reapSlot } from "./reap.js";
-import { ServiceContext } from "./service-context.js";
-import { groupBySlot } from "./slot.js";
-import { removeSlot } from "./slot-plan.js";
-
-export interface SchedulePlan {
-  readonly actions: readonly Action[];
-  readonly wakeInMs?: number;
-  /** The time of the next run or timeout, on the wall clock. A dry run does not wait for it. */
-  readonly dueAtMs?: number;
-}
+import { currentState, failed, isRunning, withStart } from "./run-state.js";
 
 /** @returns undefined for a service that has no schedule, and had none */
-export function planSchedule(context: ServiceContext): SchedulePlan | undefined {
-  const { service, time, view } = context;
-  if (service.schedule === undefined) {
-    // An earlier release may have stored the labels. They have no effect while it can still lead.
-    if (!isScheduled(service.frame)) return undefined;
-    if (!isReadableByManagers(view, SCHEDULE_FORMAT)) return undefined;
-  }
-  const schedule = scheduleOf(service.frame);
+export function planJobWithRuns(context: ServiceContext): FeaturePlan | undefined {
+  const schedule = scheduleInEffect(context);
+  if (schedule !== undefined)
+    return planRuns(stateWithResults(schedule, context), schedule, context);
+  if (context.service.schedule === undefined) return undefined;
   // The record is removed last, so that a plan that is interrupted is made again.
-  if (schedule === undefined) return { actions: [...retire([], context), record(context)] };
-  const before = currentState(service, schedule);
+  return { actions: [...retire([], context), record(context)] };
+}
+
+export function scheduleInEffect({ service, view }: ServiceContext): Schedule | undefined {
+  if (!isScheduled(service.frame)) return undefined;
+  // An earlier release may have stored the labels. They have no effect while it can still lead.
+  if (service.schedule === undefined && !isReadableByManagers(view, SCHEDULE_FORMAT))
+    return undefined;
+  return scheduleOf(service.frame);
+}
+
+/** The current state, in which the runs that are over have their results. */
+export function stateWithResults(schedule: Schedule, context: ServiceContext): ScheduleState {
+  const before = currentState(context.service, schedule);
   const runs = before.runs.map((run) => withResult(run, before.runs, schedule, context));
-  const state = runs.every((run, i) => run === before.runs[i]) ? before : { ...before, runs };
-  // One run waits for a stop. Later ones neither replace it nor pile up.
-  const overlap = runs.some((run) => isRunStopped(run, context)) ? "skip" : schedule.overlap;
-  return planRuns(withDueRun(state, { ...schedule, overlap }, time.atMs), schedule, context);
+  return runs.every((run, i) => run === before.runs[i]) ? before : { ...before, runs };
 }
 
 /** Starts a run that no time of the schedule has caused. There must be no `overlapRefusal`. */
@@ -69,11 +69,11 @@ export function planNewRun(
 }
 
 /** The first action stores `state`, and the next ones create the tasks of its new run. */
-function planRuns(
+export function planRuns(
   state: ScheduleState,
   { timeoutMs }: Schedule,
   context: ServiceContext,
-): SchedulePlan {
+): FeaturePlan {
   const running = state.runs.filter(isRunning);
   const repairs = running.toReversed().flatMap((run) => planRun(run, state.runs, context).repairs);
   const wakeInMs = repairs.reduce(
@@ -83,7 +83,7 @@ function planRuns(
   const deadlinesMs = running
     .filter((run) => !isRunStopped(run, context))
     .map(({ startedAtMs }) => startedAtMs + timeoutMs);
-  const dueAtMs = Math.min(state.nextAtMs ?? Infinity, ...deadlinesMs);
+  const dueAtMs = Math.min(...deadlinesMs);
   return {
     actions: [
       ...(state === context.service.schedule ? [] : [record(context, state)]),

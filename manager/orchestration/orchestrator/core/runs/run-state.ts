@@ -1,16 +1,16 @@
 /**
- * Decides which runs of a schedule begin. The next time is stored, and advances in the write that
- * records a run: neither a new leader nor a clock that is set back can start that run again.
+ * The stored runs of a job: which may begin beside others, and which are remembered. Features decide
+ * when a run begins.
  */
-import { cronProblem, nextTimeMs } from "../../../../shared/model/cron.js";
+import { cronProblem, nextTimeMs } from "../../../../../shared/model/cron.js";
 import {
   cronText,
   lastRunNumber,
   type Run,
   type Schedule,
   type ScheduleState,
-} from "../../../../shared/model/schedule.js";
-import type { Service } from "../../../../shared/model/service.js";
+} from "../../../../../shared/model/schedule.js";
+import type { Service } from "../../../../../shared/model/service.js";
 
 /** This many ended runs keep their tasks, and with them their containers and logs. */
 const RUNS_KEPT = 10;
@@ -32,28 +32,6 @@ export function currentState(
   if (stored?.basis === basis) return stored;
   const hasTimes = !isSuspended && cronProblem(cron) === undefined;
   return stateOf(basis, hasTimes ? nextTimeMs(cron, updatedAtMs) : undefined, stored?.runs ?? []);
-}
-
-/**
- * However many times are due, at most one run begins: the run for the first time that is not too
- * late.
- */
-export function withDueRun(state: ScheduleState, schedule: Schedule, atMs: number): ScheduleState {
-  const { basis, nextAtMs: firstMs } = state;
-  if (firstMs === undefined || firstMs > atMs) return state;
-  const { cron, maxDelayMs } = schedule;
-  const isLate = atMs - firstMs > maxDelayMs;
-  const dueAtMs = isLate ? nextTimeMs(cron, atMs - maxDelayMs - 1) : firstMs;
-  let { runs } = state;
-  if (isLate) runs = withSkip(runs, firstMs, atMs, "it could not start within its max delay");
-  if (dueAtMs !== undefined && dueAtMs <= atMs) {
-    const refusal = overlapRefusal(runs, schedule);
-    runs =
-      refusal === undefined
-        ? withStart(runs, schedule, { dueAtMs, startedAtMs: atMs })
-        : withSkip(runs, dueAtMs, atMs, refusal);
-  }
-  return stateOf(basis, nextTimeMs(cron, atMs), runs);
 }
 
 /** @returns why no run can start now */
@@ -87,13 +65,7 @@ export function isRunning({ state }: Run): boolean {
   return state === "running";
 }
 
-function withSkip(runs: readonly Run[], dueAtMs: number, atMs: number, message: string): Run[] {
-  const number = lastRunNumber(runs) + 1;
-  const times = { dueAtMs, startedAtMs: atMs, endedAtMs: atMs };
-  return withoutOldest([...runs, { number, state: "skipped", message, ...times }]);
-}
-
-function withoutOldest(runs: readonly Run[]): Run[] {
+export function withoutOldest(runs: readonly Run[]): Run[] {
   const skipped = runs.filter(({ state }) => state === "skipped");
   const ended = runs.filter(({ state }) => state === "completed" || state === "failed");
   // One place stays free for the newest run, which ends without another call of this function.
@@ -102,6 +74,10 @@ function withoutOldest(runs: readonly Run[]): Run[] {
   return runs.filter((run) => !oldest.includes(run));
 }
 
-function stateOf(basis: string, nextAtMs: number | undefined, runs: readonly Run[]): ScheduleState {
+export function stateOf(
+  basis: string,
+  nextAtMs: number | undefined,
+  runs: readonly Run[],
+): ScheduleState {
   return { basis, ...(nextAtMs !== undefined && { nextAtMs }), runs };
 }

@@ -1,3 +1,0 @@
-/** What a feature adds to the orchestration of services. */
-
-export interface OrchestrationFeature {}
