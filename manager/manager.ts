@@ -13,6 +13,7 @@ import type { IssueRequest, IssueResponse } from "../shared/rpc/ca-rpc.js";
 import type { HostPort } from "../shared/rpc/host-port.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { CertifiedNode } from "../shared/rpc/tls-identity.js";
+import { RecentlyReleased } from "./allocation/core/recently-released.js";
 import type { ApiManager } from "./api/api-host.js";
 import { Autolock } from "./certificates/autolock/autolock.js";
 import { KeyConfirmation } from "./certificates/autolock/key-confirmation.js";
@@ -29,24 +30,16 @@ import { raftReport } from "./consensus/raft-report.js";
 import { Dispatcher } from "./dispatcher/dispatcher.js";
 import { answers } from "./dispatcher/liveness/host-answers.js";
 import { NodeAccess } from "./dispatcher/node-access/node-access.js";
-import type { LoadOf } from "./features/autoscaling/core/show-autoscaling.js";
 import { FEATURES } from "./features/features.js";
-import { ImageStore } from "./features/images/image-store.js";
-import { Notifier } from "./features/notifications/notifier.js";
-import { parseCertificates } from "./features/routes/certificates/route-certificates.js";
-import type { RouterObservations } from "./features/routes/route-publisher.js";
-import {
-  createVolumeTransport,
-  type VolumeTransport,
-} from "./features/volumes/operations/transport/volume-access.js";
+import { FeatureMemory } from "./leader/core/feature-memory.js";
 import { CallForwarder } from "./leader/forward/call-forwarder.js";
 import type { HttpAnswer, HttpRequest } from "./leader/forward/forward-rpc.js";
 import { LeaderClient, type LeaderLocation } from "./leader/forward/leader-client.js";
 import { RequestForwarder } from "./leader/forward/request-forwarder.js";
 import { LeaderLoops } from "./leader/loops/leader-loops.js";
-import { runInTurns } from "./leader/loops/run-in-turns.js";
-import { leaderContext } from "./leader-context.js";
+import { type LeaderContext, leaderContext } from "./leader-context.js";
 import { loopsOfLeader } from "./loops-of-leader.js";
+import type { CreatePart, HostSettings, ManagerPart } from "./manager-feature.js";
 import { EventLog } from "./monitoring/events/event-log.js";
 import type { LeaderFigures } from "./monitoring/metrics/core/cluster-metrics.js";
 import { AttachmentService } from "./networks/attachments/attachment-service.js";
@@ -54,17 +47,14 @@ import {
   type LeaderObservations,
   NO_OBSERVATIONS,
 } from "./orchestration/orchestrator/core/leader-observations.js";
+import { TaskLoops } from "./orchestration/task-loops.js";
 import { serveCalls } from "./serve-calls.js";
-import { ServiceLoops } from "./service-loops.js";
 import type { Store } from "./store/store.js";
 
-export interface ManagerOptions extends Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
+export interface ManagerOptions
+  extends HostSettings, Omit<ConsensusOptions, "onLeader" | "onLeadership"> {
   /** Answers public API requests that other managers forward. */
   readonly answerRequest: (request: HttpRequest) => Promise<HttpAnswer>;
-  /** The images that this host has kept from its last time as a manager of the cluster. */
-  readonly keptImagesDir: string;
-  /** The value of `--image-store-limit`. */
-  readonly imageLimitBytes?: number | undefined;
 }
 
 /** How long a manager tries to catch up before it refuses a caller. An election takes no longer. */
@@ -72,16 +62,14 @@ const CATCH_UP_TIMEOUT_MS = 2_000;
 
 export class Manager implements ApiManager {
   readonly events: EventLog;
-  readonly images: ImageStore;
   readonly issuer: Issuer;
   readonly store: Store;
   readonly logs: NodeAccess["logs"];
   readonly tunnels: NodeAccess["tunnels"];
   readonly usage: NodeAccess["usage"];
-  readonly volumes: VolumeTransport["access"];
+  readonly memory = new FeatureMemory();
   readonly #options: ManagerOptions;
   readonly #consensus: Consensus;
-  readonly #serviceLoops: ServiceLoops;
   readonly #leaderClient: LeaderClient;
   readonly #requests: RequestForwarder;
   readonly #loops: LeaderLoops;
@@ -89,10 +77,12 @@ export class Manager implements ApiManager {
   readonly #attachmentService: AttachmentService;
   readonly #membershipService: MembershipService;
   readonly #nodeAccess: NodeAccess;
-  readonly #volumeTransport: VolumeTransport;
+  readonly #parts: readonly ManagerPart[];
   readonly #autolock: Autolock;
   readonly #keyConfirmation: KeyConfirmation;
   readonly #closing = new AbortController();
+  /** Those of the current term, or of the last one. */
+  #taskLoops: TaskLoops | undefined;
   #started = false;
   #knownManagers = "";
 
@@ -101,19 +91,20 @@ export class Manager implements ApiManager {
    * @throws DamagedLogError, StorageFailedError, or the error of a failed attempt to join.
    */
   static async open(options: ManagerOptions): Promise<Manager> {
+    const createParts = await Promise.all(FEATURES.flatMap(({ loadPart }) => loadPart?.() ?? []));
     const opened: { manager?: Manager } = {};
     const consensus = await Consensus.open({
       ...options,
       onLeadership: () => opened.manager?.leadershipChanged(),
       onLeader: (leader) => opened.manager?.events.leaderChanged(leader),
     });
-    const manager = new Manager(options, consensus);
+    const manager = new Manager(options, consensus, createParts);
     opened.manager = manager;
-    await manager.images.load();
+    for (const part of manager.#parts) await part.load?.();
     return manager;
   }
 
-  private constructor(options: ManagerOptions, consensus: Consensus) {
+  private constructor(options: ManagerOptions, consensus: Consensus, createParts: CreatePart[]) {
     const { clock, identity, random, logger } = options;
     const { log, managers, store } = consensus;
     this.store = store;
@@ -147,8 +138,9 @@ export class Manager implements ApiManager {
       // A leader without a quorum steps down after an election timeout.
       quorum: () => (consensus.isLeader() ? "fresh" : "stale"),
       answers,
-      onTraffic: (nodeId, traffic) => this.#serviceLoops.tasks?.traffic.report(nodeId, traffic),
-      onDownProposed: (nodeIds) => this.#serviceLoops.tasks?.replaceTasksOf(nodeIds),
+      onTraffic: (nodeId, traffic) => this.#taskLoops?.traffic.report(nodeId, traffic),
+      publishers: (term) => this.#parts.flatMap((part) => part.publisher?.(term) ?? []),
+      onDownProposed: (nodeIds) => this.#taskLoops?.replaceTasksOf(nodeIds),
     });
     const toAgents = {
       leader: this.#leaderClient,
@@ -161,28 +153,15 @@ export class Manager implements ApiManager {
     this.logs = this.#nodeAccess.logs;
     this.tunnels = this.#nodeAccess.tunnels;
     this.usage = this.#nodeAccess.usage;
-    this.#volumeTransport = createVolumeTransport(toAgents, this.tunnels.bulk);
-    this.volumes = this.#volumeTransport.access;
-    this.#serviceLoops = new ServiceLoops({
-      features: FEATURES,
-      store,
-      tunnels: this.tunnels,
-      clock,
-      random,
-      logger,
-    });
-    this.#loops = this.#createLoops(consensus);
     const locking = { ...options, store, catchUp: () => this.#catchUp() };
     const spareKeys = new SpareKeys(options.dataDir, random);
     this.#autolock = new Autolock({ ...locking, files: log.files, spareKeys });
     this.#keyConfirmation = new KeyConfirmation({ ...locking, leader: this.#leaderClient });
-    this.images = new ImageStore({
-      ...locking,
-      nodeId: identity.node.nodeId,
-      leader: this.#leaderClient,
-      managers: () => this.managers,
-      leads: () => this.#leader === "here",
-    });
+    const leader = leaderContext({ ...options, features: FEATURES }, consensus, this);
+    const leads = (): boolean => this.#leader === "here";
+    const context = { ...locking, ...leader, leads, toAgents, tunnels: this.tunnels };
+    this.#parts = createParts.map((createPart) => createPart(context));
+    this.#loops = this.#createLoops(leader);
   }
 
   /** Registers the calls of other hosts. */
@@ -191,9 +170,9 @@ export class Manager implements ApiManager {
       consensus: this.#consensus,
       forwarder: new CallForwarder(this.#leaderClient),
       ofLeader: [this.#keyConfirmation, this.issuer, this.#attachmentService],
-      images: this.images,
+      ofFeatures: this.#parts,
       dispatcher: this.#dispatcher,
-      agentStreams: [this.#nodeAccess, this.#volumeTransport.streams],
+      nodeAccess: this.#nodeAccess,
       membership: this.#membershipService,
       catchUp: () => this.#catchUp(),
       answerRequest: this.#options.answerRequest,
@@ -211,7 +190,7 @@ export class Manager implements ApiManager {
     const isNew = store.committed.sequence === 0;
     this.#started = true;
     this.#consensus.start();
-    this.images.start();
+    for (const part of this.#parts) part.start?.();
     store.watch(({ events }) => {
       if (events.some(({ type }) => type === "node")) this.#nodesChanged();
     });
@@ -290,24 +269,17 @@ export class Manager implements ApiManager {
 
   get observations(): LeaderObservations {
     return this.#leader === "here"
-      ? (this.#serviceLoops.tasks?.orchestrator.observations ?? NO_OBSERVATIONS)
+      ? (this.#taskLoops?.orchestrator.observations ?? NO_OBSERVATIONS)
       : NO_OBSERVATIONS;
-  }
-
-  get routers(): RouterObservations | undefined {
-    return this.#dispatcher.routers;
   }
 
   /** Undefined unless this manager leads. */
   get leaderFigures(): LeaderFigures | undefined {
     if (this.#leader !== "here") return undefined;
-    const waiting = this.#serviceLoops.tasks?.scheduler.waiting ?? new Map();
+    const waiting = this.#taskLoops?.scheduler.waiting ?? new Map();
     const sessions = this.#dispatcher.sessionCount;
-    return { view: this.store.committed, sessions, waiting, loadOf: this.loadOf };
+    return { view: this.store.committed, sessions, waiting, memory: this.memory };
   }
-
-  readonly loadOf: LoadOf = (serviceId) =>
-    this.#leader === "here" ? this.#serviceLoops.autoscaler?.loadOf(serviceId) : undefined;
 
   backup(): Backup {
     return createBackup(this.store, this.#consensus.log);
@@ -352,14 +324,14 @@ export class Manager implements ApiManager {
     this.#closing.abort(new Error("the manager is stopping"));
     this.logs.close();
     this.tunnels.close();
-    const imagesClosed = this.images.close();
+    const partsClosed = this.#parts.map(async (part) => await part.close?.());
     await this.#consensus.transferLeadership();
     this.#started = false;
     await this.#loops.close();
     this.#leaderClient.close();
     await this.#autolock.close();
     await this.#consensus.close();
-    await imagesClosed;
+    await Promise.all(partsClosed);
   }
 
   get #advertisedAddress(): string {
@@ -385,22 +357,22 @@ export class Manager implements ApiManager {
     this.#dispatcher.managersChanged();
   }
 
-  #createLoops(consensus: Consensus): LeaderLoops {
-    const options = this.#options;
-    const { store } = consensus;
-    const { clock, logger, measurements, onFatal } = options;
-    const notifier = new Notifier(this.events, { ...options, store });
+  #createLoops(leader: LeaderContext): LeaderLoops {
+    const { clock, store } = leader;
+    // A follower keeps this too, because it may lead soon.
+    const recentlyReleased = new RecentlyReleased();
+    store.watch(({ events }) => recentlyReleased.observe(events, clock.nowMs()));
     return new LeaderLoops({
-      loops: () => [
-        this.#dispatcher,
-        ...this.#serviceLoops.createForTerm(),
-        notifier,
-        ...loopsOfLeader(leaderContext({ ...options, features: FEATURES }, consensus, this)),
-      ],
-      prepare: (signal) =>
-        runInTurns(parseCertificates(store.committed, clock.wallMs()), clock, signal),
-      context: { store, clock, logger, measurements },
-      onFailed: onFatal,
+      loops: () => {
+        const random = leader.random.fork("orchestrator");
+        this.#taskLoops = new TaskLoops({ ...leader, random, recentlyReleased });
+        return [this.#dispatcher, ...this.#taskLoops.all, ...loopsOfLeader(leader, this.#parts)];
+      },
+      prepare: async (signal) => {
+        for (const part of this.#parts) await part.prepareTerm?.(signal);
+      },
+      context: leader,
+      onFailed: this.#options.onFatal,
     });
   }
 }

@@ -3,7 +3,6 @@
  */
 import type { NodeId } from "../shared/model/ids.js";
 import { REPORT_LOCKED } from "../shared/rpc/ca-rpc.js";
-import { FIND_NAMED_IMAGES } from "../shared/rpc/images-rpc.js";
 import type { UnaryMethod } from "../shared/rpc/rpc-method.js";
 import type { RpcServer } from "../shared/rpc/rpc-server.js";
 import type { Consensus } from "./consensus/consensus.js";
@@ -11,8 +10,6 @@ import { JOIN_RAFT, LEAVE_RAFT } from "./consensus/membership/membership-rpc.js"
 import type { MembershipService } from "./consensus/membership/membership-service.js";
 import type { Dispatcher } from "./dispatcher/dispatcher.js";
 import type { NodeAccess } from "./dispatcher/node-access/node-access.js";
-import type { ImageStore } from "./features/images/image-store.js";
-import { findNamedImages } from "./features/images/named-images.js";
 import type { CallForwarder } from "./leader/forward/call-forwarder.js";
 import { CallerAccess } from "./leader/forward/caller-access.js";
 import {
@@ -21,16 +18,17 @@ import {
   REQUEST,
   REQUESTS,
 } from "./leader/forward/forward-rpc.js";
+import type { ManagerPart } from "./manager-feature.js";
 
 export interface ServingParts {
   readonly consensus: Consensus;
   readonly forwarder: CallForwarder;
   /** The services whose calls the leader answers. */
   readonly ofLeader: readonly { serveOn(server: Pick<RpcServer, "unary">): void }[];
-  readonly images: ImageStore;
+  readonly ofFeatures: readonly ManagerPart[];
   readonly dispatcher: Dispatcher;
-  /** Agents open these streams when this manager asks for logs, containers or volumes. */
-  readonly agentStreams: readonly Pick<NodeAccess, "serveOn">[];
+  /** Agents open these streams when this manager asks for logs or containers. */
+  readonly nodeAccess: NodeAccess;
   readonly membership: MembershipService;
   readonly catchUp: () => Promise<void>;
   readonly answerRequest: (request: HttpRequest) => Promise<HttpAnswer>;
@@ -42,17 +40,15 @@ export function serveCalls(server: RpcServer, parts: ServingParts): void {
   const access = new CallerAccess({ store, catchUp: parts.catchUp });
   // The leader checks the callers of forwarded calls, because its state is the newest.
   const forwarded = access.wrap(forwarder.wrap(server));
-  forwarder.serveOn(access.wrap(server));
+  const checked = access.wrap(server);
+  forwarder.serveOn(checked);
   transport.serveOn(server);
   server.unary(REPORT_LOCKED, ({ nodeId }) => {
     managers.reportLocked(nodeId as NodeId);
     return Promise.resolve({});
   });
   for (const service of parts.ofLeader) service.serveOn(forwarded);
-  parts.images.serveOn(server, forwarded);
-  forwarded.unary(FIND_NAMED_IMAGES, (request) =>
-    Promise.resolve(findNamedImages(store.committed, request)),
-  );
+  for (const part of parts.ofFeatures) part.serveOn?.({ server, checked, forwarded });
   dispatcher.serveOn({
     stream: (method, handler) => {
       server.stream(method, handler);
@@ -61,14 +57,14 @@ export function serveCalls(server: RpcServer, parts: ServingParts): void {
       forwarded.unary(method, handler);
     },
   });
-  for (const streams of parts.agentStreams) streams.serveOn(server, access.wrap(server));
+  parts.nodeAccess.serveOn(server, checked);
   forwarded.unary(JOIN_RAFT, (request, caller) => membership.join(request, caller));
   forwarded.unary(LEAVE_RAFT, (request, caller) => membership.leave(request, caller));
   const serveChecked = <In, Out>(
     method: UnaryMethod<In, Out>,
     answerOf: (request: In) => Promise<Out>,
   ): void => {
-    access.wrap(server).unary(method, async (request, caller) => {
+    checked.unary(method, async (request, caller) => {
       const answer = await answerOf(request);
       // The answer may come from newer state than the first check.
       await access.check(method, caller);

@@ -1,12 +1,5 @@
-/**
- * The programs that `skepd` starts. Their paths are relative to this file, which is as deep in the
- * sources as its chunk is in the bundle.
- */
-import { fileURLToPath } from "node:url";
+/** The programs that a worker starts. */
+import { programPath } from "../shared/program-path.js";
 
-export const DNS_SERVER = fileURLToPath(
-  new URL("../worker/network/dns/dns-main.js", import.meta.url),
-);
-export const API_SOCKET_PROGRAM = fileURLToPath(
-  new URL("../worker/api-socket/api-socket-main.js", import.meta.url),
-);
+export const DNS_SERVER = programPath("worker/network/dns/dns-main.js");
+export const API_SOCKET_PROGRAM = programPath("worker/api-socket/api-socket-main.js");

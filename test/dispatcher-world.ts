@@ -3,6 +3,8 @@
  * clock.
  */
 import { Dispatcher } from "../manager/dispatcher/dispatcher.js";
+import { publishRoutes } from "../manager/features/routes/route-publisher.js";
+import { FeatureMemory } from "../manager/leader/core/feature-memory.js";
 import type { Change } from "../manager/store/core/change.js";
 import type { StoreView } from "../manager/store/core/view.js";
 import { createMemoryStore, type MemoryStore } from "../manager/store/memory-store.js";
@@ -62,6 +64,7 @@ export class DispatcherWorld {
       leadership: () => this.memory.log.leadership,
       managers: () => ["10.0.0.1:2377"],
       quorum: () => "fresh",
+      publishers: (term) => [publishRoutes(term, new FeatureMemory())],
     });
     this.dispatcher.serveOn(server);
   }

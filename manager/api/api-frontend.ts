@@ -18,7 +18,6 @@ import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/v
 import { responseOn } from "../../shared/http-proxy.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
-import type { ImageHandler } from "../features/images/api/image-handler.js";
 import { clientOf, setClient, unknownClient } from "./access/api-client.js";
 import { forbidScripts, requireSameOrigin } from "./access/browser-requests.js";
 import { type ApiClient, requireRole } from "./access/core/api-client.js";
@@ -35,6 +34,7 @@ import { toErrorReply } from "./error-reply.js";
 import type { EventsHandler } from "./events/events-handler.js";
 import { limitIdleConnections } from "./idle-connections.js";
 import { type ListenAddress, listenOn } from "./listen.js";
+import type { RequestHandler } from "./request-handler.js";
 import { VERSION_INFO } from "./system/host-info.js";
 import { execOfWebSocket, startExec } from "./task-containers/exec-websocket.js";
 import type {
@@ -54,7 +54,8 @@ export interface ApiFrontendOptions {
   /** Handles engine requests that may refer to cluster networks. */
   readonly attachments?: AttachmentHandler;
   readonly diskUsage?: DiskUsageHandler;
-  readonly images?: ImageHandler;
+  /** The handlers of features. */
+  readonly handlers?: readonly RequestHandler[];
   /** Handles requests about containers of tasks on any host. */
   readonly taskContainers?: TaskContainerHandler;
   readonly monitoring?: MonitoringHandler;
@@ -173,9 +174,15 @@ export class ApiFrontend {
     response: ServerResponse,
     { path, version }: VersionedPath,
   ): void {
-    const { attachments, diskUsage, events, images, own, passThrough, engineHeaders } =
+    const { attachments, diskUsage, events, monitoring, own, passThrough, engineHeaders } =
       this.#options;
-    const handlers = [this.#options.monitoring, attachments, diskUsage, events, images];
+    const handlers = [
+      monitoring,
+      attachments,
+      diskUsage,
+      events,
+      ...(this.#options.handlers ?? []),
+    ];
     const handler = handlers.find((candidate) => candidate?.accepts(request.method, path));
     if (handler !== undefined) {
       this.#limitDiscarding(request, response);

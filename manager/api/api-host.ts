@@ -18,10 +18,7 @@ import type { ManagerReachability } from "../consensus/membership/manager-list.j
 import type { LogReader } from "../dispatcher/node-access/logs/log-reader.js";
 import type { Tunnels } from "../dispatcher/node-access/tunnels/tunnels.js";
 import type { UsageReader } from "../dispatcher/node-access/tunnels/usage-reader.js";
-import type { LoadOf } from "../features/autoscaling/core/show-autoscaling.js";
-import type { ImageStore } from "../features/images/image-store.js";
-import type { RouterObservations } from "../features/routes/route-publisher.js";
-import type { VolumeAccess } from "../features/volumes/operations/transport/volume-access.js";
+import type { FeatureMemory } from "../leader/core/feature-memory.js";
 import type { HttpAnswer, HttpRequest } from "../leader/forward/forward-rpc.js";
 import type { AccessLog, EventSource } from "../monitoring/events/event-log.js";
 import type { LeaderObservations } from "../orchestration/orchestrator/core/leader-observations.js";
@@ -149,10 +146,7 @@ export interface ApiManager {
   readonly logs: Pick<LogReader, "isKept" | "lastLines" | "read">;
   /** Connections to the containers of all nodes. */
   readonly tunnels: Pick<Tunnels, "open">;
-  readonly images: Pick<ImageStore, "holds" | "nodes" | "registry">;
   readonly usage: Pick<UsageReader, "read">;
-  /** Reads and writes volumes on all nodes. */
-  readonly volumes: Pick<VolumeAccess, "carryOut" | "read" | "write" | "remove">;
   /**
    * Resolves once a read of `store.committed` is linearizable.
    * @throws NoLeaderError, UnavailableError
@@ -185,10 +179,8 @@ export interface ApiManager {
   raftStatus(): RaftReport;
   /** State that the leader keeps in memory only. */
   readonly observations: LeaderObservations;
-  /** What the leader has measured of an autoscaled service. */
-  readonly loadOf: LoadOf;
-  /** The reports of the routers. Only the leader has them. */
-  readonly routers?: RouterObservations | undefined;
+  /** What features keep on this manager. */
+  readonly memory: FeatureMemory;
   /** Raft status of the node's manager; undefined for workers. */
   managerStatus(nodeId: NodeId): ManagerReachability | undefined;
   /** Why the node has not replaced another one yet, as a phrase that follows its name. */

@@ -25,7 +25,6 @@ import { Measurements } from "../../shared/metrics/measurements.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
-import { ImageHandler } from "../features/images/api/image-handler.js";
 import type { HttpAnswer, HttpRequest } from "../leader/forward/forward-rpc.js";
 import { localClient } from "./access/api-client.js";
 import type { ApiClient } from "./access/core/api-client.js";
@@ -115,7 +114,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         distributionHeaders(request, path, host);
       const server = new ApiFrontend({
         diskUsage,
-        images: new ImageHandler(context),
+        handlers: options.features.flatMap(({ handler }) => handler?.(context) ?? []),
         own,
         rules,
         passThrough,

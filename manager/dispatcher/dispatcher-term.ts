@@ -19,7 +19,6 @@ import type { Clock } from "../../shared/ports/clock.js";
 import type { Logger } from "../../shared/ports/logger.js";
 import type { Random } from "../../shared/ports/random.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
-import { RoutePublisher, type RoutePublisherOptions } from "../features/routes/route-publisher.js";
 import { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { Leadership } from "../raft/replicated-log.js";
 import { holdsByNode } from "../scheduling/volumes/core/lookup/read-operations.js";
@@ -43,6 +42,7 @@ import { Liveness } from "./liveness/core/liveness.js";
 import { NodeMonitor, type NodeMonitorOptions } from "./liveness/node-monitor.js";
 import { NodeProber, type NodeProberOptions } from "./liveness/node-prober.js";
 import { NodeWriter, type NodeWriterOptions } from "./liveness/node-writer.js";
+import type { Publisher, PublisherOptions } from "./publisher.js";
 import { receiveMessages } from "./receive-messages.js";
 import { StatusWriter } from "./status-writer.js";
 
@@ -50,7 +50,7 @@ export interface DispatcherOptions
   extends
     Pick<NodeMonitorOptions, "quorum" | "ownAgent">,
     Pick<NodeProberOptions, "answers">,
-    Pick<RoutePublisherOptions, "onTraffic">,
+    Pick<PublisherOptions, "onTraffic">,
     Pick<NodeWriterOptions, "onDownProposed"> {
   /** The node id of this manager. */
   readonly nodeId: NodeId;
@@ -62,10 +62,11 @@ export interface DispatcherOptions
   readonly leadership: () => Leadership;
   /** `host:port` of every manager's gRPC port. */
   readonly managers: () => readonly string[];
+  /** Creates the publishers of features for a term. */
+  readonly publishers: (options: PublisherOptions) => readonly Publisher[];
 }
 
 export class DispatcherTerm {
-  readonly routes: RoutePublisher;
   readonly #options: DispatcherOptions;
   readonly #term: number;
   readonly #liveness: Liveness;
@@ -75,6 +76,7 @@ export class DispatcherTerm {
   readonly #nodeWriter: NodeWriter;
   readonly #statusWriter: StatusWriter;
   readonly #networkState: NetworkStatePublisher;
+  readonly #publishers: readonly Publisher[];
   /** The current session of each node. */
   readonly #connections = new Map<NodeId, AgentConnection>();
   /** All open streams, including those before their hello and those that were replaced. */
@@ -102,7 +104,7 @@ export class DispatcherTerm {
     this.#prefetcher = new ImagePrefetcher({ ...options, sessions: this.#connections });
     this.#statusWriter = new StatusWriter(options);
     this.#networkState = new NetworkStatePublisher({ ...options, sessions: this.#connections });
-    this.routes = new RoutePublisher({ ...options, sessions: this.#connections });
+    this.#publishers = options.publishers({ ...options, sessions: this.#connections });
   }
 
   get sessionCount(): number {
@@ -122,7 +124,7 @@ export class DispatcherTerm {
     } finally {
       this.#hasEnded = true;
       this.#networkState.close();
-      this.routes.close();
+      for (const publisher of this.#publishers) publisher.close();
       watch.close();
       for (const controller of this.#openStreams)
         controller.abort(new NoLeaderError("this manager no longer leads"));
@@ -171,7 +173,7 @@ export class DispatcherTerm {
           prober: this.#prober,
           statusWriter: this.#statusWriter,
           networkState: this.#networkState,
-          routes: this.routes,
+          publishers: this.#publishers,
           monitor: this.#monitor,
         });
       } finally {
@@ -270,7 +272,7 @@ export class DispatcherTerm {
     if (roots !== undefined) connection.sendRoots(roots);
     connection.setHolds(this.#holds.get(nodeId) ?? []);
     connection.start();
-    this.routes.sessionStarted(nodeId);
+    for (const publisher of this.#publishers) publisher.sessionStarted(nodeId);
   }
 
   #sessionEnded(connection: AgentConnection): void {

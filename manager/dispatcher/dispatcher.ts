@@ -11,7 +11,6 @@ import { authenticatedNode } from "../../shared/rpc/caller.js";
 import { LEAVE, SESSION, SHUT_DOWN } from "../../shared/rpc/dispatcher-rpc.js";
 import type { RpcServer } from "../../shared/rpc/rpc-server.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
-import type { RouterObservations } from "../features/routes/route-publisher.js";
 import type { Activity } from "../leader/loops/loop.js";
 import { type DispatcherOptions, DispatcherTerm } from "./dispatcher-term.js";
 
@@ -55,11 +54,6 @@ export class Dispatcher implements Activity {
   /** Number of nodes that are connected. */
   get sessionCount(): number {
     return this.#term?.sessionCount ?? 0;
-  }
-
-  /** Undefined unless this manager leads. */
-  get routers(): RouterObservations | undefined {
-    return this.#term?.routes;
   }
 
   /** Sends the current manager addresses to every agent. */

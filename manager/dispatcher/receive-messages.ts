@@ -3,13 +3,13 @@ import { abortable } from "../../shared/async/signals.js";
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import type { AgentMessage } from "../../shared/rpc/dispatcher-messages.js";
-import type { RoutePublisher } from "../features/routes/route-publisher.js";
 import type { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { AgentConnection } from "./agent-connection.js";
 import type { Liveness } from "./liveness/core/liveness.js";
 import type { NodeMonitor } from "./liveness/node-monitor.js";
 import type { NodeProber } from "./liveness/node-prober.js";
 import type { NodeWriter } from "./liveness/node-writer.js";
+import type { Publisher } from "./publisher.js";
 import type { StatusWriter } from "./status-writer.js";
 
 /** Number of unstored reports per agent after which no further message is read. */
@@ -22,7 +22,7 @@ export interface MessageHandlers {
   readonly prober: NodeProber;
   readonly statusWriter: StatusWriter;
   readonly networkState: Pick<NetworkStatePublisher, "applied">;
-  readonly routes: Pick<RoutePublisher, "reported">;
+  readonly publishers: readonly Publisher[];
   readonly monitor: NodeMonitor;
 }
 
@@ -91,7 +91,7 @@ function handleMessage(
       networkState.applied(nodeId, message.sequence, message.busyTaskIds);
       return undefined;
     case "router-report":
-      handlers.routes.reported(nodeId, message.report);
+      for (const publisher of handlers.publishers) publisher.reported(nodeId, message.report);
       return undefined;
     case "resend-assignments":
       connection.resend();

@@ -8,6 +8,7 @@ import { buffer } from "node:stream/consumers";
 
 import { expect, test } from "vitest";
 
+import { IMAGE_STORE } from "../../manager/features/images/memory.js";
 import { RELAXED } from "../../test/e2e/failure-detection.js";
 import { pushSample, type SampleImage, sampleImage } from "../../test/samples/images.js";
 import { waitFor } from "../../test/setup/wait-for.js";
@@ -20,7 +21,7 @@ async function push(host: NodeLifecycle, image: SampleImage): Promise<void> {
   const client = { user: "local", role: "admin", address: "", agent: "" };
   const path = join(await temporaryFolder(), "registry");
   const server = createServer((request, response) => {
-    const { registry } = host.node!.manager!.images;
+    const { registry } = host.node!.manager!.memory.get(IMAGE_STORE);
     registry.handle(request, response, { authorize: () => ({ client }) });
   });
   await once(server.listen(path), "listening");
@@ -39,7 +40,8 @@ async function backedUpCluster() {
 }
 
 async function expectBothImages(host: NodeLifecycle): Promise<void> {
-  const { images, store } = host.node!.manager!;
+  const { memory, store } = host.node!.manager!;
+  const images = memory.get(IMAGE_STORE);
   const held = () =>
     [before, after].map(
       ({ digest }) => images.holds(digest) && store.committed.image(digest)?.names,

@@ -1,6 +1,7 @@
 /** Calls any of the cluster's managers with the identity of this node. */
 import type { RequestListener } from "node:http";
 
+import { IMAGE_STORE } from "../../manager/features/images/memory.js";
 import type { Manager } from "../../manager/manager.js";
 import type { GrowingTimeout } from "../../shared/async/growing-timeout.js";
 import type { Clock } from "../../shared/ports/clock.js";
@@ -75,7 +76,7 @@ export class ManagerClient {
   /** The registry of this host's manager, if that has the image. */
   ownRegistry(digest: string): RequestListener | undefined {
     const { identity, localManager } = this.#options;
-    const images = localManager()?.images;
+    const images = localManager()?.memory.get(IMAGE_STORE);
     if (images?.holds(digest) !== true) return undefined;
     return (request, response) => images.nodes.handle(request, response, identity.node.nodeId);
   }

@@ -22,6 +22,9 @@ import {
 } from "../../manager/dispatcher/node-access/logs/log-reader.js";
 import { UsageReader } from "../../manager/dispatcher/node-access/tunnels/usage-reader.js";
 import { FEATURES } from "../../manager/features/features.js";
+import { IMAGE_STORE } from "../../manager/features/images/memory.js";
+import { VOLUME_ACCESS, type VolumesOfNodes } from "../../manager/features/volumes/memory.js";
+import { FeatureMemory } from "../../manager/leader/core/feature-memory.js";
 import { EventLog } from "../../manager/monitoring/events/event-log.js";
 import { NO_OBSERVATIONS } from "../../manager/orchestration/orchestrator/core/leader-observations.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
@@ -35,7 +38,6 @@ import {
   FailedPreconditionError,
   NoLeaderError,
   UnauthenticatedError,
-  UnavailableError,
 } from "../../shared/errors/cluster-error.js";
 import { Measurements } from "../../shared/metrics/measurements.js";
 import { type ClusterId, newId, type NodeId, type TaskId } from "../../shared/model/ids.js";
@@ -45,15 +47,13 @@ import type { Clock } from "../../shared/ports/clock.js";
 import { seededRandom } from "../../shared/ports/random.js";
 import { type ApiAnswer, type ApiCall, callApi } from "./api-client.js";
 import { testLogger } from "./bug-watch.js";
-import { NO_AGENTS, NO_VOLUMES } from "./no-agents.js";
+import { NO_AGENTS, NO_IMAGES, NO_VOLUMES } from "./no-agents.js";
 import { patientClock } from "./patient-clock.js";
 import { ReleaseLeader } from "./release-leader.js";
 
 const random = seededRandom("api-fixture");
 
 type LogStreams = LogReaderOptions["streams"];
-
-export type VolumesOfNodes = ApiManager["volumes"];
 
 const BOOKKEEPING: unknown[] = ["deployment", "deployment-part", "operation"];
 
@@ -73,12 +73,12 @@ export class ApiFixture {
   readonly socketPath: string;
   readonly store: Store;
   readonly events: EventLog;
+  /** A test sets stand-ins here for what the parts of features keep. */
+  readonly memory = new FeatureMemory();
   readonly measurements = new Measurements();
   readonly managerId: NodeId = newId<NodeId>(random);
   readonly members: RaftMemberReport[] = [];
   engineSocket: string | undefined;
-  /** What the leader has measured of autoscaled services. */
-  loadOf: ApiManager["loadOf"] = () => undefined;
   role: "manager" | "worker" | "none" = "none";
   /** False during a change of the role, and while a manager waits for its state. */
   isManagerRunning = true;
@@ -91,7 +91,6 @@ export class ApiFixture {
   readonly server: ApiServer;
   readonly #logStreams: LogStreams;
   readonly #tunnels: ApiManager["tunnels"];
-  readonly #volumes: VolumesOfNodes;
   readonly leader: ReleaseLeader;
 
   constructor(
@@ -105,7 +104,8 @@ export class ApiFixture {
       readonly volumes?: VolumesOfNodes;
     } = {},
   ) {
-    this.#volumes = options.volumes ?? NO_VOLUMES;
+    this.memory.set(VOLUME_ACCESS, options.volumes ?? NO_VOLUMES);
+    this.memory.set(IMAGE_STORE, NO_IMAGES);
     this.#logStreams = options.logStreams ?? NO_AGENTS;
     this.#tunnels = options.tunnels ?? NO_AGENTS;
     this.#folder = mkdtempSync(join(tmpdir(), "skep-api-"));
@@ -294,7 +294,6 @@ export class ApiFixture {
       }),
       tunnels: this.#tunnels,
       usage: new UsageReader(this.#tunnels, this.#clock),
-      volumes: this.#volumes,
       readIndex: () => Promise.resolve(),
       hasLeader: false,
       electionTimeoutMs: 500,
@@ -303,9 +302,6 @@ export class ApiFixture {
       forward: () => Promise.reject(new NoLeaderError("The swarm does not have a leader.")),
       isOnlyManager: true,
       checkDemotion: () => undefined,
-      get images(): never {
-        throw new UnavailableError("this fixture has no files of images");
-      },
       issuer: new Issuer({
         store: this.store,
         identity: { current: { certificatePem: "", keyPem: "", rootPem: "" } },
@@ -316,7 +312,7 @@ export class ApiFixture {
       backup: () => ({ content: Readable.from([]), hasSecrets: false }),
       events: this.events,
       observations: NO_OBSERVATIONS,
-      loadOf: (serviceId) => this.loadOf(serviceId),
+      memory: this.memory,
       raftStatus: () => ({
         memberId: "1.0",
         role: "leader",

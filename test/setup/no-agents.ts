@@ -13,3 +13,17 @@ export const NO_VOLUMES = new VolumeAccess({
   clock: patientClock,
   random: seededRandom("no agents"),
 });
+export const NO_IMAGES = {
+  holds: noImages,
+  read: noImages,
+  get nodes(): never {
+    return noImages();
+  },
+  get registry(): never {
+    return noImages();
+  },
+};
+
+function noImages(): never {
+  throw new UnavailableError("this fixture has no files of images");
+}

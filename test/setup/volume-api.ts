@@ -1,6 +1,7 @@
 /** The API with nodes that only report their volumes. No leader runs, so a test advances the operations itself. */
 import { buffer } from "node:stream/consumers";
 
+import type { VolumesOfNodes } from "../../manager/features/volumes/memory.js";
 import { end } from "../../manager/features/volumes/operations/core/backup-log/ending.js";
 import { write } from "../../manager/features/volumes/operations/write-step.js";
 import {
@@ -19,7 +20,7 @@ import { systemClock } from "../../shared/ports/system-clock.js";
 import type { Volume, VolumeCopy } from "../../shared/records/volume.js";
 import type { VolumeOperation } from "../../shared/records/volume-operation.js";
 import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
-import { ApiFixture, TASK_TEMPLATE, type VolumesOfNodes } from "./api-fixture.js";
+import { ApiFixture, TASK_TEMPLATE } from "./api-fixture.js";
 import { runSkep, type SkepOptions, type SkepRun } from "./run-skep.js";
 
 interface Reported {

@@ -6,7 +6,8 @@ import type { FastifyRequest } from "fastify";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { showAutoscaling } from "../../features/autoscaling/core/show-autoscaling.js";
+import { measuredLoad, showAutoscaling } from "../../features/autoscaling/core/show-autoscaling.js";
+import { ROUTERS } from "../../features/routes/memory.js";
 import { showRoutes } from "../../features/routes/show-routes.js";
 import { explainService } from "../../orchestration/explain/core/explain-service.js";
 import { explainTask } from "../../orchestration/explain/core/explain-task.js";
@@ -65,7 +66,10 @@ export const explainRoutes: readonly Route[] = [
     handle: async (request, context) => {
       return await explainOnLeader(request, context, (view, input, from) => {
         const service = findService(view, pathId(request));
-        const Autoscaling = showAutoscaling(service, context.host.manager().loadOf(service.id));
+        const Autoscaling = showAutoscaling(
+          service,
+          measuredLoad(context.host.manager().memory, service.id),
+        );
         return {
           ...showServiceExplanation(view, explainService(input, service), from, input.time.atMs),
           ...(Autoscaling && { Autoscaling }),
@@ -79,7 +83,7 @@ export const explainRoutes: readonly Route[] = [
     role: "viewer",
     handle: async (request, context) => {
       return await explainOnLeader(request, context, (view, { time }) =>
-        showRoutes(view, context.host.manager().routers, time.atMs),
+        showRoutes(view, context.host.manager().memory.find(ROUTERS), time.atMs),
       );
     },
   }),

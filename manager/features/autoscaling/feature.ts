@@ -9,4 +9,5 @@ export const autoscaling: Feature = {
   routes: autoscalingRoutes,
   problems: [problemRule(["service.scaling"], findScalingLimits)],
   metrics: [scalingMetrics],
+  loadPart: async () => (await import("./manager-part.js")).createPart,
 };

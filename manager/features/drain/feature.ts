@@ -4,4 +4,5 @@ import { drainRoutes } from "./drain-routes.js";
 
 export const drain: Feature = {
   routes: drainRoutes,
+  loadPart: async () => (await import("./manager-part.js")).createPart,
 };

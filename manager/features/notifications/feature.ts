@@ -4,4 +4,5 @@ import { webhookRoutes } from "./api/webhook-routes.js";
 
 export const notifications: Feature = {
   routes: webhookRoutes,
+  loadPart: async () => (await import("./manager-part.js")).createPart,
 };

@@ -4,4 +4,5 @@ import { monitorRoutes } from "./monitor-routes.js";
 
 export const outsideMonitor: Feature = {
   routes: monitorRoutes,
+  loadPart: async () => (await import("./manager-part.js")).createPart,
 };

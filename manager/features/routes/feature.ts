@@ -19,4 +19,5 @@ export const routes: Feature = {
   ],
   events: [certificateEvents, routeEvents],
   metrics: [certificateMetrics, routeHealthMetrics],
+  loadPart: async () => (await import("./manager-part.js")).createPart,
 };

@@ -8,19 +8,19 @@ import { canRunRouter } from "../../../shared/model/node.js";
 import { routeAddress } from "../../../shared/model/route.js";
 import type { RouterReport, ServedRoute } from "../../../shared/model/route-table.js";
 import { isPlaced } from "../../../shared/model/task.js";
-import type { RevisionTraffic } from "../../../shared/model/traffic.js";
-import type { Clock } from "../../../shared/ports/clock.js";
-import type { Logger } from "../../../shared/ports/logger.js";
 import { CERTIFICATE_KINDS } from "../../../shared/records/certificates.js";
+import type { Publisher, PublisherOptions } from "../../dispatcher/publisher.js";
+import type { FeatureMemory } from "../../leader/core/feature-memory.js";
 import type { StoreEvent } from "../../store/core/change.js";
 import { recordChange } from "../../store/records/core/read-records.js";
-import type { StoreReader, StoreWatcher, Watch } from "../../store/store-access.js";
+import type { Watch } from "../../store/store-access.js";
 import { changesRoutes, routerService } from "./core/claimed-routes.js";
 import { changesFormerPorts } from "./core/former-ports.js";
 import { isWantedOrRunning } from "./core/healthy-routers.js";
 import { MAINTENANCE_KIND } from "./core/maintenances.js";
 import { changesWithdrawals } from "./core/withdrawn-routers.js";
 import { changesMembers } from "./floating/core/floating-groups.js";
+import { type RouterObservations, ROUTERS } from "./memory.js";
 import { routeTable } from "./route-table.js";
 import { RecentTraffic } from "./traffic/recent-traffic.js";
 
@@ -30,30 +30,23 @@ const CERTIFICATE_WAIT_MS = 1_000;
 /** The table must stay below the size limit of a message. */
 const TABLE_BYTES_MAX = 24 * MIB;
 
-/** What only the leader knows of the routers. */
-export interface RouterObservations {
-  /** The routes of the current table. */
-  readonly routes: readonly ServedRoute[];
-  readonly traffic: RecentTraffic;
-  reportOf(nodeId: NodeId): RouterReport | undefined;
-  /**
-   * The sequence number of the first table that has the route as it is now; `Infinity` if none has.
-   */
-  publishedAt(address: string): number;
-}
-
-export interface RoutePublisherOptions {
-  readonly store: StoreReader & StoreWatcher;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** The current session of each node. It ignores a table that it has sent already. */
-  readonly sessions: ReadonlyMap<NodeId, { sendRoutes(tableJson: string): void }>;
-  readonly onTraffic?: (nodeId: NodeId, traffic: readonly RevisionTraffic[]) => void;
+/** Starts the publisher of a term. The memory has its observations until the term ends. */
+export function publishRoutes(options: PublisherOptions, memory: FeatureMemory): Publisher {
+  const publisher = new RoutePublisher(options);
+  memory.set(ROUTERS, publisher);
+  return {
+    sessionStarted: (nodeId) => publisher.sessionStarted(nodeId),
+    reported: (nodeId, report) => publisher.reported(nodeId, report),
+    close() {
+      publisher.close();
+      memory.delete(ROUTERS);
+    },
+  };
 }
 
 export class RoutePublisher implements RouterObservations {
   readonly traffic: RecentTraffic;
-  readonly #options: RoutePublisherOptions;
+  readonly #options: PublisherOptions;
   readonly #watch: Watch;
   readonly #reports = new Map<NodeId, RouterReport>();
   #published = new Map<string, { readonly json: string; readonly sequence: number }>();
@@ -64,7 +57,7 @@ export class RoutePublisher implements RouterObservations {
   #lacksLocalCertificate = false;
   #state: "idle" | "scheduled" | "closed" = "idle";
 
-  constructor(options: RoutePublisherOptions) {
+  constructor(options: PublisherOptions) {
     this.#options = options;
     this.traffic = new RecentTraffic(options.clock);
     this.#watch = options.store.watch(({ events }) => {

@@ -10,7 +10,7 @@ import { addressJobState } from "./address-jobs/core/address-job-state.js";
 import { currentFacts } from "./address-jobs/core/plan-address-job.js";
 import { publicRouter, unknownAddressProblem } from "./address-jobs/core/public-routers.js";
 import { type RouterHealth, routersHealth } from "./core/healthy-routers.js";
-import type { RouterObservations } from "./route-publisher.js";
+import type { RouterObservations } from "./memory.js";
 
 export function showAddressJobs(
   view: StoreView,

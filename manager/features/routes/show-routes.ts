@@ -46,8 +46,8 @@ import {
 import { LIMITS_AND_MAINTENANCE_FORMAT, STICKY_FORMAT } from "./core/route-formats.js";
 import { defaultRouterImage, routerImageWarnings } from "./core/router-image.js";
 import { showFloating } from "./floating/core/show-floating.js";
+import type { RouterObservations } from "./memory.js";
 import { readRouteFiles } from "./route-files.js";
-import type { RouterObservations } from "./route-publisher.js";
 import { showAddressJobs } from "./show-address-jobs.js";
 import { failingRoutes, type Failure } from "./traffic/core/route-health.js";
 

@@ -14,4 +14,5 @@ export const stacks: Feature = {
     problemRule(["release.unfinished"], findUnfinishedReleases),
   ],
   events: [releaseEvents],
+  loadPart: async () => (await import("./manager-part.js")).createPart,
 };

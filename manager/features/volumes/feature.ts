@@ -25,4 +25,5 @@ export const volumes: Feature = {
   ],
   events: [volumeEvents, earlierBackupEvents],
   metrics: [backupMetrics],
+  loadPart: async () => (await import("./manager-part.js")).createPart,
 };

@@ -5,6 +5,8 @@
 import { RecentlyReleased } from "../../../manager/allocation/core/recently-released.js";
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
 import { FEATURES } from "../../../manager/features/features.js";
+import { publishRoutes } from "../../../manager/features/routes/route-publisher.js";
+import { FeatureMemory } from "../../../manager/leader/core/feature-memory.js";
 import { LeaderLoops } from "../../../manager/leader/loops/leader-loops.js";
 import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
 import { TaskLoops } from "../../../manager/orchestration/task-loops.js";
@@ -50,6 +52,7 @@ export interface Term {
   readonly random: Random;
   readonly logger: Logger;
   readonly dispatcher: Dispatcher;
+  readonly memory: FeatureMemory;
   readonly taskLoops: TaskLoops;
 }
 
@@ -103,6 +106,7 @@ export class SimManager implements Listener {
   #opened(store: StoreAccess, process: ProcessClock, random: Random): void {
     const { logger, managers, onFailed } = this.#options;
     let taskLoops: TaskLoops | undefined;
+    const memory = new FeatureMemory();
     const dispatcher = new Dispatcher({
       nodeId: this.host as NodeId,
       store,
@@ -112,6 +116,7 @@ export class SimManager implements Listener {
       leadership: () => this.#leadership,
       managers: () => managers,
       quorum: () => "fresh",
+      publishers: (term) => [publishRoutes(term, memory)],
       onDownProposed: (nodeIds) => taskLoops?.replaceTasksOf(nodeIds),
     });
     dispatcher.serveOn(this.#server());
@@ -136,6 +141,7 @@ export class SimManager implements Listener {
           random: ids.fork("more"),
           logger,
           dispatcher,
+          memory,
           taskLoops,
         });
         return [dispatcher, ...taskLoops.all, ...more];

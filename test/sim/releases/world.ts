@@ -2,6 +2,7 @@
 import { EventEmitter } from "node:events";
 
 import { FEATURES } from "../../../manager/features/features.js";
+import { ROUTERS } from "../../../manager/features/routes/memory.js";
 import { routerKeeper } from "../../../manager/features/routes/router-keeper.js";
 import { routeMonitor } from "../../../manager/features/routes/traffic/route-monitor.js";
 import type { DeploymentOptions } from "../../../manager/features/stacks/deployments/deployments.js";
@@ -147,7 +148,7 @@ export class World {
   }
 
   #loopsOf(term: Term): LeaderLoop[] {
-    const { clock, dispatcher, random, store, taskLoops } = term;
+    const { clock, memory, random, store, taskLoops } = term;
     const manager: DeploymentOptions["manager"] = {
       store: Object.assign(store, { audit: () => [] }),
       logs: {
@@ -157,14 +158,12 @@ export class World {
       get observations() {
         return taskLoops.orchestrator.observations;
       },
-      get routers() {
-        return dispatcher.routers;
-      },
+      memory,
     };
     return [
       ...releaseLoops({ ...term, features: FEATURES, manager }),
       routerKeeper({ ...term, random: random.fork("router") }),
-      routeMonitor({ ...term, routers: () => dispatcher.routers }),
+      routeMonitor({ ...term, routers: () => memory.find(ROUTERS) }),
     ];
   }
 

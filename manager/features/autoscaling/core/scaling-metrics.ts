@@ -3,6 +3,7 @@ import { autoscaleSettings } from "../../../../shared/features/autoscaling/core/
 import { gauge, type Metric, type Sample } from "../../../../shared/metrics/core/metric.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import type { LeaderFigures } from "../../../monitoring/metrics/core/cluster-metrics.js";
+import { measuredLoad } from "./show-autoscaling.js";
 
 /** @param figures undefined unless this manager leads: the metrics then have no samples */
 export function scalingMetrics(figures: LeaderFigures | undefined): readonly Metric[] {
@@ -16,7 +17,8 @@ export function scalingMetrics(figures: LeaderFigures | undefined): readonly Met
     const service = serviceName(frame);
     for (const bound of ["min", "max"] as const)
       bounds.push({ value: settings[bound], labels: { service, bound } });
-    for (const { Kind: kind, Target, Total } of figures?.loadOf(id)?.readings ?? []) {
+    const load = figures && measuredLoad(figures.memory, id);
+    for (const { Kind: kind, Target, Total } of load?.readings ?? []) {
       loads.push({ value: Total, labels: { service, kind } });
       targets.push({ value: Target, labels: { service, kind } });
     }

@@ -9,6 +9,7 @@ import { autoscaleSettings } from "../../../../shared/features/autoscaling/core/
 import type { ServiceId } from "../../../../shared/model/ids.js";
 import { replicaCount } from "../../../../shared/model/scaling.js";
 import type { Service } from "../../../../shared/model/service.js";
+import { type FeatureMemory, MemoryKey } from "../../../leader/core/feature-memory.js";
 
 export interface ObservedLoad {
   /** Empty if the last measurement is missing. */
@@ -19,8 +20,19 @@ export interface ObservedLoad {
 
 export type LoadOf = (serviceId: ServiceId) => ObservedLoad | undefined;
 
+/** What the leader has measured of autoscaled services. */
+export const MEASURED_LOAD = new MemoryKey<LoadOf>("measured load");
+
 const POINTS_KEPT_MS = HOUR_MS;
 const POINT_PERIOD_MS = 5 * SECOND_MS;
+
+/** The result is undefined unless this manager leads and has measured the service. */
+export function measuredLoad(
+  memory: FeatureMemory,
+  serviceId: ServiceId,
+): ObservedLoad | undefined {
+  return memory.find(MEASURED_LOAD)?.(serviceId);
+}
 
 /** @returns undefined unless the service scales with its load */
 export function showAutoscaling(

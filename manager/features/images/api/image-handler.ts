@@ -15,9 +15,11 @@ import { auditedClient } from "../../../api/access/api-client.js";
 import { type ApiContext, readCommitted } from "../../../api/api-context.js";
 import { toErrorReply } from "../../../api/error-reply.js";
 import { findNode } from "../../../api/lookup/core/find-object.js";
+import type { RequestHandler } from "../../../api/request-handler.js";
 import { proxyToNode } from "../../../api/task-containers/node-proxy.js";
 import { findImage } from "../core/image-use.js";
 import { checkImageName } from "../core/registry-route.js";
+import { IMAGE_STORE } from "../memory.js";
 
 const STORED = `${STORE_HOST.replace(".", "\\.")}(?:/|%2F)[^?]+`;
 const ROUTES = {
@@ -33,7 +35,7 @@ interface Exchange {
   readonly response: ServerResponse;
 }
 
-export class ImageHandler {
+export class ImageHandler implements RequestHandler {
   readonly #context: ApiContext;
 
   constructor(context: ApiContext) {
@@ -63,7 +65,7 @@ export class ImageHandler {
       case "registry": {
         const client = auditedClient(request);
         const options = { url: path, authorize: () => ({ client }) };
-        host.manager().images.registry.handle(request, response, options);
+        host.manager().memory.get(IMAGE_STORE).registry.handle(request, response, options);
         return;
       }
       case "describe": {
@@ -123,7 +125,7 @@ export class ImageHandler {
     const manager = host.manager();
     response.on(
       "close",
-      manager.images.nodes.grant({ nodeId, name, client: auditedClient(request) }),
+      manager.memory.get(IMAGE_STORE).nodes.grant({ nodeId, name, client: auditedClient(request) }),
     );
     const path = `${NODE_IMAGES_PATH}push?${new URLSearchParams({ image, name, to }).toString()}`;
     const proxy = proxyToNode(manager, { content: "messages", nodeId }, this.#toReply);

@@ -18,6 +18,7 @@ import type { LogReader } from "../../../dispatcher/node-access/logs/log-reader.
 import { probeRoute } from "../../../dispatcher/node-access/tunnels/probe-route.js";
 import { callEngine } from "../../../dispatcher/node-access/tunnels/task-exec.js";
 import type { Tunnels } from "../../../dispatcher/node-access/tunnels/tunnels.js";
+import type { FeatureMemory } from "../../../leader/core/feature-memory.js";
 import {
   explainService,
   type ServiceExplanation,
@@ -26,7 +27,6 @@ import { taskName } from "../../../orchestration/explain/core/task-name.js";
 import { dryRunInput, type DryRunSource } from "../../../orchestration/explain/dry-run-input.js";
 import type { OrchestrationFeature } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
 import { stackOf } from "../../routes/core/claimed-routes.js";
-import type { RouterObservations } from "../../routes/route-publisher.js";
 import type { ExplainedFailure } from "../releases/watch/core/plan-watch.js";
 import type { RouterProbe } from "./core/deployment-step.js";
 import { describeFailure, type FailedTaskReport } from "./core/describe-failure.js";
@@ -42,8 +42,7 @@ const SERVICES_READ_MAX = 3;
 export interface NodeAsker {
   readonly features: readonly OrchestrationFeature[];
   readonly manager: DryRunSource & {
-    /** This is undefined unless the manager leads. */
-    readonly routers?: RouterObservations | undefined;
+    readonly memory: FeatureMemory;
     readonly tunnels: Pick<Tunnels, "open">;
     readonly logs: Pick<LogReader, "lastLines">;
   };

@@ -24,6 +24,7 @@ import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { recordChange } from "../../../store/records/core/read-records.js";
 import type { Transaction } from "../../../store/store-access.js";
+import { ROUTERS } from "../../routes/memory.js";
 import { showRoutes } from "../../routes/show-routes.js";
 import { putPart, readPart } from "../releases/deployment-parts.js";
 import { type Actor, applyAction } from "./apply-action.js";
@@ -86,7 +87,8 @@ export class Deployments implements OperationKind<
     }
     const { deployment: state, epoch, operation } = facts;
     const plan = readPart(view, operation.Subject, "stages") as StagedPlan | undefined;
-    const routes = (): RouteList => showRoutes(view, this.#options.manager.routers, atMs);
+    const routes = (): RouteList =>
+      showRoutes(view, this.#options.manager.memory.find(ROUTERS), atMs);
     const input = { ...common, epoch, operation, plan, routes, state };
     const seen = observeStage(input, this.#seen.get(id));
     this.#seen.set(id, seen);

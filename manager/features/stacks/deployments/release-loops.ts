@@ -2,6 +2,7 @@
 import { newId } from "../../../../shared/model/ids.js";
 import type { LeaderLoop, LoopContext } from "../../../leader/loops/loop.js";
 import { OperationKeeper } from "../../../leader/operations/operation-keeper.js";
+import { ROUTERS } from "../../routes/memory.js";
 import { leaseKeeper } from "../releases/lease-keeper.js";
 import { watchLoops } from "../releases/watch/watch.js";
 import { explainFailure } from "./ask-nodes.js";
@@ -14,7 +15,7 @@ export function releaseLoops(options: DeploymentOptions & LoopContext): LeaderLo
     new OperationKeeper(new Deployments(options), options),
     ...watchLoops({
       ...options,
-      traffic: () => options.manager.routers?.traffic,
+      traffic: () => options.manager.memory.find(ROUTERS)?.traffic,
       explain: (failure, signal) => explainFailure(options, failure, signal),
       onFailed: (tx, failed) => failWatchedRelease(tx, failed, newId(options.random)),
       retryRelease: (tx, { Number: number, Stack: stack }, by) =>

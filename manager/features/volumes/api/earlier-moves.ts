@@ -14,6 +14,7 @@ import type { CopyOrder } from "../../../../shared/model/volumes/volume-orders.j
 import type { ApiContext } from "../../../api/api-context.js";
 import { queryText } from "../../../api/request-input.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { VOLUME_ACCESS } from "../memory.js";
 
 /**
  * @returns undefined for other requests, and where an agent is too old for rsync
@@ -54,7 +55,8 @@ export async function addAttributes(
   target: Node,
   signal: AbortSignal,
 ): Promise<void> {
-  const { store, volumes } = host.manager();
+  const { memory, store } = host.manager();
+  const volumes = memory.get(VOLUME_ACCESS);
   const { name } = from;
   const id = store.committed.node(target.id)?.description?.VolumeDetails?.[name]?.ID;
   try {

@@ -11,6 +11,7 @@ import { findVolume } from "../../../scheduling/volumes/core/lookup/read-volumes
 import { putVolume } from "../../../scheduling/volumes/write-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Transaction } from "../../../store/store-access.js";
+import { VOLUME_ACCESS } from "../memory.js";
 import { type CopyChoice, copyToAccess } from "../operations/core/user-requests/choose-copy.js";
 import { isOnNoNode } from "../operations/core/user-requests/list-volumes.js";
 import {
@@ -35,7 +36,8 @@ export async function removeCopy(
     );
     return;
   }
-  const { store, volumes } = context.host.manager();
+  const { memory, store } = context.host.manager();
+  const volumes = memory.get(VOLUME_ACCESS);
   const { CopyID: id, Name: name } = copy;
   const node = reachableNode(store.committed, copy);
   checkUnused(store.committed, copy);

@@ -20,6 +20,7 @@ import type { ApiContext } from "../../../api/api-context.js";
 import type { RestoreSteps } from "../../../api/api-host.js";
 import { queryText, readJson } from "../../../api/request-input.js";
 import { type Route, route } from "../../../api/route.js";
+import { IMAGE_STORE } from "../../images/memory.js";
 import type { RepositoryRestore } from "../backups/repository-restore.js";
 import { showSnapshot } from "./core/show-operations.js";
 
@@ -119,7 +120,7 @@ async function restore(
   const manager = host.manager();
   const MissingImages = manager.store.committed
     .images()
-    .filter(({ id }) => !manager.images.holds(id))
+    .filter(({ id }) => !manager.memory.get(IMAGE_STORE).holds(id))
     .map(({ id, names: [name] }) => (name === undefined ? id : `${STORE_HOST}/${name}`));
   return { NodeID, MissingImages };
 }

@@ -12,6 +12,7 @@ import { findNode } from "../../../api/lookup/core/find-object.js";
 import { disconnection, pathId, queryFlag, queryText } from "../../../api/request-input.js";
 import { type RequestWithId, type Route, route } from "../../../api/route.js";
 import { volumesNamed } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { VOLUME_ACCESS } from "../memory.js";
 import { copyToAccess } from "../operations/core/user-requests/choose-copy.js";
 import { listCopies, listVolumes } from "../operations/core/user-requests/list-volumes.js";
 import { planRestore, restoreTimeMs } from "../operations/core/user-requests/plan-restore.js";
@@ -75,7 +76,8 @@ export const volumeRoutes: readonly Route[] = [
     summary: "A tar archive: `?node=N`; with `unused=1` it is refused while in use",
     role: "admin",
     handle: async (request, context, reply) => {
-      const { name, node, volumes } = await readCommitted(context, (view, { volumes }) => {
+      const { name, node, volumes } = await readCommitted(context, (view, { memory }) => {
+        const volumes = memory.get(VOLUME_ACCESS);
         const copy = copyToAccess(view, choiceOf(request), "read");
         return { name: copy.Name, node: reachableNode(view, copy), volumes };
       });
@@ -100,7 +102,8 @@ export const volumeRoutes: readonly Route[] = [
       }
       const name = pathId(request);
       const reference = queryText(request, "node") ?? context.host.swarm.status().nodeId;
-      const { node, original, volumes } = await readCommitted(context, (view, { volumes }) => {
+      const { node, original, volumes } = await readCommitted(context, (view, { memory }) => {
+        const volumes = memory.get(VOLUME_ACCESS);
         checkIsName(view, name);
         const node = reachableNode(view, unreportedCopy(findNode(view, reference), name));
         for (const { key } of volumesNamed(view, name)) checkIdle(view, key);

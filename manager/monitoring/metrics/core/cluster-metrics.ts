@@ -11,7 +11,7 @@ import {
 import { NODE_STATES } from "../../../../shared/model/node.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { OBSERVED_STATES } from "../../../../shared/model/task-state.js";
-import type { LoadOf } from "../../../features/autoscaling/core/show-autoscaling.js";
+import type { FeatureMemory } from "../../../leader/core/feature-memory.js";
 import { countTasks } from "../../../orchestration/orchestrator/core/count-tasks.js";
 import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import type { WaitingReason } from "../../../scheduling/core/count-waiting.js";
@@ -23,7 +23,7 @@ export interface LeaderFigures {
   readonly sessions: number;
   /** Tasks that wait for a node. */
   readonly waiting: ReadonlyMap<WaitingReason, number>;
-  readonly loadOf: LoadOf;
+  readonly memory: FeatureMemory;
 }
 
 /** @param figures undefined unless this manager leads: the metrics then have no samples */

@@ -4,6 +4,7 @@ import type { RaftReport } from "../../../../shared/docker-api/raft-report.js";
 import type { Metric } from "../../../../shared/metrics/core/metric.js";
 import { ManualClock } from "../../../../shared/ports/manual-clock.js";
 import { sampleNode, sampleService, sampleTask } from "../../../../test/samples/objects.js";
+import { FeatureMemory } from "../../../leader/core/feature-memory.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
 import { clusterMetrics } from "./cluster-metrics.js";
 import { raftMetrics } from "./raft-metrics.js";
@@ -61,7 +62,7 @@ test("services are reported with their tasks", async () => {
   const metrics = clusterMetrics({
     view,
     sessions: 1,
-    loadOf: () => undefined,
+    memory: new FeatureMemory(),
     waiting: new Map([["resources", 1]]),
   });
   const name = service.frame.Name ?? "";
@@ -86,7 +87,7 @@ test("a task on a node that is down counts as lost, and not as running", async (
   const metrics = clusterMetrics({
     view: store.committed,
     sessions: 1,
-    loadOf: () => undefined,
+    memory: new FeatureMemory(),
     waiting: new Map(),
   });
   expect(samplesOf(metrics, "skep_tasks")).toMatchObject({ running: 1, lost: 1 });
@@ -105,7 +106,7 @@ test("a task that is not ready counts by its reason, and not as running", async 
   const metrics = clusterMetrics({
     view: store.committed,
     sessions: 1,
-    loadOf: () => undefined,
+    memory: new FeatureMemory(),
     waiting: new Map(),
   });
   expect(samplesOf(metrics, "skep_service_tasks_running")).toEqual({ web: 0 });

@@ -1,0 +1,18 @@
+/** Every manager reaches the volumes of all nodes, and the leader carries out the operations on them. */
+import type { ManagerPart, PartContext } from "../../manager-feature.js";
+import { IMAGE_STORE } from "../images/memory.js";
+import { VOLUME_ACCESS } from "./memory.js";
+import { createVolumeTransport } from "./operations/transport/volume-access.js";
+import { volumeOperationLoop } from "./operations/volume-operation-loop.js";
+
+export function createPart(context: PartContext): ManagerPart {
+  const { memory, toAgents, tunnels } = context;
+  const { access, streams } = createVolumeTransport(toAgents, tunnels.bulk);
+  memory.set(VOLUME_ACCESS, access);
+  return {
+    serveOn: ({ checked, server }) => streams.serveOn(server, checked),
+    loops: () => [
+      volumeOperationLoop({ ...context, volumes: access, images: memory.get(IMAGE_STORE) }),
+    ],
+  };
+}
