@@ -21,5 +21,5 @@ export const SURGE_ARRIVALS = join(DIST, "bench", "surge", "arrivals-main.js");
 export const SHOP_CUSTOMERS = join(DIST, "deploy", "demo", "shop", "orders-main.js");
 export const ROUTE_CLIENTS = join(DIST, "test", "routes", "clients-main.js");
 /** See `manager/features/routes/certificates/acme-main.ts`. */
-export const ACME_CLIENT = join(BUNDLE, "manager", "routes", "certificates", "acme-main.js");
+export const ACME_CLIENT = join(BUNDLE, "manager/features/routes/certificates/acme-main.js");
 export const LAB = join(DIST, "deploy", "lab", "main.js");
