@@ -3,6 +3,7 @@
  * --version` does not load the flags of `service create`.
  */
 import type { Command, CommandGroup, Subcommand } from "./command.js";
+import { CLI_FEATURES } from "./features/features.js";
 
 /** A command outside any group, such as `skep info`. */
 export interface TopLevelCommand {
@@ -228,7 +229,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     kind: "group",
     name: "service",
     summary: "Manage services",
-    load: async () => (await import("./commands/service.js")).SERVICE_COMMANDS,
+    load: async () => (await import("./commands/service.js")).loadServiceCommands(),
   },
   {
     kind: "group",
@@ -272,12 +273,7 @@ export const COMMAND_TREE: readonly (CommandGroup | TopLevelCommand)[] = [
     summary: "Manage the webhooks that are notified of failures",
     load: async () => (await import("./commands/webhook.js")).WEBHOOK_COMMANDS,
   },
-  {
-    kind: "group",
-    name: "monitor",
-    summary: "Let an outside monitor raise an alarm when the cluster is silent",
-    load: async () => (await import("./commands/monitor.js")).MONITOR_COMMANDS,
-  },
+  ...CLI_FEATURES.flatMap(({ groups = [] }) => groups),
   {
     kind: "command",
     name: "top",

@@ -32,12 +32,13 @@ export const statusCommand = defineCommand({
   },
   async run(context, { flags }) {
     const { stdout } = context;
-    const status = await readStatus(context);
+    const report = await readStatus(context);
+    const { status } = report;
     if (flags.format === "json") {
       printLine(stdout, printableJson(JSON.stringify(status)));
     } else {
       const detail = flags.all === true ? "all" : "brief";
-      stdout.write(statusPage(status, layoutFor(context, detail)));
+      stdout.write(statusPage(report, layoutFor(context, detail)));
     }
     if (status.State !== "ok") throw new CommandStatusError(EXIT_STATUSES[status.State]);
   },

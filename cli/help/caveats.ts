@@ -3,6 +3,8 @@
  * time or availability by that. `--help` prints the entry below the command's summary.
  * A key is the command's path without the name of the program.
  */
+import { CLI_FEATURES } from "../features/features.js";
+
 export const CAVEATS: Readonly<Record<string, string>> = {
   add: "It only writes files and deploys nothing, and the database has no backups until you run `skep backup setup`.",
   "backup rotate-key":
@@ -31,8 +33,6 @@ export const CAVEATS: Readonly<Record<string, string>> = {
   drill:
     "The prediction does not test your DNS records, or whether your application connects again after a failover.",
   export: "The files have neither the data of secrets nor the content of volumes.",
-  "monitor set":
-    "Skep sends no alarm to this URL: the monitor must raise the alarm when the calls stop.",
   "node drain":
     "It moves no volumes without --take-volumes, so their tasks stop and wait for the node, and it does not wait without --wait or --take-volumes.",
   "node rm":
@@ -73,8 +73,7 @@ export const CAVEATS: Readonly<Record<string, string>> = {
   "volume restore":
     "It reads a file of `skep volume backup VOLUME FILE`, and not the cluster's repository (see `skep backup restore VOLUME`).",
   "volume rm": "It takes no backup first, and does not remove the volume's existing backups.",
-  "webhook create":
-    "A cluster without a leader sends nothing, so a webhook does not report that the whole cluster is down (see `skep monitor set`).",
+  ...Object.fromEntries(CLI_FEATURES.flatMap(({ caveats = {} }) => Object.entries(caveats))),
 };
 
 /** @param path such as `skep service rm` */

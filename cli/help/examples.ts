@@ -1,14 +1,17 @@
 /** The examples of `--help`. A page shows those that run its command. */
+import { CLI_FEATURES } from "../features/features.js";
 import { DATA_EXAMPLES } from "./examples/data.js";
 import { HOST_EXAMPLES } from "./examples/hosts.js";
 import { PROJECT_EXAMPLES } from "./examples/projects.js";
-import { SERVICE_EXAMPLES } from "./examples/services.js";
+import { FIRST_SERVICE_EXAMPLES, SERVICE_EXAMPLES } from "./examples/services.js";
 
 /** What it does, and a line for a shell. */
 export type Example = readonly [comment: string, line: string];
 
 export const EXAMPLES: readonly Example[] = [
   ...PROJECT_EXAMPLES,
+  ...FIRST_SERVICE_EXAMPLES,
+  ...CLI_FEATURES.flatMap(({ examples = [] }) => examples),
   ...SERVICE_EXAMPLES,
   ...HOST_EXAMPLES,
   ...DATA_EXAMPLES,

@@ -1,5 +1,4 @@
 /** Renders `service explain` and `task explain`. */
-import type { AutoscalingStatus } from "../../shared/docker-api/autoscaling-status.js";
 import { CANARY_COLUMNS, verdictText } from "../../shared/docker-api/canary-columns.js";
 import type {
   CanaryStatus,
@@ -8,7 +7,6 @@ import type {
   TaskExplanation,
 } from "../../shared/docker-api/plan-and-explain.js";
 import type { ScheduleStatus } from "../../shared/docker-api/service-spec.js";
-import { describeAutoscaling } from "../../shared/features/autoscaling/core/load-text.js";
 import { nextRunText, runDuration, utcTime } from "../../shared/model/schedule-text.js";
 import { humanDuration, shortId } from "./human.js";
 import { page } from "./page.js";
@@ -16,12 +14,15 @@ import { COMPACT_TABLE, namesText, stepsText, waitingLines } from "./plan-page.j
 import { renderTable } from "./table.js";
 
 const RUN_HEADINGS = ["RUN", "STARTED", "DURATION", "LAST TASK", "RESULT"];
-const CHANGE_HEADINGS = ["SCALED", "REPLICAS", "REASON"];
 const TASK_HEADINGS = ["TASK", "NODE", "REVISION", "STANDING"];
 
-/** @param failure see `failureLines` */
+/**
+ * @param ofFeatures the lines that features add
+ * @param failure see `failureLines`
+ */
 export function serviceExplanationPage(
   explained: ServiceExplanation,
+  ofFeatures: readonly string[],
   failure: readonly string[] = explained.Failure ? [explained.Failure.Words] : [],
 ): string {
   const { Name: name, Wanted: wanted, Image: image, Revision: revision } = explained;
@@ -32,7 +33,7 @@ export function serviceExplanationPage(
     ...explained.Circumstances.map((circumstance) => `  ${circumstance}`),
     "",
     ...(explained.Schedule ? scheduleLines(explained.Schedule) : []),
-    ...(explained.Autoscaling ? autoscalingLines(explained.Autoscaling) : []),
+    ...ofFeatures,
     tasksText(explained.Tasks),
     ...(explained.Canaries ? [...canaryLines(explained.Canaries), ""] : []),
     ...(failure.length === 0 ? [] : [...failure, ""]),
@@ -63,17 +64,6 @@ function scheduleLines(schedule: ScheduleStatus): string[] {
   ]);
   const table = renderTable([RUN_HEADINGS, ...rows], COMPACT_TABLE);
   return [title, "", `${table}\`skep service logs TASK\` shows the log of a run.`, ""];
-}
-
-function autoscalingLines(status: AutoscalingStatus): string[] {
-  const summary = [...describeAutoscaling(status), ""];
-  if (status.Changes.length === 0) return summary;
-  const rows = status.Changes.map(({ At, From, Reason, To }) => [
-    utcTime(Date.parse(At)),
-    `${From} to ${To}`,
-    Reason,
-  ]);
-  return [...summary, renderTable([CHANGE_HEADINGS, ...rows], COMPACT_TABLE)];
 }
 
 function tasksText(tasks: readonly ExplainedTask[]): string {

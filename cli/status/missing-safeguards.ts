@@ -11,7 +11,8 @@ import { someOf } from "../../shared/model/verdict.js";
 import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
 
 export interface MissingSafeguard {
-  readonly Kind: "backups" | "archive" | "notifications" | "monitor" | "address";
+  /** `backups`, `archive`, `notifications`, `address`, or the kind of a feature. */
+  readonly Kind: string;
   /** What is missing, with the command that adds it or that shows its page. */
   readonly Message: string;
 }
@@ -20,21 +21,24 @@ export interface MissingSafeguard {
 export interface ClusterSetUp {
   readonly stacks: readonly StackSummary[];
   readonly backups: BackupList;
-  readonly hasMonitor: boolean;
   readonly volumes: readonly ClusterVolume[] | undefined;
   readonly webhooks: readonly ShownWebhook[] | undefined;
   readonly routes: RouteList | undefined;
   readonly swarm: Swarm | undefined;
 }
 
-export function missingSafeguards(setUp: ClusterSetUp): MissingSafeguard[] {
+/** @param ofFeatures the hints of the features, with undefined for each that is set up */
+export function missingSafeguards(
+  setUp: ClusterSetUp,
+  ofFeatures: readonly (MissingSafeguard | undefined)[],
+): MissingSafeguard[] {
   // Services outside of stacks count as a stack, so this cluster runs nothing.
   if (setUp.stacks.length === 0) return [];
   const safeguards = [
     missingBackups(setUp),
     missingArchive(setUp),
     missingNotifications(setUp),
-    missingMonitor(setUp),
+    ...ofFeatures,
     missingAddress(setUp),
   ];
   return safeguards.filter((safeguard) => safeguard !== undefined);
@@ -85,11 +89,6 @@ function missingNotifications({ webhooks }: ClusterSetUp): MissingSafeguard | un
     Kind: "notifications",
     Message: "Notifications of problems: run `skep webhook create NAME`",
   };
-}
-
-function missingMonitor({ hasMonitor }: ClusterSetUp): MissingSafeguard | undefined {
-  if (hasMonitor) return undefined;
-  return { Kind: "monitor", Message: "An outside monitor: run `skep monitor set`" };
 }
 
 function missingAddress({ routes, swarm }: ClusterSetUp): MissingSafeguard | undefined {

@@ -6,20 +6,26 @@ import type { HostSummary, StackSummary } from "../../shared/docker-api/overview
 import type { Problem, Severity } from "../../shared/docker-api/problem.js";
 import { ClusterError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import { NO_LEADER_REMEDY, worstSeverity } from "../../shared/model/status-text.js";
-import type { MonitorStatus } from "../../shared/records/monitor.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
+import { CLI_FEATURES } from "../features/features.js";
 import { withNextStep } from "../help/next-steps.js";
 import { omitUndefined } from "../omit-undefined.js";
 import { isUnknownRoute, unless } from "../optional-answer.js";
 import { compareNaturally } from "../output/human.js";
 import { type MissingSafeguard, missingSafeguards } from "./missing-safeguards.js";
+import type { Safeguard } from "./safeguard.js";
 
 /** A manager waits up to 25 s for a leader, and then gives a better reason than this limit. */
 const ANSWER_LIMIT_MS = 30 * SECOND_MS;
 
-/** The output of `--format json`. */
+export interface StatusReport {
+  readonly status: ClusterStatus;
+  readonly safeguards: readonly Safeguard[];
+}
+
+/** The output of `--format json`. A known status also has the fields of the features' safeguards. */
 export type ClusterStatus = KnownStatus | UnknownStatus;
 
 export interface KnownStatus {
@@ -29,8 +35,6 @@ export interface KnownStatus {
   readonly Hosts: readonly HostSummary[];
   readonly Stacks: readonly StackSummary[];
   readonly Backups: BackupSummary;
-  /** Absent unless an outside monitor is set. */
-  readonly Monitor?: MonitorStatus;
   /** What the cluster lacks for production. It does not count for `State`. */
   readonly Missing: readonly MissingSafeguard[];
 }
@@ -55,7 +59,7 @@ export async function readStatus({
   client,
   clock,
   interrupted,
-}: CommandContext): Promise<ClusterStatus> {
+}: CommandContext): Promise<StatusReport> {
   using requests = childController(interrupted);
   const timer = clock.after(ANSWER_LIMIT_MS, () => {
     const seconds = ANSWER_LIMIT_MS / SECOND_MS;
@@ -69,36 +73,42 @@ export async function readStatus({
     return await askManager(client.with({ signal: requests.signal }));
   } catch (error) {
     if (interrupted.aborted || !(error instanceof ClusterError)) throw error;
-    return { State: "unknown", ...explain(error) };
+    return { status: { State: "unknown", ...explain(error) }, safeguards: [] };
   } finally {
     timer.cancel();
   }
 }
 
-async function askManager(client: Client): Promise<KnownStatus> {
+async function askManager(client: Client): Promise<StatusReport> {
   const { Open, Pending } = await client.request("GET /skep/v1/problems");
-  const [hosts, stacks, backups, monitor, volumes, webhooks, routes, swarm] = await Promise.all([
+  const [hosts, stacks, backups, safeguards, volumes, webhooks, routes, swarm] = await Promise.all([
     client.request("GET /skep/v1/overview/hosts"),
     client.request("GET /skep/v1/overview/stacks"),
     client.request("GET /skep/v1/backups"),
-    unless("missing", client.request("GET /skep/v1/monitor")),
+    readSafeguards(client),
     // These only serve the hints, so their failure must not make the state unknown.
     unless("failed", client.request("GET /skep/v1/volumes")),
     unless("failed", client.request("GET /skep/v1/webhooks")),
     unless("failed", client.request("GET /skep/v1/routes")),
     unless("failed", client.request("GET /swarm")),
   ]);
-  const hasMonitor = monitor !== undefined;
-  return {
+  const fields = safeguards.flatMap((safeguard) => Object.entries(safeguard.fields ?? {}));
+  const hints = safeguards.map(({ missing }) => missing);
+  const status: KnownStatus = {
     State: worstSeverity(Open) ?? "ok",
     Problems: Open,
     Pending,
     Hosts: hosts.toSorted((a, b) => compareNaturally(a.Name, b.Name)),
     Stacks: stacks,
     Backups: summarizeBackups(backups),
-    ...(monitor && { Monitor: monitor }),
-    Missing: missingSafeguards({ stacks, backups, hasMonitor, volumes, webhooks, routes, swarm }),
+    ...Object.fromEntries(fields),
+    Missing: missingSafeguards({ stacks, backups, volumes, webhooks, routes, swarm }, hints),
   };
+  return { status, safeguards };
+}
+
+function readSafeguards(client: Client): Promise<Safeguard[]> {
+  return Promise.all(CLI_FEATURES.flatMap(({ readSafeguard }) => readSafeguard?.(client) ?? []));
 }
 
 function summarizeBackups({ Repository, Volumes }: BackupList): BackupSummary {

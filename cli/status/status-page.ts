@@ -13,10 +13,9 @@ import {
 } from "../../shared/model/status-text.js";
 import { someOf } from "../../shared/model/verdict.js";
 import { ellipsis } from "../output/human.js";
-import { describeMonitor } from "../output/monitor-status.js";
 import { renderTable } from "../output/table.js";
 import { type Layout, paragraph, problemLines, timeAgo } from "./problem-text.js";
-import type { BackupSummary, ClusterStatus, KnownStatus, UnknownStatus } from "./read-status.js";
+import type { BackupSummary, KnownStatus, StatusReport, UnknownStatus } from "./read-status.js";
 
 const PROBLEMS_IN_FULL = 3;
 /** The limit of each list. With it, a healthy cluster of any size fits into 24 lines. */
@@ -26,7 +25,7 @@ const HOST_FIGURES_WIDTH = 57;
 const NAME_WIDTH_MIN = 16;
 const MEASURES = { cellWidthMin: 0, gap: 2 };
 
-export function statusPage(status: ClusterStatus, layout: Layout): string {
+export function statusPage({ safeguards, status }: StatusReport, layout: Layout): string {
   const sections =
     status.State === "unknown"
       ? [unknownSection(status, layout)]
@@ -34,7 +33,11 @@ export function statusPage(status: ClusterStatus, layout: Layout): string {
           ...problemSections(status, layout),
           hostSection(status.Hosts, layout),
           stackSection(status.Stacks, layout),
-          [...safeguardLines(status, layout), ...missingLines(status, layout)],
+          [
+            ...backupLines(status, layout),
+            ...safeguards.flatMap(({ lines }) => lines?.(layout) ?? []),
+            ...missingLines(status, layout),
+          ],
         ];
   return sections
     .filter((lines) => lines.length > 0)
@@ -118,13 +121,9 @@ function urlsText(urls: readonly string[], { detail }: Layout): string {
   return detail === "all" ? urls.join(" ") : `${first} (+${others.length})`;
 }
 
-function safeguardLines({ Backups, Monitor }: KnownStatus, layout: Layout): string[] {
-  const lines: string[] = [];
-  if (Backups.HasRepository)
-    lines.push(...paragraph("Backups: ", describeBackups(Backups, layout), layout));
-  if (Monitor !== undefined)
-    lines.push(...paragraph("Outside monitor: ", describeMonitor(Monitor, layout.wallMs), layout));
-  return lines;
+function backupLines({ Backups }: KnownStatus, layout: Layout): string[] {
+  if (!Backups.HasRepository) return [];
+  return paragraph("Backups: ", describeBackups(Backups, layout), layout);
 }
 
 function missingLines({ Missing }: KnownStatus, layout: Layout): string[] {

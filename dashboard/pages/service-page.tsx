@@ -6,7 +6,7 @@ import { nextRunText } from "../../shared/model/schedule-text.js";
 import { ServiceActions } from "../actions/service-actions.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
-import { Autoscaling } from "../parts/autoscaling.js";
+import { Autoscaling } from "../autoscaling/autoscaling.js";
 import { Backups } from "../parts/backup-list.js";
 import { Canaries } from "../parts/canaries.js";
 import { FailedCheck, Failure } from "../parts/failure.js";

@@ -18,7 +18,7 @@ import { directoryFile } from "../../worker/agent/directory-file.js";
 import { dispatcherConnector, reachHost } from "../../worker/agent/dispatcher-client.js";
 import type { SessionState } from "../../worker/agent/manager-sessions.js";
 import type { ApiSocket } from "../../worker/api-socket/api-socket.js";
-import { LoadReporter } from "../../worker/autoscaling/load-reporter.js";
+import { loadRoutes } from "../../worker/autoscaling/load-routes.js";
 import { ContainerApi } from "../../worker/container-api/container-api.js";
 import { TunnelConnector } from "../../worker/container-api/tunnel-connector.js";
 import { reportUsage } from "../../worker/container-api/usage-report.js";
@@ -294,7 +294,7 @@ export class Worker {
     const { built } = this.#disk;
     const images =
       built && new ImageRequests(client, clusterImages, { built, confiner: host.confiner, logger });
-    const load = new LoadReporter({
+    const jsonRoutes = loadRoutes({
       engine: host.engine,
       tasks: () => this.#agent.tasks,
       router: this.#router,
@@ -306,7 +306,7 @@ export class Worker {
       () =>
         reportUsage(host.engine, this.#disk.monitor, clock, AbortSignal.timeout(USAGE_TIMEOUT_MS)),
       this.#isolator,
-      { images, load, router: this.#router, room: this.#guard.requests },
+      { images, jsonRoutes, router: this.#router, room: this.#guard.requests },
     );
   }
 

@@ -30,6 +30,7 @@ export function explainServiceOf(world: World, name: string): string {
   return inOneBlock(
     serviceExplanationPage(
       showServiceExplanation(world.view, explained, FROM_LEADER, context.time.atMs),
+      [],
     ),
   );
 }

@@ -11,15 +11,8 @@ import { splitVersion, type VersionedPath } from "../../shared/docker-api/core/v
 import { NODE_ISOLATION_PATH } from "../../shared/docker-api/drill.js";
 import { NODE_ROUTE_PROBE_PATH } from "../../shared/docker-api/routes.js";
 import { NODE_IMAGES_PATH } from "../../shared/docker-api/stored-images.js";
-import {
-  type LoadCommandRequest,
-  NODE_LOAD_COMMAND_PATH,
-  NODE_LOAD_PATH,
-  type NodeLoadRequest,
-} from "../../shared/features/autoscaling/node-load.js";
 import { type HijackedConnection, sendError, sendJson } from "../../shared/http-proxy.js";
 import { ROOM_PATH } from "../../shared/model/disk-room.js";
-import type { LoadReporter } from "../autoscaling/load-reporter.js";
 import type { Isolator } from "../drill/isolator.js";
 import type { ImageRequests } from "../images/image-requests.js";
 import type { Router } from "../routes/router.js";
@@ -31,9 +24,12 @@ export interface ContainerRequests {
   upgrade(request: IncomingMessage, client: HijackedConnection, target: VersionedPath): void;
 }
 
+/** The handlers of requests whose bodies and responses are JSON, by their paths. */
+export type JsonRoutes = ReadonlyMap<string, (body: unknown) => Promise<object>>;
+
 interface OptionalParts {
   readonly images?: Pick<ImageRequests, "handle"> | undefined;
-  readonly load?: Pick<LoadReporter, "report" | "runCommand"> | undefined;
+  readonly jsonRoutes?: JsonRoutes;
   readonly room?: Pick<RoomRequests, "answer"> | undefined;
   readonly router?: Pick<Router, "probe"> | undefined;
 }
@@ -49,7 +45,7 @@ export class ContainerApi {
     requests: ContainerRequests,
     reportUsage: () => Promise<NodeReport>,
     isolator: Pick<Isolator, "handle">,
-    { images, load, room, router }: OptionalParts = {},
+    { images, jsonRoutes, room, router }: OptionalParts = {},
   ) {
     // Bodies may take hours. The manager has already received the headers completely.
     this.#server = createServer({ maxHeaderSize: HEADER_LIMIT_BYTES, requestTimeout: 0 });
@@ -58,17 +54,9 @@ export class ContainerApi {
     Object.assign(this.#server, { httpAllowHalfOpen: true });
     this.#server.on("request", (request, response) => {
       const target = splitVersion(request.url ?? "/");
+      const handleJson = jsonRoutes?.get(target.path);
       if (target.path === USAGE_PATH) answer(response, reportUsage());
-      else if (load !== undefined && target.path === NODE_LOAD_PATH)
-        answer(
-          response,
-          json(request).then((body) => load.report(body as NodeLoadRequest)),
-        );
-      else if (load !== undefined && target.path === NODE_LOAD_COMMAND_PATH)
-        answer(
-          response,
-          json(request).then((body) => load.runCommand(body as LoadCommandRequest)),
-        );
+      else if (handleJson !== undefined) answer(response, json(request).then(handleJson));
       else if (target.path.startsWith(NODE_ISOLATION_PATH)) isolator.handle(request, response);
       else if (images !== undefined && target.path.startsWith(NODE_IMAGES_PATH))
         images.handle(request, response, target.path);

@@ -1,6 +1,7 @@
 /** `skep service explain`: a service's state, pending conditions and next steps. */
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { parseResponse } from "../../daemon/client.js";
+import { CLI_FEATURES } from "../../features/features.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { printResponse, RESPONSE_FORMAT_FLAGS } from "../../output/print-response.js";
 
@@ -22,7 +23,11 @@ export const explainCommand = defineCommand({
         const { serviceExplanationPage } = await import("../../output/explanation-page.js");
         const { failureLines } = await import("../../output/failure-details.js");
         const explained = parseResponse(body);
-        return serviceExplanationPage(explained, await failureLines(client, explained));
+        const ofFeatures = await Promise.all(
+          CLI_FEATURES.flatMap(({ explanationLines }) => explanationLines?.(explained) ?? []),
+        );
+        const failure = await failureLines(client, explained);
+        return serviceExplanationPage(explained, ofFeatures.flat(), failure);
       },
     });
   },

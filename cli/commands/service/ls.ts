@@ -1,23 +1,22 @@
 /** `skep service ls`: lists services with running and desired tasks and published ports. */
-import type { AutoscalingStatus } from "../../../shared/docker-api/autoscaling-status.js";
 import type { ScheduleStatus, Service } from "../../../shared/docker-api/service-spec.js";
-import { loadPercentage } from "../../../shared/features/autoscaling/core/load-text.js";
 import { boundPorts } from "../../../shared/model/bound-ports.js";
 import { publishedPorts } from "../../../shared/model/port-ranges.js";
-import { isAutoscaled } from "../../../shared/model/scaling.js";
 import { lastRun, nextRunText, runDuration, utcTime } from "../../../shared/model/schedule-text.js";
 import { defineCommand, NO_ARGUMENTS } from "../../command.js";
 import type { CommandContext } from "../../context.js";
+import type { Client } from "../../daemon/client.js";
+import { CLI_FEATURES } from "../../features/features.js";
 import { filter, filterQuery } from "../../flags/filter.js";
 import type { FlagSet } from "../../flags/flag.js";
 import { toggle } from "../../flags/numbers.js";
-import { unless } from "../../optional-answer.js";
 import { compareNaturally, shortId, shortImage } from "../../output/human.js";
 import { LIST_FORMAT_FLAG, type ListOptions, printList } from "../../output/list-format.js";
 import type { ListView } from "../../output/table.js";
 
 interface ListedService extends Service {
-  readonly autoscaling: AutoscalingStatus | undefined;
+  /** What a feature says about its number of replicas. */
+  readonly note: string | undefined;
 }
 
 const VIEW: ListView<ListedService> = {
@@ -68,17 +67,21 @@ export async function printServices(
   services: readonly Service[],
   options: ListOptions,
 ): Promise<void> {
-  const showsLoad = options.ids !== "only" && services.some(({ Spec }) => isAutoscaled(Spec));
-  const statuses = showsLoad
-    ? await unless("missing", client.request("GET /skep/v1/autoscaling"))
-    : undefined;
+  const notes = options.ids === "only" ? undefined : await readReplicaNotes(client, services);
   const rows = services
-    .map((service) => ({
-      ...service,
-      autoscaling: statuses?.find(({ ServiceID }) => ServiceID === service.ID),
-    }))
+    .map((service) => ({ ...service, note: notes?.get(service.ID) }))
     .sort((a, b) => compareNaturally(a.Spec.Name ?? "", b.Spec.Name ?? ""));
   await printList(stdout, VIEW, rows, options);
+}
+
+async function readReplicaNotes(
+  client: Client,
+  services: readonly Service[],
+): Promise<ReadonlyMap<string, string>> {
+  const notes = await Promise.all(
+    CLI_FEATURES.flatMap((feature) => feature.readReplicaNotes?.(client, services) ?? []),
+  );
+  return new Map(notes.flatMap((byService) => [...byService]));
 }
 
 function modeOf({ Spec: { Mode: mode = {} } }: Service): string {
@@ -109,18 +112,11 @@ function replicasOf(service: ListedService): string {
   const canaries = update?.Canaries;
   if (canaries !== undefined)
     return `${ratio} (holds at ${canaries} ${canaries === 1 ? "canary" : "canaries"})`;
-  if (service.autoscaling !== undefined)
-    return `${ratio} (${autoscalingSummary(service.autoscaling)})`;
+  if (service.note !== undefined) return `${ratio} (${service.note})`;
   const maxPerNode = spec.TaskTemplate?.Placement?.MaxReplicas ?? 0;
   return replicated !== undefined && maxPerNode > 0
     ? `${ratio} (max ${maxPerNode} per node)`
     : ratio;
-}
-
-function autoscalingSummary(status: AutoscalingStatus): string {
-  const range = `scales ${status.Min}-${status.Max}`;
-  if (status.Replicas === 0) return `stopped; ${range}`;
-  return `${range}, load ${loadPercentage(status) ?? "unknown"}`;
 }
 
 function scheduleSummary(schedule: ScheduleStatus): string {

@@ -83,13 +83,6 @@ export const HOST_EXAMPLES = [
   ["Check that messages arrive", "skep webhook test chat"],
   ["List the webhooks", "skep webhook ls"],
   ["Remove a webhook", "skep webhook rm chat"],
-  [
-    "Call Healthchecks or Uptime Kuma every minute; the command asks for the URL",
-    "skep monitor set",
-  ],
-  ["See why the monitor has raised an alarm", "skep monitor status"],
-  ["Check that calls arrive", "skep monitor test"],
-  ["Stop the calls", "skep monitor rm"],
   ["Show this host's role, and any warnings", "skep info"],
   ["Compare the versions of skep and of skepd", "skep version"],
   ["List the pages of the manual", "skep docs"],

@@ -1,14 +1,15 @@
 /** Examples for single services, and for their networks, secrets and configs. */
-export const SERVICE_EXAMPLES = [
+
+/** The help of `skep service` shows these, and then the first example of a feature. */
+export const FIRST_SERVICE_EXAMPLES = [
   [
     "Run three replicas, on port 8080 of every host",
     "skep service create --name web --replicas 3 --publish 8080:80 nginx",
   ],
   ["Change the number of replicas", "skep service scale web=5"],
-  [
-    "Scale with the load",
-    "skep service update --autoscale-min 2 --autoscale-max 10 --autoscale-cpu 60% web",
-  ],
+] as const;
+
+export const SERVICE_EXAMPLES = [
   ["Roll out another image", "skep service update --image nginx:1.27 web"],
   [
     "Serve an image at an HTTPS address",
@@ -41,7 +42,6 @@ export const SERVICE_EXAMPLES = [
   ["Remove two services; their volumes stay", "skep service rm web report"],
   ["Undo the last update", "skep service rollback web"],
   ["Return to revision 1", "skep service rollback --to 1 web"],
-  ["Run a scheduled job now, and print its log", "skep service run report"],
   ["Show the usage of each task once", "skep service stats --no-stream web"],
   ["Show what happened to the first replica", "skep task explain web.1"],
   ["Create a network that spans all hosts", "skep network create backend"],

@@ -8,8 +8,8 @@ import type {
 import { describeAutoscaling } from "../../shared/features/autoscaling/core/load-text.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
-import { formatTime } from "./format.js";
-import { Table } from "./table.js";
+import { formatTime } from "../parts/format.js";
+import { Table } from "../parts/table.js";
 
 const PERIOD_MS = 3_000;
 /** A backlog can need a hundred times the maximum, which would flatten the replicas' line. */

@@ -1,21 +1,21 @@
 /** The commands, the routes and the leader's loop together, with a real receiver. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
-import { monitorCaller } from "../manager/features/outside-monitor/monitor-caller.js";
-import { runLoops } from "../manager/leader/loops/control-loop.js";
-import { createRecord } from "../manager/store/records/write-records.js";
-import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
-import type { Problem } from "../shared/docker-api/problem.js";
-import { NoLeaderError } from "../shared/errors/cluster-error.js";
-import { ManualClock } from "../shared/ports/manual-clock.js";
-import { ApiFixture } from "./setup/api-fixture.js";
-import { testLogger } from "./setup/bug-watch.js";
-import { revealed } from "./setup/revealed.js";
-import { runSkep, type SkepRun } from "./setup/run-skep.js";
-import { waitFor } from "./setup/wait-for.js";
-import { createNode } from "./store/samples.js";
-import { change } from "./store/writes.js";
-import { TOKEN, WebhookReceiver } from "./webhook-receiver.js";
+import { monitorCaller } from "../../manager/features/outside-monitor/monitor-caller.js";
+import { runLoops } from "../../manager/leader/loops/control-loop.js";
+import { createRecord } from "../../manager/store/records/write-records.js";
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import type { Problem } from "../../shared/docker-api/problem.js";
+import { NoLeaderError } from "../../shared/errors/cluster-error.js";
+import { ManualClock } from "../../shared/ports/manual-clock.js";
+import { ApiFixture } from "../setup/api-fixture.js";
+import { testLogger } from "../setup/bug-watch.js";
+import { revealed } from "../setup/revealed.js";
+import { runSkep, type SkepRun } from "../setup/run-skep.js";
+import { waitFor } from "../setup/wait-for.js";
+import { createNode } from "../store/samples.js";
+import { change } from "../store/writes.js";
+import { TOKEN, WebhookReceiver } from "../webhook-receiver.js";
 
 /** It knows when the loop has finished a call and waits for the next. */
 class RecordingClock extends ManualClock {

@@ -1,11 +1,11 @@
 /** `skep monitor`: the outside monitor, which raises an alarm when the cluster stops calling it. */
-import { SECOND_MS } from "../../shared/core/time.js";
-import { UnavailableError } from "../../shared/errors/cluster-error.js";
-import type { MonitorStatus } from "../../shared/records/monitor.js";
-import { type Command, defineCommand, NO_ARGUMENTS } from "../command.js";
-import { type CommandContext, printLine } from "../context.js";
-import { describeMonitor } from "../output/monitor-status.js";
-import { readSecretUrl, SECRET_URL_FLAGS } from "../secret-url.js";
+import { SECOND_MS } from "../../../shared/core/time.js";
+import { UnavailableError } from "../../../shared/errors/cluster-error.js";
+import type { MonitorStatus } from "../../../shared/records/monitor.js";
+import { type Command, defineCommand, NO_ARGUMENTS } from "../../command.js";
+import { type CommandContext, printLine } from "../../context.js";
+import { readSecretUrl, SECRET_URL_FLAGS } from "../../secret-url.js";
+import { describeMonitor } from "./describe-monitor.js";
 
 /** This is enough for a call of the former URL and a call of the new URL to time out. */
 const FIRST_CALL_LIMIT_MS = 30 * SECOND_MS;

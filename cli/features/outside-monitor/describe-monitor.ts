@@ -1,6 +1,6 @@
 /** The state of the outside monitor in one line. */
-import type { MonitorStatus } from "../../shared/records/monitor.js";
-import { humanDuration } from "./human.js";
+import type { MonitorStatus } from "../../../shared/records/monitor.js";
+import { humanDuration } from "../../output/human.js";
 
 /** @returns the text that follows "Outside monitor: " */
 export function describeMonitor(status: MonitorStatus | undefined, nowMs: number): string {

@@ -1,0 +1,34 @@
+/**
+ * What a feature may bring to the command line. Every command loads the declarations, so a declaration
+ * loads its code with `import()`.
+ */
+import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
+import type { Service } from "../../shared/docker-api/service-spec.js";
+import type { Command, CommandGroup } from "../command.js";
+import type { Client } from "../daemon/client.js";
+import type { Example } from "../help/examples.js";
+import type { Safeguard } from "../status/safeguard.js";
+
+export interface CliFeature {
+  readonly groups?: readonly FeatureGroup[];
+  /** Its subcommands of `skep service`. */
+  readonly loadServiceCommands?: () => Promise<readonly Command[]>;
+  readonly examples?: readonly Example[];
+  /** What commands do not do, by their paths: see `help/caveats.ts`. */
+  readonly caveats?: Readonly<Record<string, string>>;
+  /** Asks the cluster for the feature's part of `skep status`. */
+  readonly readSafeguard?: (client: Client) => Promise<Safeguard>;
+  /** Returns what `skep service ls` adds to the numbers of replicas, by the ids of the services. */
+  readonly readReplicaNotes?: (
+    client: Client,
+    services: readonly Service[],
+  ) => Promise<ReadonlyMap<string, string>>;
+  /** Returns the lines that `skep service explain` shows above the tasks. */
+  readonly explanationLines?: (explained: ServiceExplanation) => Promise<readonly string[]>;
+}
+
+/** A group of commands, such as `skep monitor`. */
+export interface FeatureGroup extends CommandGroup {
+  /** The command after which `skep --help` lists the group. */
+  readonly listedAfter: string;
+}

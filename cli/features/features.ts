@@ -1,0 +1,7 @@
+/** The features that nothing else builds on. The rest of `cli/` knows them only through this list. */
+import { autoscaling } from "./autoscaling/feature.js";
+import type { CliFeature } from "./feature.js";
+import { outsideMonitor } from "./outside-monitor/feature.js";
+import { schedules } from "./schedules/feature.js";
+
+export const CLI_FEATURES: readonly CliFeature[] = [autoscaling, outsideMonitor, schedules];
