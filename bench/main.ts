@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 
 import { InvalidArgumentError } from "../shared/errors/cluster-error.js";
 import { benchAgainst } from "./against.js";
+import { benchSurge } from "./autoscaling/surge.js";
 import { startBusyLoops } from "./busy-loops.js";
 import { benchConverge } from "./converge.js";
 import { benchCost } from "./cost.js";
@@ -25,7 +26,6 @@ import { benchRoutes, benchRoutesThroughput } from "./routes.js";
 import { benchSchedule } from "./schedule.js";
 import { benchStart } from "./start.js";
 import { benchSteady } from "./steady.js";
-import { benchSurge } from "./surge.js";
 import { benchSurvive } from "./survive.js";
 import { benchTrouble } from "./trouble.js";
 import { benchUpdate } from "./update.js";

@@ -19,7 +19,7 @@ export const ALONE = [
   "test/nightly/networks/host-network.test.ts",
   "test/nightly/overload/large-input.test.ts",
   "test/nightly/routes/reloads.test.ts",
-  "test/nightly/services/autoscaling.test.ts",
+  "test/nightly/autoscaling/autoscaling.test.ts",
   "test/nightly/set-up/latency.test.ts",
 ];
 

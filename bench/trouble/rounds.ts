@@ -1,5 +1,6 @@
 /** The order of the troubles. Those of one round are independent, and run at the same time. */
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
+import { NO_ROOM_TO_SCALE } from "../autoscaling/trouble.js";
 import { EXPIRING_ROOT, GROWING_DISK, STUCK_BACKUP } from "./ageing.js";
 import {
   EXPIRING_CLIENT,
@@ -19,7 +20,6 @@ import {
   LEAK,
   MISSING_REPLICA,
   NO_PRIMARY,
-  NO_ROOM_TO_SCALE,
   PAUSED_UPDATE,
   UNDONE_RELEASE,
   UNFINISHED_RELEASE,

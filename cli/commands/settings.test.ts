@@ -38,7 +38,6 @@ test.each<[Keys, RegExp]>([
   [{ service: "deploy: { x-canary: 1 }" }, /deploy.x-canary is .*deploy.update_config.x-canary/],
   [{ service: "deploy: { canary: 1 }" }, /not a key .*deploy.update_config.x-canary/],
   [{ service: "deploy: { x-schedule: '@yearly' }" }, /deploy.x-schedule is .*NAME.x-schedule/],
-  [{ service: "x-autoscaling: { max: 4 }" }, /x-autoscaling is .*NAME.x-autoscale/],
   [{ service: "x-shedule: '@yearly'" }, /x-shedule is .*NAME.x-schedule/],
   [{ service: "x-backup: {}" }, /services.w.x-backup is .* volumes.NAME.x-backup/],
   [{ volume: "x-backups: {}" }, /:3: volumes.d.x-backups is .* volumes.NAME.x-backup/],

@@ -8,13 +8,13 @@ import { Argument, Command, InvalidArgumentError, Option } from "commander";
 
 import { systemClock } from "../../shared/ports/system-clock.js";
 import { LabError } from "../lab/lab-error.js";
+import { SCALE_STEPS } from "./autoscaling/scale-steps.js";
 import { DemoCluster } from "./cluster.js";
 import { DemoFailure } from "./demo-failure.js";
 import { DEMO_ENGINES, type DemoEngine, findEngine } from "./find-engine.js";
 import { abandonedDemos, cleanUp } from "./record.js";
 import { demonstrate, type RecoveryFlags } from "./recovery/recovery-demo.js";
 import { type ScenarioName, SCENARIOS } from "./recovery/scenarios.js";
-import { SCALE_STEPS } from "./scale-steps.js";
 import { demonstrateShop } from "./shop/shop-demo.js";
 import { StepRunner } from "./step-runner.js";
 import { type DemoContext, MAIN_STEPS, REMOVAL_STEPS } from "./steps.js";

@@ -172,6 +172,12 @@ describe("a Compose file", () => {
     expect(await warningsFor(8)).toBe("");
   });
 
+  test("gets a hint for `x-autoscaling`", async () => {
+    await using swarm = await SimulatedSwarm.start();
+    const { stderr } = await swarm.deploy(web("one", "x-autoscaling: { max: 4 }"), "--plan");
+    expect(stderr).toMatch(/x-autoscaling is .*NAME.x-autoscale/);
+  });
+
   test("without `x-autoscale` keeps the present number, and says so", async () => {
     await using swarm = await SimulatedSwarm.start();
     await swarm.deploy(web("one", "x-autoscale: { min: 2, max: 8, cpu: 60% }"));

@@ -1,4 +1,5 @@
 /** All mutants that the test suite must detect. */
+import { SCALING_MUTANTS } from "../autoscaling/mutants.js";
 import { AGENT_MUTANTS } from "./agent-mutants.js";
 import { ANONYMOUS_VOLUME_MUTANTS } from "./anonymous-volume-mutants.js";
 import { CLUSTER_MUTANTS } from "./cluster-mutants.js";
@@ -14,7 +15,6 @@ import type { Mutant } from "./mutant.js";
 import { NETWORK_MUTANTS } from "./network-mutants.js";
 import { OPERATION_MUTANTS } from "./operation-mutants.js";
 import { PROBLEM_MUTANTS } from "./problem-mutants.js";
-import { SCALING_MUTANTS } from "./scaling-mutants.js";
 import { SUCCESSOR_MUTANTS } from "./successor-mutants.js";
 import { VERSION_MUTANTS } from "./version-mutants.js";
 import { VOLUME_MUTANTS } from "./volume-mutants.js";

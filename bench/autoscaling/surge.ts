@@ -4,15 +4,15 @@
  */
 import { writeFileSync } from "node:fs";
 
-import { SURGE_ARRIVALS } from "../deploy/lab/built-programs.js";
-import { MINUTE_MS, SECOND_MS } from "../shared/core/time.js";
-import type { AutoscalingStatus } from "../shared/docker-api/autoscaling-status.js";
-import { systemClock } from "../shared/ports/system-clock.js";
-import { runDuring, type Visit } from "../test/routes/clients.js";
-import { createApp } from "../test/routes/routed-app.js";
-import { type Figure, median, type Progress, type Report } from "./report.js";
-import { type Site, withSite } from "./routes.js";
-import { waitUntil } from "./wait-until.js";
+import { SURGE_ARRIVALS } from "../../deploy/lab/built-programs.js";
+import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
+import type { AutoscalingStatus } from "../../shared/docker-api/autoscaling-status.js";
+import { systemClock } from "../../shared/ports/system-clock.js";
+import { runDuring, type Visit } from "../../test/routes/clients.js";
+import { createApp } from "../../test/routes/routed-app.js";
+import { type Figure, median, type Progress, type Report } from "../report.js";
+import { type Site, withSite } from "../routes.js";
+import { waitUntil } from "../wait-until.js";
 
 const ROUTERS = ["host1", "host2", "host3"];
 const CLIENT = "host4";

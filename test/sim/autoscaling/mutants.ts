@@ -1,5 +1,5 @@
 /** Mutants of autoscaling: one for each of its rules. */
-import type { Mutant } from "./mutant.js";
+import type { Mutant } from "../mutations/mutant.js";
 
 const PLAN = "manager/features/autoscaling/core/plan-scaling.ts";
 const WINDOW = "manager/features/autoscaling/core/load-window.ts";

@@ -1,12 +1,12 @@
 /** The runs of scheduled jobs, with the loops of a leader and simulated hosts. */
 import { expect, onTestFinished, test } from "vitest";
 
-import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
-import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import type { NodeState } from "../../shared/model/node.js";
-import { runCommand } from "./commands.js";
-import { jobSpec } from "./service-options.js";
-import { World } from "./world.js";
+import { MINUTE_MS, SECOND_MS } from "../../../shared/core/time.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import type { NodeState } from "../../../shared/model/node.js";
+import { runCommand } from "../commands.js";
+import { jobSpec } from "../service-options.js";
+import { World } from "../world.js";
 
 const MINUTELY = { "skep.schedule": "* * * * *" };
 const CRONJOB = { "swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "0 * * * * *" };

@@ -2,10 +2,10 @@
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { AutoscalingStatus } from "../../shared/docker-api/autoscaling-status.js";
-import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import { AUTOSCALE } from "../../shared/features/autoscaling/core/settings.js";
-import { type DemoContext, type DemoStep, SERVICE, START_STEP } from "./steps.js";
+import type { AutoscalingStatus } from "../../../shared/docker-api/autoscaling-status.js";
+import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
+import { AUTOSCALE } from "../../../shared/features/autoscaling/core/settings.js";
+import { type DemoContext, type DemoStep, SERVICE, START_STEP } from "../steps.js";
 
 const JOBS = 120;
 const JOBS_PER_TASK = 10;

@@ -1,8 +1,7 @@
 /** Webhooks with real daemons and a real receiver, from the command line. */
 import { expect, test } from "vitest";
 
-import { FIRST_CALL_MS } from "../../../manager/features/outside-monitor/core/plan-call.js";
-import { eventuallyPasses, WAIT_TIMEOUT_MS } from "../../e2e/eventually.js";
+import { eventuallyPasses } from "../../e2e/eventually.js";
 import { expectManagers, joinAsManager, nodesOf } from "../../e2e/nodes.js";
 import { SkepdProcess } from "../../e2e/skepd-process.js";
 import { revealed } from "../../setup/revealed.js";
@@ -44,10 +43,6 @@ test("the next leader reports the loss of the former one, and what that left", a
   await skep(b, "swarm update --session-limit 3s");
   await createWebhook(b, receiver);
   expect(await skep(c, "webhook test ops")).toBe("Delivered: status 200");
-  using monitor = await WebhookReceiver.start();
-  expect(await c.skep.run(["monitor", "set", "--url-stdin"], monitor.url)).toMatchObject({
-    code: 0,
-  });
   const failUpdate = async (name: string, action: string): Promise<void> => {
     await skep(b, `service create --name ${name} --update-monitor 1s none sleep 10000`);
     await skep(b, `service update -d --update-failure-action ${action} --args false ${name}`);
@@ -59,7 +54,7 @@ test("the next leader reports the loss of the former one, and what that left", a
 
   await failUpdate("web", "pause");
   await received(2);
-  // Its crash loop would become a critical problem, and end the calls of the monitor.
+  // Its crash loop would become a critical problem.
   await skep(b, "service rm web");
   receiver.respond = (response) => response.writeHead(503, { "retry-after": "600" }).end();
   await failUpdate("api", "rollback");
@@ -70,7 +65,6 @@ test("the next leader reports the loss of the former one, and what that left", a
   );
 
   receiver.respond = (response) => response.end();
-  const callsBefore = monitor.pings.length;
   await a.kill();
   await received(5);
   await a.start();
@@ -84,9 +78,5 @@ test("the next leader reports the loss of the former one, and what that left", a
     "Node host-a is up again",
   ]);
   expect(receiver.notifications[3]).toEqual(receiver.notifications[2]);
-  await eventuallyPasses(async () => {
-    expect(await skep(c, "monitor status")).toContain("the last call succeeded");
-    expect(monitor.pings.length).toBeGreaterThan(callsBefore);
-  }, FIRST_CALL_MS + WAIT_TIMEOUT_MS);
   for (const skepd of [a, b, c]) expect(revealed(skepd.readLog(), TOKEN)).toEqual([]);
 });

@@ -4,13 +4,13 @@
  */
 import { expect, onTestFinished, test } from "vitest";
 
-import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../shared/core/time.js";
-import { serviceName } from "../../shared/model/service.js";
-import { patienceMs } from "../setup/patience.js";
-import { byTier } from "../setup/tier.js";
-import { runCommand } from "./commands.js";
-import { jobSpec } from "./service-options.js";
-import { World } from "./world.js";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../shared/core/time.js";
+import { serviceName } from "../../../shared/model/service.js";
+import { patienceMs } from "../../setup/patience.js";
+import { byTier } from "../../setup/tier.js";
+import { runCommand } from "../commands.js";
+import { jobSpec } from "../service-options.js";
+import { World } from "../world.js";
 
 const START_MS = Date.UTC(2026, 0, 1);
 const SUMMER = { fromMs: Date.UTC(2026, 2, 29, 1), untilMs: Date.UTC(2026, 9, 25, 1) };

@@ -1,0 +1,20 @@
+/** The trouble of an autoscaled service, for `bench trouble`. */
+import { IDLE } from "../trouble/site.js";
+import type { Trouble } from "../trouble/trial.js";
+
+export const NO_ROOM_TO_SCALE: Trouble = {
+  kind: "service.scaling",
+  subject: "encoder",
+  async run(site, trial) {
+    site.write("queue", "0");
+    await site.createService("encoder", IDLE, [
+      "--autoscale-max 9 --autoscale-per-task 1 --autoscale-cmd 'cat /site/queue'",
+      `--constraint node.hostname==${site.manager} --replicas-max-per-node 1`,
+    ]);
+    site.write("queue", "9");
+    await trial.notice(Date.now());
+    // The remedy is another host. Here the load ends instead.
+    site.write("queue", "0");
+  },
+  cleanUp: (site) => site.run("skep service rm encoder"),
+};
