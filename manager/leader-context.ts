@@ -49,7 +49,7 @@ export function leaderContext(
     managers,
     confirmQuorum: (signal) => log.readIndex(signal),
     stateBackup: () => createBackup(store, log).content,
-    checkWrites: checkWritesOf,
+    checkWrites: (tx, by) => checkWritesOf(tx, by, options.features),
     manager,
     memory: manager.memory,
     tunnels: manager.tunnels,

@@ -6,10 +6,12 @@ import { InvalidArgumentError } from "../errors/cluster-error.js";
 import { ROUTER_SECRET_PREFIX } from "./router.js";
 import { WEBHOOK_SECRET_PREFIX } from "./webhook.js";
 
+export const BACKUP_SECRETS = "skep-backup.";
+
 /** The owner of each reserved prefix, as error messages name it. */
 const OWNERS = {
   [ROUTER_SECRET_PREFIX]: "the routers",
-  "skep-backup.": "the backups",
+  [BACKUP_SECRETS]: "the backups",
   [WEBHOOK_SECRET_PREFIX]: "the webhooks",
 } as const;
 

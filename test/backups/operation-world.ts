@@ -1,7 +1,6 @@
 /** The leader's real loops for tasks and volumes, with the nodes n1 and n2, whose agents act at once. */
 import { expect, onTestFinished } from "vitest";
 
-import { checkWritesOf } from "../../manager/api/access/check-writes.js";
 import { createAuthority } from "../../manager/certificates/ca/authority.js";
 import { drainKeeper } from "../../manager/features/drain/drains.js";
 import { FEATURES } from "../../manager/features/features.js";
@@ -36,6 +35,7 @@ import { STATE_FORMAT } from "../../shared/rpc/state-format.js";
 import { sampleCluster, sampleNode, sampleService, sampleTask } from "../samples/objects.js";
 import { ApiFixture } from "../setup/api-fixture.js";
 import { testLogger } from "../setup/bug-watch.js";
+import { checkAllWrites } from "../setup/check-writes.js";
 import { runSkep, type SkepOptions, type SkepRun } from "../setup/run-skep.js";
 import { SleepingClock } from "../setup/sleeping-clock.js";
 import { labelsOf, volumeMount } from "./policies.js";
@@ -192,7 +192,7 @@ export class OperationWorld {
       ...new Orchestrator({ ...options, features: FEATURES }).loops,
       new Scheduler(options),
       volumeKeeper(options),
-      drainKeeper({ ...options, checkWrites: checkWritesOf }),
+      drainKeeper({ ...options, checkWrites: checkAllWrites }),
       volumeOperationKeeper(options),
     ];
     void runLoops(loops, options, this.#term.signal);

@@ -20,7 +20,10 @@ const FROM_LEADER = { FromLeader: true };
 
 export function describePlan(world: World, change: Change): string {
   return inOneBlock(
-    planPage({ ...dryRunChange(explainContextOf(world), () => change), Warnings: [] }),
+    planPage({
+      ...dryRunChange({ ...explainContextOf(world), features: FEATURES }, () => change),
+      Warnings: [],
+    }),
   );
 }
 
@@ -29,7 +32,10 @@ export function explainServiceOf(world: World, name: string): string {
   const explained = explainService(context, world.service(name));
   return inOneBlock(
     serviceExplanationPage(
-      showServiceExplanation(world.view, explained, FROM_LEADER, context.time.atMs),
+      showServiceExplanation(world.view, explained, FROM_LEADER, {
+        ...context.time,
+        features: FEATURES,
+      }),
       [],
     ),
   );

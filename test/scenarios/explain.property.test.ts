@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { dryRunChange } from "../../manager/api/services/core/explain/dry-run-change.js";
+import { FEATURES } from "../../manager/features/features.js";
 import { explainService } from "../../manager/orchestration/explain/core/explain-service.js";
 import { showSteps } from "../../manager/orchestration/explain/core/show-steps.js";
 import type { PlannedStep as ShownStep } from "../../shared/docker-api/plan-and-explain.js";
@@ -127,7 +128,10 @@ test("a change proceeds as planned", async () => {
       const { id } = world.service("web");
       const page = await runCommand(world, `plan-update web ${options}`);
       const planned = parseUpdate(world, options);
-      const { Steps: steps } = dryRunChange(explainContextOf(world), () => planned);
+      const { Steps: steps } = dryRunChange(
+        { ...explainContextOf(world), features: FEATURES },
+        () => planned,
+      );
       const created = recordCreated(world, id);
       await runCommand(world, `update web ${options}`);
       await runCommand(world, `wait ${LONG_ENOUGH}`);

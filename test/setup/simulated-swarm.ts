@@ -2,7 +2,6 @@
  * The real API and leader with the simulated hosts of the transcripts, for tests of commands that
  * wait. Time passes only while a command, or the test, sleeps.
  */
-import { checkWritesOf } from "../../manager/api/access/check-writes.js";
 import { FEATURES } from "../../manager/features/features.js";
 import { imageChangeKeeper } from "../../manager/features/routes/image-change/image-change.js";
 import { routerKeeper } from "../../manager/features/routes/router-keeper.js";
@@ -19,6 +18,7 @@ import { SimulatedHosts } from "../scenarios/hosts.js";
 import { lead, type Term } from "../scenarios/world.js";
 import { ApiFixture } from "./api-fixture.js";
 import { testLogger } from "./bug-watch.js";
+import { checkAllWrites } from "./check-writes.js";
 import { runSkep, type SkepOptions, type SkepRun } from "./run-skep.js";
 import { SleepingClock } from "./sleeping-clock.js";
 
@@ -76,7 +76,7 @@ export class SimulatedSwarm {
     this.#routerTerm = new AbortController();
     const options = { store: this.api.store, clock: this.clock, logger: testLogger };
     const keeper = routerKeeper({ ...options, random: seededRandom("routers") });
-    const updates = imageChangeKeeper({ ...options, checkWrites: checkWritesOf });
+    const updates = imageChangeKeeper({ ...options, checkWrites: checkAllWrites });
     const ended = runLoops([keeper, updates], options, this.#routerTerm.signal);
     this.#routerKeeper = Promise.all([this.#routerKeeper, ended]);
   }

@@ -1,6 +1,6 @@
 /** Refuses operators every action on tasks that have access to their hosts, or that Skep runs for a backup. */
 import { PermissionDeniedError } from "../../../shared/errors/cluster-error.js";
-import { isBackupHelper } from "../../../shared/model/backup.js";
+import { HELPER_OPERATION_LABEL, isBackupHelper } from "../../../shared/model/backup.js";
 import { wantedRevisions } from "../../../shared/model/canary.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../../shared/model/task-state.js";
@@ -8,6 +8,7 @@ import { hostAccessOf } from "../../dispatcher/node-access/host-access.js";
 import { findVolume, policyOf } from "../../scheduling/volumes/core/lookup/read-volumes.js";
 import { usersOf } from "../../scheduling/volumes/core/lookup/volume-users.js";
 import type { StoreView } from "../../store/core/view.js";
+import { findRecord } from "../../store/records/core/read-records.js";
 import type { ApiClient } from "./core/api-client.js";
 
 type Client = Pick<ApiClient, "role">;
@@ -65,4 +66,11 @@ function refuse({ frame }: Service, reason: string): never {
   throw new PermissionDeniedError(
     `service ${serviceName(frame)} needs the role admin: its tasks ${reason}`,
   );
+}
+
+/** Whether the service is a copy that an ended operation has left behind, so that its removal is harmless. */
+export function isUnusedCopy(view: StoreView, { frame }: Service): boolean {
+  const operationId = frame.Labels?.[HELPER_OPERATION_LABEL];
+  if (operationId === undefined || !serviceName(frame).endsWith("-service")) return false;
+  return findRecord(view, "volume-operation", operationId) === undefined;
 }

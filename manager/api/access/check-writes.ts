@@ -1,9 +1,8 @@
 /** The checks and the audit entries that every write of a user gets, from a route or from an operation. */
 import type { OperationUser } from "../../../shared/docker-api/operation.js";
 import { checkNotReserved, type ReservedPrefix } from "../../../shared/model/reserved-secrets.js";
-import { checkDnsSecret } from "../../features/routes/check-dns-challenges.js";
-import { checkRouterObjects } from "../../features/routes/check-routes.js";
 import type { Transaction } from "../../store/store-access.js";
+import type { ApiFeature } from "../api-feature.js";
 import { checkServiceChanges } from "./check-service-changes.js";
 import { describeChanges } from "./core/describe-changes.js";
 
@@ -15,6 +14,7 @@ import { describeChanges } from "./core/describe-changes.js";
 export function checkWritesOf(
   tx: Transaction,
   by: OperationUser,
+  features: readonly ApiFeature[],
   ownSecrets?: ReservedPrefix,
 ): void {
   const client = { user: by.User, role: by.Role, address: by.Address, agent: by.Agent };
@@ -22,9 +22,8 @@ export function checkWritesOf(
   for (const { after, before, type } of changes)
     if (type === "secret")
       for (const secret of [before, after]) checkNotReserved(secret?.spec.Name, ownSecrets);
-  checkRouterObjects(view, changes, tx.atMs);
-  checkDnsSecret(view, changes, client.role);
-  checkServiceChanges(view, changes, client);
+  for (const feature of features) feature.checkWrites?.(tx, client.role);
+  checkServiceChanges(view, changes, { client, features });
   for (const change of describeChanges(view, changes))
     tx.record({ ...client, ...change, outcome: "done", attempts: 1 });
 }

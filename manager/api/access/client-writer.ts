@@ -7,7 +7,7 @@ import type { FastifyRequest } from "fastify";
 import type { OperationUser } from "../../../shared/docker-api/operation.js";
 import { DEPLOYMENT_HEADER } from "../../../shared/model/release.js";
 import type { ReservedPrefix } from "../../../shared/model/reserved-secrets.js";
-import { checkDeploymentRuns } from "../../features/stacks/releases/deployments.js";
+import { checkDeploymentRuns } from "../../store/records/core/deployment-lease.js";
 import type { StoreWriter } from "../../store/store-access.js";
 import type { ApiContext } from "../api-context.js";
 import { clientOf } from "./api-client.js";
@@ -19,7 +19,7 @@ import { checkWritesOf } from "./check-writes.js";
  */
 export function writerFor(
   request: FastifyRequest,
-  { host }: ApiContext,
+  { features, host }: ApiContext,
   ownSecrets?: ReservedPrefix,
 ): StoreWriter {
   const { writer } = host.manager();
@@ -30,7 +30,7 @@ export function writerFor(
       writer.update((tx) => {
         if (typeof deployment === "string") checkDeploymentRuns(tx.view, deployment);
         const value = write(tx);
-        checkWritesOf(tx, user, ownSecrets);
+        checkWritesOf(tx, user, features, ownSecrets);
         return value;
       }, options),
   };

@@ -1,14 +1,11 @@
 /**
  * `/skep/v1/…/plan` and `…/explain`: the effects of a change before it is made, and the reasons for
- * the state of a service, a task or a route. Extensions to Docker's API.
+ * the state of a service or a task. Extensions to Docker's API.
  */
 import type { FastifyRequest } from "fastify";
 
 import type { ServicePlan } from "../../../shared/docker-api/plan-and-explain.js";
 import { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
-import { measuredLoad, showAutoscaling } from "../../features/autoscaling/core/show-autoscaling.js";
-import { ROUTERS } from "../../features/routes/memory.js";
-import { showRoutes } from "../../features/routes/show-routes.js";
 import { explainService } from "../../orchestration/explain/core/explain-service.js";
 import { explainTask } from "../../orchestration/explain/core/explain-task.js";
 import { SimulatedState } from "../../orchestration/explain/core/simulated-state.js";
@@ -20,7 +17,6 @@ import { type ApiContext, readCommitted } from "../api-context.js";
 import { findService, findTaskOrSlot } from "../lookup/core/find-object.js";
 import { pathId } from "../request-input.js";
 import { type Route, route } from "../route.js";
-import { scaleWarnings } from "../services/core/checks/check-autoscaling.js";
 import { dryRunChange } from "../services/core/explain/dry-run-change.js";
 import {
   showServiceExplanation,
@@ -57,7 +53,7 @@ export const explainRoutes: readonly Route[] = [
     summary: "Plan the return to revision N: `?to=N&version=V`",
     role: "operator",
     handle: async (request, context) =>
-      await plan(request, { changeOf: readServiceRollback(request) }, context),
+      await plan(request, { changeOf: readServiceRollback(request, context) }, context),
   }),
 
   route("GET /skep/v1/services/:id/explain", {
@@ -66,25 +62,13 @@ export const explainRoutes: readonly Route[] = [
     handle: async (request, context) => {
       return await explainOnLeader(request, context, (view, input, from) => {
         const service = findService(view, pathId(request));
-        const Autoscaling = showAutoscaling(
-          service,
-          measuredLoad(context.host.manager().memory, service.id),
-        );
-        return {
-          ...showServiceExplanation(view, explainService(input, service), from, input.time.atMs),
-          ...(Autoscaling && { Autoscaling }),
-        };
+        const { features } = context;
+        const explained = explainService(input, service);
+        const shown = showServiceExplanation(view, explained, from, { ...input.time, features });
+        for (const feature of features)
+          Object.assign(shown, feature.explainService?.(service, context));
+        return shown;
       });
-    },
-  }),
-
-  route("GET /skep/v1/routes", {
-    summary: "The routes and the routers, with their problems",
-    role: "viewer",
-    handle: async (request, context) => {
-      return await explainOnLeader(request, context, (view, { time }) =>
-        showRoutes(view, context.host.manager().memory.find(ROUTERS), time.atMs),
-      );
     },
   }),
 
@@ -109,17 +93,23 @@ async function plan(
   return await readCommitted(context, (committed, manager) => {
     const input = dryRunInput(context, manager);
     const simulation = new SimulatedState(input.copyState(), input.time, input.features);
-    const planned = dryRunChange(input, (view) => changeOf(view, input.time.atMs), simulation);
+    const { features } = context;
+    const planned = dryRunChange(
+      { ...input, features },
+      (view) => changeOf(view, input.time.atMs),
+      simulation,
+    );
     const before = committed.serviceByName(planned.Name);
     // The dry run has replaced the tasks that the real change would find.
     if (before !== undefined) checkService(committed, before, clientOf(request));
     const after = findService(simulation.view, planned.Name);
-    checkServiceChange(simulation.view, after, before, clientOf(request));
+    checkServiceChange(simulation.view, after, before, { client: clientOf(request), features });
+    const answered = { ...asked, after, before, isPlan: true };
+    const ofRequest = features.flatMap(
+      (feature) => feature.requestWarnings?.(simulation.view, answered) ?? [],
+    );
     const names = [planned.Name];
     const ofNames = nameWarnings(simulation.view, names, contestedLookups(committed, names));
-    return {
-      ...planned,
-      Warnings: [...planned.Warnings, ...scaleWarnings(after, before, asked), ...ofNames],
-    };
+    return { ...planned, Warnings: [...planned.Warnings, ...ofRequest, ...ofNames] };
   });
 }

@@ -1,13 +1,7 @@
-/** `/nodes`: lists, inspects, updates, drains and removes nodes. */
-import {
-  type Node as ShownNode,
-  NodeDrainRequest,
-  UncheckedNodeSpec,
-} from "../../../shared/docker-api/node-spec.js";
+/** `/nodes`: lists, inspects, updates and removes nodes. */
+import { type Node as ShownNode, UncheckedNodeSpec } from "../../../shared/docker-api/node-spec.js";
 import type { Node } from "../../../shared/model/node.js";
 import { planNodeRemoval } from "../../consensus/node-replacement/core/plan-node-removal.js";
-import { planDrain } from "../../features/drain/core/drain-change.js";
-import { checkCopiesRemain } from "../../features/images/core/image-use.js";
 import type { StoreView } from "../../store/core/view.js";
 import { waitForState } from "../../store/wait-for-state.js";
 import { writerFor } from "../access/client-writer.js";
@@ -26,6 +20,7 @@ import {
 } from "../request-input.js";
 import { type Route, route } from "../route.js";
 import {
+  checkCopiesRemain,
   checkNodeSpec,
   checkTasksAreSpare,
   drainWaits,
@@ -80,23 +75,6 @@ export const nodeRoutes: readonly Route[] = [
           tx.apply(change);
         },
         idempotent(request, "update-node", replay),
-      );
-    },
-  }),
-
-  route("POST /skep/v1/nodes/:id/drain", {
-    summary: 'Drain a node; body `{"Within": NANOSECONDS}` for a deadline',
-    role: "admin",
-    isRepeatable: true,
-    body: NodeDrainRequest,
-    handle: async (request, context) => {
-      const store = writerFor(request, context);
-      const drain = readJson(request);
-      await store.update(
-        (tx) => {
-          tx.apply(planDrain(findNode(tx.view, pathId(request)), drain, tx.atMs));
-        },
-        idempotent(request, "drain-node", replay),
       );
     },
   }),

@@ -4,7 +4,6 @@ import { FileRotateRequest } from "../../../shared/docker-api/file-rotation.js";
 import { SecretSpec } from "../../../shared/docker-api/secret.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import { newId, type SecretId } from "../../../shared/model/ids.js";
-import { releaseFile } from "../../features/volumes/operations/requests.js";
 import { clientOf } from "../access/api-client.js";
 import { writerFor } from "../access/client-writer.js";
 import { readCommitted } from "../api-context.js";
@@ -110,7 +109,7 @@ function writeRoutes(kind: FileKind): Route[] {
         await store.update(
           (tx) => {
             const { id } = findFile(kind.kind, kind.all(tx.view), pathId(request));
-            releaseFile(tx, id);
+            for (const feature of context.features) feature.releaseFile?.(tx, id);
             tx.apply(kind.remove(id));
           },
           idempotent(request, `remove-${kind.kind}`, replay),
@@ -129,8 +128,7 @@ function rotationRoute(kind: FileKind): Route {
     body: FileRotateRequest,
     handle: async (request, context) => {
       const { Data, Except: except = [] } = readBody(request, kind);
-      const { store } = context.host.manager();
-      return await rotate({ random: context.random, store }, kind, {
+      return await rotate(context, kind, {
         reference: pathId(request),
         data: readData(Data),
         except,

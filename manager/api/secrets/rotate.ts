@@ -7,19 +7,13 @@ import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { newId, type SecretId, type ServiceId } from "../../../shared/model/ids.js";
 import { VERSION_OF_LABEL } from "../../../shared/model/secret.js";
 import { serviceName } from "../../../shared/model/service.js";
-import type { Random } from "../../../shared/ports/random.js";
-import { chainWarningsOfSecret } from "../../features/routes/chain-warnings.js";
 import { planServiceCredential } from "../../orchestration/orchestrator/core/updater/service-credential.js";
 import { updateInBatches } from "../../store/batches.js";
 import type { RequestOutcome } from "../../store/core/request-history.js";
-import type {
-  StoreReader,
-  StoreWriter,
-  Transaction,
-  UpdateOptions,
-} from "../../store/store-access.js";
+import type { StoreWriter, Transaction, UpdateOptions } from "../../store/store-access.js";
 import { checkService } from "../access/check-tasks.js";
 import type { ApiClient } from "../access/core/api-client.js";
+import type { ApiContext } from "../api-context.js";
 import type { FileKind, StoredFile } from "../lookup/core/file-kind.js";
 import { findFile } from "../lookup/core/find-object.js";
 import { checkSize, type FileData } from "./core/file-changes.js";
@@ -43,10 +37,11 @@ const NEVER = new AbortController().signal;
 
 /** @throws InvalidArgumentError; NotFoundError, AmbiguousError */
 export async function rotate(
-  { random, store }: { readonly random: Random; readonly store: StoreReader },
+  { features, host, random }: ApiContext,
   kind: FileKind,
   { client, reference, data, except, by, once, writer }: RotationRequest,
 ): Promise<FileRotateResponse> {
+  const { store } = host.manager();
   checkSize(kind, data);
   const next = { id: newId<SecretId>(random), data: data.base64 };
   const nameOf = ({ objectId }: RequestOutcome): string => {
@@ -79,7 +74,10 @@ export async function rotate(
   await writer.update((tx) => {
     for (const change of planCleanup(kind, tx.view, name)) tx.apply(change);
   });
-  const Warnings = kind.kind === "secret" ? chainWarningsOfSecret(store.committed, name) : [];
+  const Warnings =
+    kind.kind === "secret"
+      ? features.flatMap((feature) => feature.secretWarnings?.(store.committed, name) ?? [])
+      : [];
   return {
     ID: kind.byName(store.committed, name)?.id ?? "",
     Services: services.map(({ id, frame }) => ({

@@ -7,10 +7,9 @@ import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
 import { withStoredLabels } from "../../../shared/model/settings/find-setting.js";
-import type { Random } from "../../../shared/ports/random.js";
-import { withStoredImage } from "../../features/images/core/image-use.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
+import type { ApiContext } from "../api-context.js";
 import { withCurrentFiles } from "../lookup/core/file-kind.js";
 import { withNetworkIds } from "../networks/core/network-changes.js";
 import { withCanaries } from "./core/canary-changes.js";
@@ -26,14 +25,18 @@ import {
   planServiceUpdate,
   splitSpec,
 } from "./core/service-changes.js";
+import { withStoredImage } from "./core/stored-image.js";
 
 /** @throws InvalidArgumentError */
-export function acceptSpec(sent: ServiceSpec, context: { readonly random: Random }): AcceptedSpec {
+export function acceptSpec(
+  sent: ServiceSpec,
+  { features, random }: Pick<ApiContext, "features" | "random">,
+): AcceptedSpec {
   const spec = completeServiceSpec({
     ...withNetworksInTemplate(withStoredLabels(sent)),
-    Name: sent.Name || randomServiceName(context.random),
+    Name: sent.Name || randomServiceName(random),
   });
-  checkService(spec);
+  checkService(spec, features);
   return splitSpec(spec);
 }
 

@@ -25,7 +25,7 @@ import {
 } from "../request-input.js";
 import type { RequestWithBody, RequestWithId } from "../route.js";
 import { acceptSpec, checkedRollback, createChange, updateChange } from "./accept-service.js";
-import { mayBeOutdated } from "./core/checks/check-autoscaling.js";
+import { mayBeOutdated } from "./core/manual-scale.js";
 import { ignoringMinimum } from "./core/min-available.js";
 import { planRollbackToRevision, planServiceRollback, previousOf } from "./core/service-changes.js";
 import type { ServiceRequest } from "./write-service.js";
@@ -123,7 +123,10 @@ function credentialOf(request: FastifyRequest): NextCredential {
 }
 
 /** `?to=REVISION&version=N` @throws MalformedRequestError */
-export function readServiceRollback(request: RequestWithId): ServiceRequest["changeOf"] {
+export function readServiceRollback(
+  request: RequestWithId,
+  { features }: ApiContext,
+): ServiceRequest["changeOf"] {
   const to = queryText(request, "to") ?? "";
   if (!/^[1-9][0-9]{0,8}$/.test(to)) {
     throw new MalformedRequestError(
@@ -136,6 +139,12 @@ export function readServiceRollback(request: RequestWithId): ServiceRequest["cha
     const service = findService(view, pathId(request));
     const revision = Number(to);
     const change = planRollbackToRevision(view, service, revision, { expectedVersion, atMs, by });
+    // The earlier template has never been checked together with the present settings.
+    const spec = {
+      ...service.frame,
+      TaskTemplate: view.revision(service.id, revision)?.template ?? {},
+    };
+    for (const feature of features) feature.checkSpec?.(spec);
     if (!allowsOutdatedVolumes(request))
       checkVolumesAreCurrent(view, service, { frame: service.frame, revision }, atMs);
     return checkedRollback(view, change);

@@ -51,7 +51,10 @@ export const serviceRoutes: readonly Route[] = [
       const store = writerFor(request, context);
       const accepted = readServiceCreate(request, context);
       const created = await store.update(
-        (tx) => ({ ID: accepted.id as string, Warnings: applyRequest(tx, accepted) }),
+        (tx) => ({
+          ID: accepted.id as string,
+          Warnings: applyRequest(tx, accepted, context.features),
+        }),
         idempotent(request, "create-service", ({ objectId: ID = "" }) => ({ ID, ...NO_WARNINGS })),
       );
       reply.code(201);
@@ -85,7 +88,7 @@ export const serviceRoutes: readonly Route[] = [
       const store = writerFor(request, context);
       const accepted = readServiceUpdate(request, context);
       return await store.update(
-        (tx) => ({ Warnings: applyRequest(tx, accepted) }),
+        (tx) => ({ Warnings: applyRequest(tx, accepted, context.features) }),
         idempotent(request, "update-service", () => NO_WARNINGS),
       );
     },
@@ -120,7 +123,7 @@ export const serviceRoutes: readonly Route[] = [
     isRepeatable: true,
     handle: async (request, context) => {
       const store = writerFor(request, context);
-      const changeOf = readServiceRollback(request);
+      const changeOf = readServiceRollback(request, context);
       await store.update(
         (tx) => {
           const service = findService(tx.view, pathId(request));

@@ -1,30 +1,28 @@
 /** Changes the settings, the join tokens, the unlock key and the root certificate of the swarm. */
 import type { FastifyRequest } from "fastify";
 
-import { mergeSwarmSpec } from "../../../shared/docker-api/defaults.js";
+import { type CompleteSwarmSpec, mergeSwarmSpec } from "../../../shared/docker-api/defaults.js";
 import type { SwarmInitRequest, SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
 import { createUnlockKey } from "../../../shared/encryption/unlock-key.js";
 import {
   FailedPreconditionError,
+  InvalidArgumentError,
   TryAgainError,
   UnavailableError,
 } from "../../../shared/errors/cluster-error.js";
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { Cluster, JoinTokens } from "../../../shared/model/cluster.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { labelsProblem } from "../../../shared/model/settings/check-labels.js";
 import type { Random } from "../../../shared/ports/random.js";
 import { newJoinTokens } from "../../certificates/ca/join-tokens.js";
-import {
-  beginImageChange,
-  imageSettings,
-} from "../../features/routes/image-change/image-change.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";
 import { userOf, writerFor } from "../access/client-writer.js";
 import type { ApiContext } from "../api-context.js";
+import type { ApiFeature, BeginOperation } from "../api-feature.js";
 import { idempotent, queryText } from "../request-input.js";
-import { checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
-import { acceptRouterSettings } from "./router-settings.js";
+import { changedLabels, checkSwarmSpec, isAutolocked } from "./core/check-swarm.js";
 
 /** From this format on, the state records that an unlock key has not been shown. */
 const UNSEEN_KEY_FORMAT = 5;
@@ -51,13 +49,12 @@ export async function updateSwarm(
       if (cluster.version !== plannedFor && cluster.version === expectedVersion)
         throw new TryAgainError("the swarm was changed at the same time; try again");
       const merged = mergeSwarmSpec(cluster.spec, { ...sent, CAConfig: caConfig });
-      const spec = acceptRouterSettings(tx.view, merged);
+      const { spec, operations } = acceptSettings(tx.view, merged, context.features);
       const isLocked = spec.EncryptionConfig.AutoLockManagers === true;
       if (rotated.unlockKey === true && !isLocked) {
         throw new FailedPreconditionError("cannot rotate because autolock is not turned on");
       }
       const needsKey = isLocked && (rotated.unlockKey === true || cluster.unlockKey === undefined);
-      const images = imageSettings(tx.view);
       tx.apply({
         kind: "update-cluster",
         expectedVersion,
@@ -68,12 +65,31 @@ export async function updateSwarm(
         ...(needsKey && canMarkUnseen(tx.view) && { unlockKeyUnseen: true }),
       });
       if (operationId !== undefined)
-        beginImageChange(tx, { id: operationId, by: userOf(request) }, images);
+        for (const begin of operations) begin(tx, { id: operationId, by: userOf(request) });
     },
     idempotent(request, "update-swarm", () => undefined),
   );
   // A user may restart this manager as soon as the new key is shown.
   await manager.followUnlockKey();
+}
+
+/** @throws InvalidArgumentError */
+function acceptSettings(
+  view: StoreView,
+  merged: CompleteSwarmSpec,
+  features: readonly ApiFeature[],
+): { readonly spec: CompleteSwarmSpec; readonly operations: readonly BeginOperation[] } {
+  const invalid = labelsProblem("cluster", changedLabels(view.cluster()?.spec, merged));
+  if (invalid !== undefined) throw new InvalidArgumentError(invalid);
+  let spec = merged;
+  const operations: BeginOperation[] = [];
+  for (const feature of features) {
+    const accepted = feature.acceptSettings?.(view, spec);
+    if (accepted === undefined) continue;
+    spec = accepted.spec;
+    operations.push(accepted.beginOperation);
+  }
+  return { spec, operations };
 }
 
 /**

@@ -1,7 +1,6 @@
 /** `/_ping`, `/version`, `/info`: the requests that clients make first. Every host serves them. */
 import { NotAManagerError, UnavailableError } from "../../../shared/errors/cluster-error.js";
 import { nodeHostname, nodeRole } from "../../../shared/model/node.js";
-import { routerImageWarnings } from "../../features/routes/core/router-image.js";
 import type { ApiContext } from "../api-context.js";
 import type { ApiHost, ApiManager } from "../api-host.js";
 import { getFromEngine, PING_TIMEOUT_MS } from "../engine/request-engine.js";
@@ -67,7 +66,7 @@ async function setPingHeaders(reply: RouteReply, { host, engine }: ApiContext): 
 }
 
 /** Reads the local state without a quorum, because `/info` must work without one. */
-function swarmState({ host }: ApiContext): SwarmState {
+function swarmState({ features, host }: ApiContext): SwarmState {
   const status = host.swarm.status();
   if (status.state !== "active" || status.role !== "manager") return { status };
   const manager = runningManager(host);
@@ -84,7 +83,11 @@ function swarmState({ host }: ApiContext): SwarmState {
     status,
     nodes: nodes.length,
     managers: nodes.filter((node) => nodeRole(node) === "manager").length,
-    problems: [...problems, ...ignoredLabels(view), ...routerImageWarnings(view)],
+    problems: [
+      ...problems,
+      ...ignoredLabels(view),
+      ...features.flatMap((feature) => feature.clusterWarnings?.(view) ?? []),
+    ],
     ...(cluster && { cluster: showCluster(cluster, manager.issuer.tlsInfo(cluster)) }),
   };
 }

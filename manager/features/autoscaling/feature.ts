@@ -2,12 +2,32 @@
 import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { autoscalingRoutes } from "./autoscaling-routes.js";
+import { checkAutoscaling, checkScalingChange } from "./core/check-autoscaling.js";
 import { findScalingLimits } from "./core/scaling-limits.js";
 import { scalingMetrics } from "./core/scaling-metrics.js";
+import {
+  endedScalingWarnings,
+  outOfBoundsWarnings,
+  scaleWarnings,
+  stoppedScalingWarnings,
+} from "./core/scaling-warnings.js";
+import { measuredLoad, showAutoscaling } from "./core/show-autoscaling.js";
 
 export const autoscaling: Feature = {
   routes: autoscalingRoutes,
   problems: [problemRule(["service.scaling"], findScalingLimits)],
   metrics: [scalingMetrics],
   loadPart: async () => (await import("./manager-part.js")).createPart,
+  checkSpec: checkAutoscaling,
+  checkServiceChange: checkScalingChange,
+  serviceWarnings: (_view, { before, service }) => [
+    ...stoppedScalingWarnings(service),
+    ...endedScalingWarnings(service, before),
+  ],
+  requestWarnings: (_view, request) => scaleWarnings(request),
+  stackFileWarnings: outOfBoundsWarnings,
+  explainService(service, { host }) {
+    const Autoscaling = showAutoscaling(service, measuredLoad(host.manager().memory, service.id));
+    return Autoscaling === undefined ? {} : { Autoscaling };
+  },
 };

@@ -5,16 +5,35 @@ import {
   DrainRequest,
   HandoverRequest,
 } from "../../../shared/docker-api/maintenance.js";
+import { NodeDrainRequest } from "../../../shared/docker-api/node-spec.js";
 import { newId } from "../../../shared/model/ids.js";
 import { userOf, writerFor } from "../../api/access/client-writer.js";
 import { readCommitted } from "../../api/api-context.js";
 import { findNode } from "../../api/lookup/core/find-object.js";
-import { disconnection, pathId, readJson } from "../../api/request-input.js";
+import { disconnection, idempotent, pathId, readJson } from "../../api/request-input.js";
 import { type Route, route } from "../../api/route.js";
+import { planDrain } from "./core/drain-change.js";
 import { predictDrain } from "./core/predict-drain.js";
 import { beginDrain, beginHandover } from "./drains.js";
 
 export const drainRoutes: readonly Route[] = [
+  route("POST /skep/v1/nodes/:id/drain", {
+    summary: 'Drain a node; body `{"Within": NANOSECONDS}` for a deadline',
+    role: "admin",
+    isRepeatable: true,
+    body: NodeDrainRequest,
+    handle: async (request, context) => {
+      const store = writerFor(request, context);
+      const drain = readJson(request);
+      await store.update(
+        (tx) => {
+          tx.apply(planDrain(findNode(tx.view, pathId(request)), drain, tx.atMs));
+        },
+        idempotent(request, "drain-node", () => undefined),
+      );
+    },
+  }),
+
   route("POST /skep/v1/drain/plan", {
     summary: '[Plan a drain](../guides/reboot.md#the-plan); body `{"Nodes": ["host2"]}`',
     role: "admin",

@@ -25,7 +25,8 @@ import { storeOperation } from "../volumes/operations/requests.js";
 import type { DrainWrites } from "./core/moves.js";
 import { nextStep } from "./core/planner.js";
 
-const KINDS = ["drain", "handover"];
+export const DRAIN_KINDS = { drain: "admin", handover: "admin" } as const;
+const KINDS = Object.keys(DRAIN_KINDS);
 
 interface Origin {
   readonly id: string;

@@ -8,10 +8,11 @@ import { InvalidArgumentError, TooLargeError } from "../../../shared/errors/clus
 import { RegistryError } from "../../../shared/errors/registry-error.js";
 import { sendJson } from "../../../shared/http-proxy.js";
 import type { NodeId } from "../../../shared/model/ids.js";
+import { imageNamed } from "../../store/core/read-images.js";
 import type { StoreReader } from "../../store/store-access.js";
 import type { BlobFolder } from "./blob-folder.js";
 import { parseByteRange } from "./core/byte-range.js";
-import { imageNamed, imagesOfNode, tagsOf } from "./core/image-use.js";
+import { imagesOfNode, tagsOf } from "./core/image-use.js";
 import { isDigest, OCI_INDEX, parseManifest } from "./core/manifest.js";
 import { mayHaveReferrers } from "./core/referrers.js";
 import type { RegistryRoute } from "./core/registry-route.js";

@@ -1,8 +1,10 @@
 /** Deploys stacks, keeps their releases, and undoes a release that fails. */
+import { WATCH_KIND } from "../../leader/operations/core/read-watches.js";
 import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { stackPlanRoutes } from "./api/plan-route.js";
 import { releaseRoutes } from "./api/release-routes.js";
+import { DEPLOYMENT_KINDS } from "./deployments/deployments.js";
 import { releaseEvents } from "./monitoring/core/release-events.js";
 import { findUndoneReleases } from "./monitoring/core/undone-releases.js";
 import { findUnfinishedReleases } from "./monitoring/core/unfinished-releases.js";
@@ -15,4 +17,5 @@ export const stacks: Feature = {
   ],
   events: [releaseEvents],
   loadPart: async () => (await import("./manager-part.js")).createPart,
+  operationKinds: { ...DEPLOYMENT_KINDS, [WATCH_KIND]: "operator" },
 };

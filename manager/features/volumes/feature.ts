@@ -3,8 +3,10 @@ import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { archiveRoutes } from "./api/archive-routes.js";
 import { backupRoutes } from "./api/backup-routes.js";
+import { operationsOnVolumes } from "./api/own-operations.js";
 import { restoreRoutes } from "./api/restore-routes.js";
 import { volumeRoutes } from "./api/volume-routes.js";
+import { backupWarnings, checkBackupPolicies } from "./backups/core/check-policies.js";
 import { findMissedAnonymousVolumes } from "./monitoring/core/anonymous-volumes.js";
 import { findArchiveProblems } from "./monitoring/core/archive-problems.js";
 import { backupMetrics } from "./monitoring/core/backup-metrics.js";
@@ -13,6 +15,8 @@ import { findSplitDirectories } from "./monitoring/core/directory-splits.js";
 import { earlierBackupEvents } from "./monitoring/core/earlier-releases.js";
 import { findUndecidedCopies } from "./monitoring/core/volume-copies.js";
 import { volumeEvents } from "./monitoring/core/volume-events.js";
+import { explainVolumes } from "./operations/core/user-requests/explain-volumes.js";
+import { releaseFile } from "./operations/requests.js";
 
 export const volumes: Feature = {
   routes: [...archiveRoutes, ...backupRoutes, ...restoreRoutes, ...volumeRoutes],
@@ -26,4 +30,9 @@ export const volumes: Feature = {
   events: [volumeEvents, earlierBackupEvents],
   metrics: [backupMetrics],
   loadPart: async () => (await import("./manager-part.js")).createPart,
+  ownOperations: operationsOnVolumes,
+  checkServiceChange: checkBackupPolicies,
+  releaseFile,
+  serviceWarnings: (view, { service }) => backupWarnings(view, service),
+  circumstances: explainVolumes,
 };

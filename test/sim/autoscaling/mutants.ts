@@ -5,7 +5,7 @@ const PLAN = "manager/features/autoscaling/core/plan-scaling.ts";
 const WINDOW = "manager/features/autoscaling/core/load-window.ts";
 const MEASUREMENT = "manager/features/autoscaling/core/measurement.ts";
 const CHANGES = "manager/api/services/core/service-changes.ts";
-const CHECKS = "manager/api/services/core/checks/check-autoscaling.ts";
+const CHECKS = "manager/features/autoscaling/core/check-autoscaling.ts";
 const RULES = "test/sim/autoscaling/rules.sim.test.ts";
 const COMMANDS = "cli/features/autoscaling/autoscaling.test.ts";
 
@@ -208,8 +208,8 @@ export const SCALING_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "`service scale` leaves the bounds of replicas",
-    file: CHANGES,
-    find: "if (isScaledByHand) checkManualScale(frame);",
+    file: CHECKS,
+    find: "  checkManualScale(frame);",
     replace: "",
     caughtBy: COMMANDS,
   },

@@ -111,7 +111,14 @@ export class Site {
       TaskTemplate: { ...template, ContainerSpec: { ...template.ContainerSpec, Image } },
     };
     const planned = { expectedVersion: service.version, atMs: world.clock.wallMs() };
-    await world.change(updateChange(world.view, service, acceptSpec(spec, world), planned));
+    await world.change(
+      updateChange(
+        world.view,
+        service,
+        acceptSpec(spec, { features: FEATURES, random: world.random }),
+        planned,
+      ),
+    );
   }
 
   async elect(): Promise<void> {

@@ -62,8 +62,8 @@ export const DEPLOYMENT_MUTANTS: readonly Mutant[] = [
   {
     name: "a deployment writes without its user's role",
     file: "manager/features/stacks/deployments/deployments.ts",
-    find: "checkWritesOf(tx, actor.by);",
-    replace: 'checkWritesOf(tx, { ...actor.by, Role: "admin" });',
+    find: "checkWritesOf(tx, actor.by, actor.features);",
+    replace: 'checkWritesOf(tx, { ...actor.by, Role: "admin" }, actor.features);',
     caughtBy: "test/scenarios/deployments.test.ts",
   },
   {

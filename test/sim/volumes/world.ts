@@ -4,7 +4,6 @@
  */
 import { EventEmitter } from "node:events";
 
-import { checkWritesOf } from "../../../manager/api/access/check-writes.js";
 import { drainKeeper } from "../../../manager/features/drain/drains.js";
 import type { OperationRequest } from "../../../manager/features/volumes/operations/core/operation-request.js";
 import { volumeOperationKeeper } from "../../../manager/features/volumes/operations/volume-operations.js";
@@ -19,6 +18,7 @@ import type { StoreView } from "../../../manager/store/core/view.js";
 import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
 import type { EndedOperation } from "../../../shared/records/volume-operation.js";
+import { checkAllWrites } from "../../setup/check-writes.js";
 import { SimCluster, type SimClusterOptions } from "../cluster/sim-cluster.js";
 import type { Term } from "../cluster/sim-manager.js";
 import type { Violation } from "../whole/check-context.js";
@@ -47,7 +47,7 @@ export function volumeLoops(
   const rooms = simulatedRooms(calls, context.conditions, own);
   return [
     volumeOperationKeeper({ ...term, nodes: simulatedNodeVolumes(calls), rooms, storage }),
-    drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkWritesOf }),
+    drainKeeper({ ...term, random: term.random.fork("drains"), checkWrites: checkAllWrites }),
   ];
 }
 

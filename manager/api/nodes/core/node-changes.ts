@@ -20,6 +20,7 @@ import {
 import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
 import { minimumViolations } from "../../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../../store/core/change.js";
+import { hasOtherHolder } from "../../../store/core/read-images.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /**
@@ -108,4 +109,20 @@ export function checkTasksAreSpare(view: StoreView, node: Node): void {
 
 function isDrained(node: Node): boolean {
   return nodeAvailability(node) === "drain";
+}
+
+/**
+ * Refuses the demotion of a manager that has the only copy of an image, because a worker serves no
+ * images. A manager that is down can be demoted, or it could never be replaced.
+ * @throws FailedPreconditionError
+ */
+export function checkCopiesRemain(view: StoreView, node: Node): void {
+  if (node.status.state === "down") return;
+  const last = view
+    .images()
+    .find((image) => image.holders.includes(node.id) && !hasOtherHolder(view, image, node.id));
+  if (last === undefined) return;
+  throw new FailedPreconditionError(
+    `${nodeHostname(node)} has the only copy of the image ${last.names[0] ?? last.id}: try again when \`skep image ls\` shows a further copy`,
+  );
 }

@@ -22,17 +22,8 @@ import {
   revisionHash,
 } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
-import {
-  AUTOSCALING_FORMAT,
-  isAutoscaled,
-  withKeptScale,
-} from "../../../../shared/model/scaling.js";
-import {
-  ADDRESS_JOB_FORMAT,
-  isAddressJob,
-  isScheduled,
-  scheduleOf,
-} from "../../../../shared/model/schedule.js";
+import { isAutoscaled, withKeptScale } from "../../../../shared/model/scaling.js";
+import { isScheduled, scheduleOf } from "../../../../shared/model/schedule.js";
 import {
   isJob,
   type PreviousService,
@@ -45,17 +36,11 @@ import {
   restoreRevision,
 } from "../../../orchestration/orchestrator/core/updater/restore-revision.js";
 import type { Change } from "../../../store/core/change.js";
-import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
-import {
-  changesOnlyReplicas,
-  checkAutoscaling,
-  checkManualScale,
-} from "./checks/check-autoscaling.js";
 import { checkAddressesKnown, checkPortsFree, checkPortsOfSkepd } from "./checks/check-endpoint.js";
-import { checkScheduleChange } from "./checks/check-schedule.js";
 import { fitToTasks } from "./kept-tasks.js";
+import { changesOnlyReplicas } from "./manual-scale.js";
 
 /** A completed and validated spec. */
 export interface AcceptedSpec {
@@ -82,8 +67,6 @@ export function planServiceCreate(
   const frame = withKeptScale(spec.frame, undefined);
   const name = serviceName(frame);
   if (view.serviceByName(name) !== undefined) throw new NameConflictError("service", name);
-  if (isAddressJob(frame)) checkReadableByManagers(view, ADDRESS_JOB_FORMAT);
-  if (isAutoscaled(frame)) checkReadableByManagers(view, AUTOSCALING_FORMAT);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, undefined);
   checkAddressesKnown(view, frame, undefined);
@@ -127,8 +110,6 @@ export function planServiceUpdate(
   if (modeOf(frame) !== modeOf(service.frame)) {
     throw new UnimplementedError("service mode change is not allowed");
   }
-  if (isAutoscaled(frame)) checkReadableByManagers(view, AUTOSCALING_FORMAT);
-  checkScheduleChange(view, service, frame);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, service.frame);
   checkAddressesKnown(view, frame, service.frame);
@@ -149,7 +130,6 @@ export function planServiceUpdate(
   const isUnchanged = compareRevisions(current, next) === "none";
   const mayBeScaling = isAutoscaled(frame) && mayScale && isUnchanged;
   const isScaledByHand = mayBeScaling && changesOnlyReplicas(frame, service.frame);
-  if (isScaledByHand) checkManualScale(frame);
   return {
     kind: "update-service",
     serviceId: service.id,
@@ -173,7 +153,6 @@ export function planServiceRollback(
 ): PlannedChange {
   const previous = previousOf(service);
   checkCanReturn(view, service, previous.revision);
-  checkScheduleChange(view, service, previous.frame);
   return {
     kind: "update-service",
     serviceId: service.id,
@@ -210,7 +189,6 @@ export function planRollbackToRevision(
     withHostPorts(service.frame, revision.hostPorts ?? []),
     revision.template,
   );
-  checkAutoscaling({ ...frame, TaskTemplate: revision.template });
   const change = planServiceUpdate(view, service, { frame, template: revision.template }, planned);
   const { newRevision } = change;
   if (newRevision === undefined) {

@@ -138,3 +138,13 @@ function checkListenAddress(address: string | undefined): void {
     throw new MalformedRequestError('invalid ListenAddr "": invalid empty address');
   }
 }
+
+/** Only these labels are checked, so that a stored label never blocks another change. */
+export function changedLabels(
+  present: SwarmSpec | undefined,
+  { Labels = {} }: SwarmSpec,
+): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(Labels).filter(([key, text]) => text !== present?.Labels?.[key]),
+  );
+}

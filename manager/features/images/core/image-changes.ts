@@ -4,8 +4,9 @@ import type { AuditedClient } from "../../../../shared/model/audit-entry.js";
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { STORE_HOST, type StoredImage } from "../../../../shared/model/stored-image.js";
 import type { Change } from "../../../store/core/change.js";
+import { imageNamed } from "../../../store/core/read-images.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { findImage, holdersOf, imageNamed, usersOfImages } from "./image-use.js";
+import { findImage, holdersOf, usersOfImages } from "./image-use.js";
 
 /** Every manager has the records in its memory. */
 const IMAGES_MAX = 10_000;

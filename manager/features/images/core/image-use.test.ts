@@ -4,10 +4,11 @@ import type { NodeId } from "../../../../shared/model/ids.js";
 import type { Node } from "../../../../shared/model/node.js";
 import type { StoredImage } from "../../../../shared/model/stored-image.js";
 import { ManualClock } from "../../../../shared/ports/manual-clock.js";
+import { checkCopiesRemain } from "../../../api/nodes/core/node-changes.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
 import { planPush, type Push } from "./image-changes.js";
-import { checkCopiesRemain, expiredImages, GRACE_MS, mayRead } from "./image-use.js";
+import { expiredImages, GRACE_MS, mayRead } from "./image-use.js";
 import { blobsToKeep } from "./kept-blobs.js";
 
 function imageOf(id: string, changes: Partial<StoredImage> = {}): StoredImage {

@@ -1,24 +1,16 @@
 /** Finds stored images, and who needs them. */
 import { HOUR_MS } from "../../../../shared/core/time.js";
-import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
-import {
-  AmbiguousError,
-  FailedPreconditionError,
-  InvalidArgumentError,
-  NotFoundError,
-} from "../../../../shared/errors/cluster-error.js";
+import { AmbiguousError, NotFoundError } from "../../../../shared/errors/cluster-error.js";
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { type Node, nodeHostname } from "../../../../shared/model/node.js";
 import { serviceName } from "../../../../shared/model/service.js";
 import {
   parseStoreReference,
-  STORE_HOST,
   type StoredImage,
   storeNameOf,
 } from "../../../../shared/model/stored-image.js";
+import { imageNamed } from "../../../store/core/read-images.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { allReleases } from "../../../store/records/core/read-releases.js";
-import { hasOtherHolder } from "./kept-blobs.js";
 import { ownImages } from "./own-images.js";
 import { subjectOf } from "./referrers.js";
 
@@ -27,10 +19,6 @@ import { subjectOf } from "./referrers.js";
  * may be about to use it.
  */
 export const GRACE_MS = HOUR_MS;
-
-export function imageNamed(view: StoreView, name: string): StoredImage | undefined {
-  return view.images().find(({ names }) => names.includes(name));
-}
 
 /** The tags of a repository, sorted by their characters' codes. */
 export function tagsOf(view: StoreView, repository: string): readonly string[] {
@@ -57,34 +45,6 @@ export function findImage(
   if (image === undefined || start === "sha256:") throw new NotFoundError("image", reference);
   if (more.length > 0) throw new AmbiguousError("image", reference, more.length + 1);
   return { image };
-}
-
-/**
- * Names an image of the cluster by its digest, and limits the tasks to its platforms.
- * @throws InvalidArgumentError the cluster does not have it
- */
-export function withStoredImage(view: StoreView, template: TaskSpec): TaskSpec {
-  const { ContainerSpec: container, Placement: placement } = template;
-  const reference = parseStoreReference(container?.Image ?? "");
-  if (reference === undefined) return template;
-  const { digest, repository, tag } = reference;
-  const name = `${repository}:${tag}`;
-  const image = digest === undefined ? imageNamed(view, name) : view.image(digest);
-  if (image === undefined)
-    throw new InvalidArgumentError(
-      `the cluster has no image ${container?.Image ?? ""}: push it with skep image push IMAGE`,
-    );
-  const pinned = digest === undefined ? `${STORE_HOST}/${name}@${image.id}` : container?.Image;
-  const platforms = image.platforms.map((platform) => {
-    const [os = "", architecture = ""] = platform.split("/");
-    // Nodes report "armv7l" and the like, which "arm" would not match.
-    return { Architecture: architecture === "arm" ? "" : architecture, OS: os };
-  });
-  return {
-    ...template,
-    ContainerSpec: { ...container, Image: pinned ?? "" },
-    ...(platforms.length > 0 && { Placement: { ...placement, Platforms: platforms } }),
-  };
 }
 
 /**
@@ -143,22 +103,6 @@ export function expiredImages(view: StoreView, nowMs: number): readonly StoredIm
 /** The holders that are still managers. */
 export function holdersOf(view: StoreView, { holders }: StoredImage): readonly NodeId[] {
   return holders.filter((id) => view.node(id)?.manager !== undefined);
-}
-
-/**
- * Refuses the demotion of a manager that has the only copy of an image, because a worker serves no
- * images. A manager that is down can be demoted, or it could never be replaced.
- * @throws FailedPreconditionError
- */
-export function checkCopiesRemain(view: StoreView, node: Node): void {
-  if (node.status.state === "down") return;
-  const last = view
-    .images()
-    .find((image) => image.holders.includes(node.id) && !hasOtherHolder(view, image, node.id));
-  if (last === undefined) return;
-  throw new FailedPreconditionError(
-    `${nodeHostname(node)} has the only copy of the image ${last.names[0] ?? last.id}: try again when \`skep image ls\` shows a further copy`,
-  );
 }
 
 function hasBlob(images: readonly StoredImage[], digest: string): boolean {

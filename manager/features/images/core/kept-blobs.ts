@@ -1,7 +1,7 @@
 /** Decides which files of images a host keeps when it stops being a manager. */
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { nodeRole } from "../../../../shared/model/node.js";
-import type { StoredImage } from "../../../../shared/model/stored-image.js";
+import { hasOtherHolder } from "../../../store/core/read-images.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 /**
@@ -21,13 +21,4 @@ export function blobsToKeep(
   const endangered = view.images().filter((image) => !hasOtherHolder(view, image, nodeId));
   const needed = new Set(endangered.flatMap(({ blobs }) => blobs.map(({ digest }) => digest)));
   return digests.filter((digest) => needed.has(digest));
-}
-
-/** Whether another manager has the image, is up, and stays a manager. */
-export function hasOtherHolder(view: StoreView, { holders }: StoredImage, nodeId: NodeId): boolean {
-  return holders.some((id) => {
-    const other = view.node(id);
-    if (id === nodeId || other?.manager === undefined) return false;
-    return nodeRole(other) === "manager" && other.status.state !== "down";
-  });
 }

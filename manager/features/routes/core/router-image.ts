@@ -3,8 +3,10 @@
  * application, so a cluster that has routed with the former default keeps it until an administrator
  * updates the routers.
  */
+import { canarySettings } from "../../../../shared/model/canary.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { DEFAULT_ROUTER_IMAGE, FORMER_ROUTER_IMAGE } from "../../../../shared/model/router.js";
+import type { Service } from "../../../../shared/model/service.js";
 import { chosenRouterImage } from "../../../../shared/model/settings/table/router.js";
 import { isReadableByManagers, RECORDS_FORMAT } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -38,6 +40,14 @@ export function routerImageWarnings(view: StoreView): string[] {
   if (routerService(view) === undefined) return [];
   if (chosenRouterImage(view.cluster()?.spec) !== undefined) return [];
   return defaultRouterImage(view) === FORMER_ROUTER_IMAGE ? [FORMER_IMAGE_WARNING] : [];
+}
+
+export function canaryHeaderWarnings(view: StoreView, { frame }: Service): string[] {
+  const name = canarySettings(frame).header?.name ?? "";
+  if (!name.includes("_") || routerImage(view) === FORMER_ROUTER_IMAGE) return [];
+  return [
+    `the header ${name} does not reach the canaries, because Caddy 2.11.4 and later drop headers with an underscore in their name.`,
+  ];
 }
 
 /**

@@ -23,7 +23,7 @@ import {
   readImageSetting,
 } from "./core/plan-image-change.js";
 
-const KIND = "router-update";
+export const IMAGE_CHANGE_KIND = "router-update";
 
 export function imageSettings(view: StoreView): ImageSetting[] {
   return [readImageSetting(view, "image"), readImageSetting(view, "floatingImage")];
@@ -44,7 +44,7 @@ export function beginImageChange(
       service !== undefined && readImageSetting(view, setting).image !== image,
   );
   if (changed.length === 0 || !isReadableByManagers(view, OPERATIONS_FORMAT)) return;
-  const [running] = runningOperations(view, KIND);
+  const [running] = runningOperations(view, IMAGE_CHANGE_KIND);
   const changes = new Map(running?.imageChanges?.map((change) => [change.setting, change]));
   for (const { image, label, setting } of changed) {
     // The image of an unfinished change may fail too, so a failure returns to the image before it.
@@ -53,7 +53,7 @@ export function beginImageChange(
   }
   beginOperation(tx, {
     ...origin,
-    kind: KIND,
+    kind: IMAGE_CHANGE_KIND,
     subject: ROUTER_SERVICE,
     imageChanges: [...changes.values()],
   });
@@ -67,8 +67,9 @@ export function imageChangeKeeper(
 ): LeaderLoop {
   const kind: OperationKind<ImageWrites> = {
     name: "router updates",
-    allSubjects: (view) => runningOperations(view, KIND).map(({ operation }) => operation.ID),
-    affectedSubjects: (_view, event) => changedOperations(event, KIND),
+    allSubjects: (view) =>
+      runningOperations(view, IMAGE_CHANGE_KIND).map(({ operation }) => operation.ID),
+    affectedSubjects: (_view, event) => changedOperations(event, IMAGE_CHANGE_KIND),
     followsEveryCommit: () => true,
     plan: nextImageStep,
     write(tx, step, id) {

@@ -38,6 +38,7 @@ export const deploymentRoutes: readonly Route[] = [
         stack: pathId(request),
         wanted,
         client: clientOf(request),
+        features: context.features,
         random: context.random,
       };
       const runDry = dryRunnerOf(context);

@@ -19,7 +19,15 @@ export const stackPlanRoutes: readonly Route[] = [
     handle: async (request, context, reply) => {
       const sent = readJson(request);
       const plan = (input: ExplainContext): Steps<StackPlan> =>
-        planStackChanges({ ...input, random: context.random, client: clientOf(request) }, sent);
+        planStackChanges(
+          {
+            ...input,
+            features: context.features,
+            random: context.random,
+            client: clientOf(request),
+          },
+          sent,
+        );
       const objectCount = Object.values(sent).flat().length;
       const runDry = dryRunnerOf(context);
       return await runDry(plan, objectCount, disconnection(reply));

@@ -130,7 +130,8 @@ export const releaseRoutes: readonly Route[] = [
         if (to === undefined) checkRollbackGuard({ view, atMs: context.clock.wallMs() }, target);
         return target;
       });
-      const caller = { client: clientOf(request), random: context.random, allowsOutdatedVolumes };
+      const { features, random } = context;
+      const caller = { client: clientOf(request), features, random, allowsOutdatedVolumes };
       const runDry = dryRunnerOf(context);
       return await runDry(
         (input) => planRollback({ ...input, ...caller, target: targetIn(input.copyState()) }),

@@ -13,6 +13,7 @@ import {
 import { withKeptRoutes } from "../../../../shared/model/route-moves.js";
 import { STACK_LABEL } from "../../../../shared/model/stack.js";
 import type { Random } from "../../../../shared/ports/random.js";
+import type { ApiFeature } from "../../../api/api-feature.js";
 import { SECRET, withCurrentFiles } from "../../../api/lookup/core/file-kind.js";
 import { findFile } from "../../../api/lookup/core/find-object.js";
 import { createNetwork } from "../../../api/networks/create-network.js";
@@ -29,7 +30,6 @@ import { planServiceCredential } from "../../../orchestration/orchestrator/core/
 import type { Transaction } from "../../../store/store-access.js";
 import { stackOf } from "../../routes/core/claimed-routes.js";
 import { switchRoutes } from "../../routes/route-owners.js";
-import { releaseFile } from "../../volumes/operations/requests.js";
 import { notingCancelledMigration } from "../releases/cancelled-migrations.js";
 import { readUpload, readWanted, removeUpload } from "../releases/deployment-parts.js";
 import { type Deployer, leaseOf } from "../releases/deployments.js";
@@ -42,6 +42,7 @@ import { restoreChanges } from "./rollback/restore-object.js";
 
 export interface Actor extends Deployer {
   readonly random: Random;
+  readonly features: readonly ApiFeature[];
 }
 
 /**
@@ -81,7 +82,7 @@ export function applyAction(tx: Transaction, actor: Actor, action: Action): LogL
       const { Kind, Name } = action.file;
       const kind = kindOf(action.file);
       const { id } = findFile(Kind, kind.all(tx.view), Name);
-      releaseFile(tx, id);
+      for (const feature of actor.features) feature.releaseFile?.(tx, id);
       tx.apply(kind.remove(id));
       return [{ Text: `Removing ${Kind} ${Name}` }];
     }

@@ -9,6 +9,7 @@ import { assert } from "../../../../shared/errors/assert.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { DeploymentState } from "../../../../shared/records/deployment.js";
 import { checkWritesOf } from "../../../api/access/check-writes.js";
+import type { ApiFeature } from "../../../api/api-feature.js";
 import { findService } from "../../../api/lookup/core/find-object.js";
 import { showService } from "../../../api/services/core/show/show-service.js";
 import { withProgress } from "../../../leader/operations/core/progress.js";
@@ -43,10 +44,12 @@ import { deriveStages } from "./dry-run.js";
 import { endDeploymentOperation } from "./end-deployment.js";
 import { dryRunnerOn, type RunDryRun } from "./plan/dry-runner.js";
 
-const KINDS = ["deploy", "rollback"];
+export const DEPLOYMENT_KINDS = { deploy: "operator", rollback: "operator" } as const;
+const KINDS = Object.keys(DEPLOYMENT_KINDS);
 
 export interface DeploymentOptions extends NodeAsker {
   readonly random: Random;
+  readonly features: readonly ApiFeature[];
 }
 
 export class Deployments implements OperationKind<
@@ -119,7 +122,7 @@ export class Deployments implements OperationKind<
       deployment: state,
     });
     if (end !== undefined) endDeploymentOperation(tx, { operation, state }, end, actor.random);
-    checkWritesOf(tx, actor.by);
+    checkWritesOf(tx, actor.by, actor.features);
   }
 
   async carryOut(
@@ -152,8 +155,9 @@ export class Deployments implements OperationKind<
     const facts = findOperation(view, id);
     assert(facts?.deployment !== undefined, "only a stored deployment has steps");
     const { deployment: state, operation } = facts;
+    const { features, random } = this.#options;
     return {
-      actor: { stack: operation.Subject, id, by: operation.By, random: this.#options.random },
+      actor: { stack: operation.Subject, id, by: operation.By, features, random },
       operation,
       state,
     };

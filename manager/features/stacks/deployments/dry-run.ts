@@ -33,7 +33,7 @@ export async function deriveStages(
   actor: Actor,
   state: DeploymentState,
 ): Promise<StagedPlan> {
-  const { by, random, stack } = actor;
+  const { by, features, random, stack } = actor;
   const client = { name: by.User, role: by.Role, address: by.Address };
   const { Keeps: keeps = [], RollbackOf, UndoOf } = leaseOf(view, actor).facts.release;
   const target = releasesOf(view, stack).find((release) => release.Number === RollbackOf);
@@ -45,6 +45,7 @@ export async function deriveStages(
         ...input,
         target,
         client,
+        features,
         random,
         allowsOutdatedVolumes,
         keeps,
@@ -58,7 +59,7 @@ export async function deriveStages(
   }
   const wanted = readWanted(view, stack);
   const deploy = function* (input: ExplainContext): Steps<StagedPlan> {
-    const plan = yield* planDeployment({ ...input, stack, wanted, client, random });
+    const plan = yield* planDeployment({ ...input, stack, wanted, client, features, random });
     const present = input.copyState();
     for (const file of changedFiles(plan))
       checkUpload(present, stack, file, wantedFile(wanted, file));

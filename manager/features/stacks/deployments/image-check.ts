@@ -2,7 +2,7 @@
 import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { containerOptions, withOptionLabels } from "../../../../shared/model/container-options.js";
 import { newId, type ServiceId } from "../../../../shared/model/ids.js";
-import type { Random } from "../../../../shared/ports/random.js";
+import type { ApiContext } from "../../../api/api-context.js";
 import { decodeRegistryAuth } from "../../../api/registries/stored-auth.js";
 import { acceptSpec, createChange } from "../../../api/services/accept-service.js";
 import { planServiceCredential } from "../../../orchestration/orchestrator/core/updater/service-credential.js";
@@ -17,7 +17,7 @@ import type { ImageCheckAction } from "./core/stage.js";
 
 export function applyImageCheck(
   tx: Transaction,
-  actor: { readonly random: Random; readonly stack: string },
+  actor: Pick<ApiContext, "features" | "random"> & { readonly stack: string },
   action: ImageCheckAction,
 ): void {
   const { atMs, view } = tx;

@@ -12,15 +12,10 @@ import { type Random, seededRandom } from "../../../../shared/ports/random.js";
 import { testLogger } from "../../../../test/setup/bug-watch.js";
 import { runLoops } from "../../../leader/loops/control-loop.js";
 import { createMemoryStore } from "../../../store/memory-store.js";
+import { checkDeploymentRuns } from "../../../store/records/core/deployment-lease.js";
 import { releasesOf } from "../../../store/records/core/read-releases.js";
 import type { Transaction } from "../../../store/store-access.js";
-import {
-  beginDeployment,
-  checkDeploymentRuns,
-  type Deployer,
-  endDeployment,
-  renewDeployment,
-} from "./deployments.js";
+import { beginDeployment, type Deployer, endDeployment, renewDeployment } from "./deployments.js";
 import { leaseKeeper } from "./lease-keeper.js";
 
 const by = { User: "ci", Role: "operator", Address: "", Agent: "" } as const;

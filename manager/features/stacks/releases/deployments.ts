@@ -10,7 +10,7 @@ import type {
   DeploymentResult,
   Release,
 } from "../../../../shared/docker-api/release.js";
-import { FailedPreconditionError, TooLargeError } from "../../../../shared/errors/cluster-error.js";
+import { TooLargeError } from "../../../../shared/errors/cluster-error.js";
 import { canaryRevision } from "../../../../shared/model/canary.js";
 import { hasEndedLongAgo, hasFailed } from "../../../../shared/model/release.js";
 import { serviceName } from "../../../../shared/model/service.js";
@@ -19,7 +19,8 @@ import { runningOperations } from "../../../leader/operations/core/read-operatio
 import { requestCancellation } from "../../../leader/operations/operation-records.js";
 import { servicesOf } from "../../../store/core/stack-services.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { findRecord, listRecords } from "../../../store/records/core/read-records.js";
+import { LeaseLostError } from "../../../store/records/core/deployment-lease.js";
+import { findRecord } from "../../../store/records/core/read-records.js";
 import {
   releaseKey,
   releaseRecords,
@@ -55,14 +56,6 @@ export interface Deployer {
   readonly stack: string;
   readonly id: string;
   readonly by: OperationUser;
-}
-
-class LeaseLostError extends FailedPreconditionError {
-  constructor() {
-    super(
-      "this deployment has lost its lease, because its client was out of contact or its stack was removed: see `skep history`, and run it again",
-    );
-  }
 }
 
 /** @throws FailedPreconditionError if the deployment has ended before, or its rollback is refused; TooLargeError */
@@ -173,15 +166,6 @@ export function leaseOf(view: StoreView, deployer: Deployer): Lease {
   const lease = findRecord(view, "deployment", deployer.stack);
   if (lease === undefined || !isHeldBy(lease, deployer)) throw new LeaseLostError();
   return lease;
-}
-
-/**
- * Refuses the writes of a deployment that no longer has its lease.
- * @throws FailedPreconditionError
- */
-export function checkDeploymentRuns(view: StoreView, id: string): void {
-  if (!listRecords(view, "deployment").some(({ facts }) => facts.id === id))
-    throw new LeaseLostError();
 }
 
 function isHeldBy({ facts }: Lease, { by, id }: Deployer): boolean {

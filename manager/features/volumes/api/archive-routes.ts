@@ -101,8 +101,7 @@ function storeSettings(
   secretName: string,
   settings: string,
 ): Promise<FileRotateResponse> {
-  const { store } = context.host.manager();
-  return rotate({ random: context.random, store }, SECRET, {
+  return rotate(context, SECRET, {
     reference: secretName,
     data: readData(Buffer.from(settings).toString("base64")),
     except: [],

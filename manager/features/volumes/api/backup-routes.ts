@@ -4,6 +4,7 @@ import { FailedPreconditionError } from "../../../../shared/errors/cluster-error
 import { MalformedRequestError } from "../../../../shared/errors/malformed-request.js";
 import { CLUSTER_BACKUP, NO_REPOSITORY } from "../../../../shared/model/backup.js";
 import { formatTime } from "../../../../shared/model/format-time.js";
+import { BACKUP_SECRETS } from "../../../../shared/model/reserved-secrets.js";
 import { clientOf } from "../../../api/access/api-client.js";
 import { checkBackupTasks } from "../../../api/access/check-tasks.js";
 import { writerFor } from "../../../api/access/client-writer.js";
@@ -20,12 +21,7 @@ import {
 import { type RequestWithId, type Route, route } from "../../../api/route.js";
 import { backupKeyOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
-import {
-  BACKUP_SECRETS,
-  newNodeKey,
-  putRepository,
-  readRepository,
-} from "../backups/repository.js";
+import { newNodeKey, putRepository, readRepository } from "../backups/repository.js";
 import { acceptRepository } from "../backups/repository-request.js";
 import type { RequestFor } from "../operations/core/operation-request.js";
 import { previewOperation } from "../operations/core/request.js";

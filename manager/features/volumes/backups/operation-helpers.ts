@@ -7,7 +7,7 @@ import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
 import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
 import { BACKUP_HELPER_LABEL, HELPER_OPERATION_LABEL } from "../../../../shared/model/backup.js";
 import { newId, type ServiceId } from "../../../../shared/model/ids.js";
-import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { serviceName } from "../../../../shared/model/service.js";
 import { VOLUMES_STAY_LABEL } from "../../../../shared/model/volumes/local-volumes.js";
 import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import { hasStopped } from "../../../orchestration/orchestrator/core/slot.js";
@@ -22,7 +22,6 @@ import {
 import { serviceSubset } from "../../../store/core/service-subset.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { earlierHelperOperationId } from "../../../store/earlier-releases/core/backups.js";
-import { findRecord } from "../../../store/records/core/read-records.js";
 import { type JobContext, until } from "./job-context.js";
 
 /** This is enough to pull an image, and for a database to become healthy on a large copy. */
@@ -64,13 +63,6 @@ export function allHelpers(view: StoreView): readonly Helper[] {
     helpers.push({ id, operationId, key, purpose });
   }
   return helpers;
-}
-
-/** Whether the service is a copy that an ended operation has left behind, so that its removal is harmless. */
-export function isUnusedCopy(view: StoreView, { frame }: Service): boolean {
-  const operationId = frame.Labels?.[HELPER_OPERATION_LABEL];
-  if (operationId === undefined || !serviceName(frame).endsWith("-service")) return false;
-  return findRecord(view, "volume-operation", operationId) === undefined;
 }
 
 export async function createHelper(context: JobContext, spec: HelperSpec): Promise<ServiceId> {

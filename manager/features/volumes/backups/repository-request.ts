@@ -6,9 +6,9 @@ import { parseImageReference } from "../../../../shared/model/image-reference.js
 import { DEFAULT_KEEP } from "../../../../shared/model/settings/table/backup.js";
 import { parseStoreReference } from "../../../../shared/model/stored-image.js";
 import type { Random } from "../../../../shared/ports/random.js";
+import { withStoredImage } from "../../../api/services/core/stored-image.js";
 import { clusterPolicy } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
-import { withStoredImage } from "../../images/core/image-use.js";
 import { newNodeKey, readRepository, type Repository } from "./repository.js";
 
 const DEFAULT_SCHEDULE = "@hourly";

@@ -6,13 +6,11 @@
  */
 import type { RepositorySettings } from "../../../../shared/model/backup.js";
 import { newId, type SecretId } from "../../../../shared/model/ids.js";
-import type { ReservedPrefix } from "../../../../shared/model/reserved-secrets.js";
+import { BACKUP_SECRETS } from "../../../../shared/model/reserved-secrets.js";
 import type { Random } from "../../../../shared/ports/random.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { privateText } from "../../../store/records/private-text.js";
 import type { Transaction } from "../../../store/store-access.js";
-
-export const BACKUP_SECRETS: ReservedPrefix = "skep-backup.";
 
 /** `next` replaces `repository` once it has been shown to work. */
 export type RepositoryKind = "repository" | "next";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
+import { FEATURES } from "../../../../features/features.js";
 import { checkService } from "./check-service.js";
 
 const ROUTED = { "skep.canary": "1", "skep.route": "shop.test:80" };
@@ -12,13 +13,16 @@ const VOLUME: ServiceSpec = {
 
 function check(Labels: Record<string, string>, rest: ServiceSpec = {}): () => void {
   return () =>
-    checkService({
-      Name: "a",
-      TaskTemplate: { ContainerSpec: { Image: "a" } },
-      Mode: { Replicated: {} },
-      Labels,
-      ...rest,
-    });
+    checkService(
+      {
+        Name: "a",
+        TaskTemplate: { ContainerSpec: { Image: "a" } },
+        Mode: { Replicated: {} },
+        Labels,
+        ...rest,
+      },
+      FEATURES,
+    );
 }
 
 test.each([

@@ -6,6 +6,7 @@ import { completeServiceSpec } from "../../../../../shared/docker-api/defaults.j
 import { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 import { checkShape } from "../../../../../shared/docker-api/validate.js";
 import { ClusterError } from "../../../../../shared/errors/cluster-error.js";
+import { FEATURES } from "../../../../features/features.js";
 import { splitSpec } from "../service-changes.js";
 import { checkService } from "./check-service.js";
 
@@ -47,7 +48,7 @@ function accept(sent: unknown): unknown {
   const check = checkShape(ServiceSpec, sent);
   if (!check.ok) return check.message;
   const spec = completeServiceSpec(check.value);
-  checkService(spec);
+  checkService(spec, FEATURES);
   return splitSpec(spec);
 }
 

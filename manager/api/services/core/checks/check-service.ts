@@ -18,20 +18,19 @@ import { BOUND_PORTS_LABEL, boundPortsProblem } from "../../../../../shared/mode
 import { isJob } from "../../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../../shared/model/service-name.js";
 import { labelsProblem } from "../../../../../shared/model/settings/check-labels.js";
-import { checkAutoscaling } from "./check-autoscaling.js";
+import type { ServiceFeature } from "../service-feature.js";
 import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";
 import { checkPlaceholders } from "./check-placeholders.js";
 import { checkPrimary } from "./check-primary.js";
 import { checkReadiness } from "./check-readiness.js";
-import { checkSchedule } from "./check-schedule.js";
 import { checkTaskTemplate } from "./check-task-template.js";
 
 /** Upper limit of tasks that a cluster is designed for. */
 const REPLICAS_MAX = 1_000_000;
 
 /** @throws InvalidArgumentError, MalformedRequestError, UnimplementedError */
-export function checkService(spec: ServiceSpec): void {
+export function checkService(spec: ServiceSpec, features: readonly ServiceFeature[]): void {
   checkName(spec.Name ?? "");
   checkTaskTemplate(spec.TaskTemplate ?? {});
   checkPlaceholders(spec);
@@ -47,8 +46,7 @@ export function checkService(spec: ServiceSpec): void {
   const problem = boundPortsProblem(spec);
   if (problem !== undefined) throw invalidServiceLabel(BOUND_PORTS_LABEL, problem);
   checkCanaries(spec);
-  checkAutoscaling(spec);
-  checkSchedule(spec);
+  for (const feature of features) feature.checkSpec?.(spec);
   checkReadiness(spec);
   checkPrimary(spec);
 }

@@ -26,6 +26,7 @@ import {
 import type { Change } from "../../../../store/core/change.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { changedService } from "../service-changes.js";
+import type { ServiceFeature } from "../service-feature.js";
 import { anonymousVolumeWarnings } from "../warnings/anonymous-volume-warnings.js";
 import { serviceWarnings } from "../warnings/service-warnings.js";
 
@@ -34,12 +35,12 @@ import { serviceWarnings } from "../warnings/service-warnings.js";
  * @throws ClusterError the same errors as the change itself
  */
 export function dryRunChange(
-  input: ExplainContext,
+  input: ExplainContext & { readonly features: readonly ServiceFeature[] },
   change: (view: StoreView) => Change,
   simulation = new SimulatedState(input.copyState(), input.time, input.features),
 ): ServicePlan {
   const { serviceId, before } = applyChange(simulation, change);
-  const Warnings = serviceWarnings(simulation.view, serviceId, before);
+  const Warnings = serviceWarnings(simulation.view, serviceId, before, input.features);
   const activeTasks = simulation.view
     .tasksOfService(serviceId)
     .filter(({ desired, status }) => shouldRun(desired) && !isTerminal(status.state));

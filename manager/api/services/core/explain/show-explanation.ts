@@ -12,7 +12,6 @@ import { formatTime } from "../../../../../shared/model/format-time.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import { nonZeroExit, type Task, UNHEALTHY } from "../../../../../shared/model/task.js";
-import { explainVolumes } from "../../../../features/volumes/operations/core/user-requests/explain-volumes.js";
 import type { DryRunResult } from "../../../../orchestration/explain/core/dry-run.js";
 import type { ServiceExplanation } from "../../../../orchestration/explain/core/explain-service.js";
 import type { TaskExplanation } from "../../../../orchestration/explain/core/explain-task.js";
@@ -20,6 +19,7 @@ import { signalOf } from "../../../../orchestration/explain/core/last-failure.js
 import { showSteps, showWaiting } from "../../../../orchestration/explain/core/show-steps.js";
 import { taskName } from "../../../../orchestration/explain/core/task-name.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import type { ServiceFeature } from "../service-feature.js";
 import { showSchedule } from "../show/show-schedule.js";
 import { ignoredLabels } from "../warnings/service-warnings.js";
 
@@ -29,7 +29,7 @@ export function showServiceExplanation(
   view: StoreView,
   explained: ServiceExplanation,
   from: FromLeader,
-  atMs: number,
+  { atMs, features }: { readonly atMs: number; readonly features: readonly ServiceFeature[] },
 ): ShownService {
   const { service, dryRun } = explained;
   const template = view.revision(service.id, service.revision)?.template;
@@ -44,7 +44,7 @@ export function showServiceExplanation(
     Tasks: explained.tasks.map(({ task, standing }) => showTask(view, task, standing)),
     Circumstances: [
       ...explained.conditions,
-      ...explainVolumes(view, service, atMs),
+      ...features.flatMap((feature) => feature.circumstances?.(view, service, atMs) ?? []),
       ...ignoredLabels(service, template),
     ],
     Waiting: explained.waiting.map((group) => showWaiting(view, group)),

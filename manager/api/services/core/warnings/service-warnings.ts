@@ -2,31 +2,31 @@
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { addedPorts } from "../../../../../shared/model/added-ports.js";
 import { boundPorts } from "../../../../../shared/model/bound-ports.js";
-import { canarySettings, wantedRevisions } from "../../../../../shared/model/canary.js";
+import { wantedRevisions } from "../../../../../shared/model/canary.js";
 import type { ServiceId } from "../../../../../shared/model/ids.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
-import { FORMER_ROUTER_IMAGE } from "../../../../../shared/model/router.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { labelWarnings } from "../../../../../shared/model/settings/check-labels.js";
 import { hasSpreadEffect } from "../../../../../shared/model/spread-label.js";
 import { unmatchedSharedPaths } from "../../../../../shared/model/volumes/host-directories.js";
-import { routerImage } from "../../../../features/routes/core/router-image.js";
-import { backupWarnings } from "../../../../features/volumes/backups/core/check-policies.js";
 import { volumeWarnings } from "../../../../scheduling/volumes/core/placement/volume-warnings.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { addressJobWarnings } from "../checks/check-address-job.js";
-import { endedScalingWarnings, stoppedScalingWarnings } from "../checks/check-autoscaling.js";
 import { portsOfSkepd } from "../checks/check-endpoint.js";
 import { primaryWarnings } from "../checks/check-primary.js";
 import { readinessWarnings } from "../checks/check-readiness.js";
-import { scheduleWarnings } from "../checks/check-schedule.js";
 import { minimumWarnings } from "../min-available.js";
+import type { ServiceFeature } from "../service-feature.js";
 import { endedWaitWarnings } from "./anonymous-volume-warnings.js";
 import { policyWarnings } from "./policy-warnings.js";
 import { volumeOptionWarnings } from "./volume-option-warnings.js";
 
 /** @param view with the service as it was just created or updated */
-export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service): string[] {
+export function serviceWarnings(
+  view: StoreView,
+  id: ServiceId,
+  before: Service | undefined,
+  features: readonly ServiceFeature[],
+): string[] {
   const service = view.service(id);
   const template = service && view.revision(id, service.revision)?.template;
   if (service === undefined || template === undefined) return [];
@@ -37,15 +37,12 @@ export function serviceWarnings(view: StoreView, id: ServiceId, before?: Service
     ...sharedPathWarnings(service, template),
     ...portWarnings(view, service),
     ...minimumWarnings(service),
-    ...stoppedScalingWarnings(service),
-    ...endedScalingWarnings(service, before),
     ...canaryWarnings(view, service),
-    ...canaryHeaderWarnings(view, service),
     ...readinessWarnings(view, service, template),
     ...primaryWarnings(view, service, template),
-    ...backupWarnings(view, service),
-    ...scheduleWarnings(service.frame, template),
-    ...addressJobWarnings(view, service.frame, template),
+    ...features.flatMap(
+      (feature) => feature.serviceWarnings?.(view, { service, template, before }) ?? [],
+    ),
   ];
   return [
     ...volumeWarnings(view, id),
@@ -108,14 +105,6 @@ function canaryWarnings(view: StoreView, service: Service): string[] {
   if (canary?.mesh === undefined || stable === undefined || stable.mesh !== undefined) return [];
   return [
     "only the canaries join the ingress network, so its new route or port cannot reach the other tasks until the update is promoted.",
-  ];
-}
-
-function canaryHeaderWarnings(view: StoreView, { frame }: Service): string[] {
-  const name = canarySettings(frame).header?.name ?? "";
-  if (!name.includes("_") || routerImage(view) === FORMER_ROUTER_IMAGE) return [];
-  return [
-    `the header ${name} does not reach the canaries, because Caddy 2.11.4 and later drop headers with an underscore in their name.`,
   ];
 }
 

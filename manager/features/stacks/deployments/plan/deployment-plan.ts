@@ -22,7 +22,6 @@ import { hasSwitch, routeMoves, splitAtSwitch } from "../../../../../shared/mode
 import { serviceName } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import { decodeRegistryAuth } from "../../../../api/registries/stored-auth.js";
-import { outOfBoundsWarnings } from "../../../../api/services/core/checks/check-autoscaling.js";
 import { prunedVolumeWarnings } from "../../../../api/services/core/warnings/anonymous-volume-warnings.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import { routeOwners } from "../../../routes/core/claimed-routes.js";
@@ -81,7 +80,9 @@ export function* planDeployment(input: DeploymentInput): Steps<DeploymentPlan> {
     GainedSources: gainedSources(change),
     Warnings: [
       ...plan.Warnings,
-      ...change.after.flatMap(outOfBoundsWarnings),
+      ...input.features.flatMap((feature) =>
+        change.after.flatMap((spec) => feature.stackFileWarnings?.(spec) ?? []),
+      ),
       ...handOverWarnings(change, removed),
       ...removed.flatMap((name) => prunedVolumeWarnings(view, name)),
     ],

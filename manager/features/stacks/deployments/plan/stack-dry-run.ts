@@ -14,6 +14,7 @@ import { shouldRun } from "../../../../../shared/model/task-state.js";
 import type { Random } from "../../../../../shared/ports/random.js";
 import { checkServiceChanges } from "../../../../api/access/check-service-changes.js";
 import type { ApiClient } from "../../../../api/access/core/api-client.js";
+import type { ApiFeature } from "../../../../api/api-feature.js";
 import { findService } from "../../../../api/lookup/core/find-object.js";
 import { dryRunChange } from "../../../../api/services/core/explain/dry-run-change.js";
 import { changedService } from "../../../../api/services/core/service-changes.js";
@@ -42,6 +43,7 @@ import { hasFailedForGood, namedSpec } from "./core/stack-changes.js";
 
 export interface DryRunInput extends ExplainContext {
   readonly client: ApiClient;
+  readonly features: readonly ApiFeature[];
   readonly random: Random;
 }
 
@@ -249,7 +251,8 @@ class StackDryRun {
       for (const change of changes) applyChange(draft, change);
       // This check reads the files of routes, so it needs their data.
       if (unread.size === 0) checkRouterObjects(view, draft.events(), atMs);
-      checkServiceChanges(view, draft.events(), this.#input.client, unread);
+      const { client, features } = this.#input;
+      checkServiceChanges(view, draft.events(), { client, features, unread });
       this.#refusals.delete(object);
       return changes;
     } catch (error) {

@@ -131,7 +131,7 @@ function networkChange({ random }: DryRunInput, request: NetworkCreateRequest): 
 }
 
 function serviceChange(
-  { client, random }: DryRunInput,
+  { client, features, random }: DryRunInput,
   sent: ServiceSpec,
   restartsWith: readonly string[],
 ): ServiceChange {
@@ -139,7 +139,7 @@ function serviceChange(
     name: sent.Name ?? "",
     restartsWith,
     plan({ atMs, isForced, view }) {
-      const { frame, template } = acceptSpec(sent, { random });
+      const { frame, template } = acceptSpec(sent, { features, random });
       const before = view.serviceByName(serviceName(frame));
       if (
         before !== undefined &&

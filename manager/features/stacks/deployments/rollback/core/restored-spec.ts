@@ -6,8 +6,8 @@ import { type Service, serviceName } from "../../../../../../shared/model/servic
 import { CONFIG, SECRET } from "../../../../../api/lookup/core/file-kind.js";
 import { withNetworkIds } from "../../../../../api/networks/core/network-changes.js";
 import { type AcceptedSpec, splitSpec } from "../../../../../api/services/core/service-changes.js";
+import { withStoredImage } from "../../../../../api/services/core/stored-image.js";
 import type { StoreView } from "../../../../../store/core/view.js";
-import { withStoredImage } from "../../../../images/core/image-use.js";
 import { restoredFrame } from "../../../releases/core/restored-frame.js";
 import { filesToRestore } from "../../../releases/core/stack-content.js";
 

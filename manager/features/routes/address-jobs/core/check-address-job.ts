@@ -6,8 +6,8 @@ import { isAddressJob } from "../../../../../shared/model/schedule.js";
 import { routerSettings } from "../../../../../shared/model/settings/table/router.js";
 import { ON_ROUTERS, SCHEDULE } from "../../../../../shared/model/settings/table/schedule.js";
 import { localVolumes } from "../../../../../shared/model/volumes/local-volumes.js";
-import { unknownAddressProblem } from "../../../../features/routes/address-jobs/core/public-routers.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import { unknownAddressProblem } from "./public-routers.js";
 
 export function addressJobProblem({ Labels = {}, Mode }: ServiceFrame): string | undefined {
   const { maxDelay, overlap, timezone } = SCHEDULE.rows;

@@ -1,35 +1,42 @@
 /** Validates the router's settings in the labels of a swarm spec. */
 import { X509Certificate } from "node:crypto";
 
+import type { CompleteSwarmSpec } from "../../../shared/docker-api/defaults.js";
 import type { SwarmSpec } from "../../../shared/docker-api/swarm-spec.js";
 import { InvalidArgumentError } from "../../../shared/errors/cluster-error.js";
 import { matchesNode, parseConstraints } from "../../../shared/model/constraint.js";
 import { canRunRouter } from "../../../shared/model/node.js";
-import { labelsProblem } from "../../../shared/model/settings/check-labels.js";
 import type { Setting } from "../../../shared/model/settings/setting.js";
 import {
   ROUTER,
   ROUTER_LABELS,
   routerSettings,
 } from "../../../shared/model/settings/table/router.js";
-import { withStoredImage } from "../../features/images/core/image-use.js";
-import { checkDnsSettings } from "../../features/routes/check-dns-challenges.js";
-import { routerService } from "../../features/routes/core/claimed-routes.js";
-import { checkFloatingAddresses } from "../../features/routes/floating/core/check-floating.js";
+import type { AcceptedSettings } from "../../api/api-feature.js";
+import { withStoredImage } from "../../api/services/core/stored-image.js";
+import { changedLabels } from "../../api/swarm/core/check-swarm.js";
 import type { StoreView } from "../../store/core/view.js";
+import { checkDnsSettings } from "./check-dns-challenges.js";
+import { routerService } from "./core/claimed-routes.js";
+import { checkFloatingAddresses } from "./floating/core/check-floating.js";
+import { beginImageChange, imageSettings } from "./image-change/image-change.js";
+
+/** @throws InvalidArgumentError */
+export function acceptRouterSettings(view: StoreView, spec: CompleteSwarmSpec): AcceptedSettings {
+  const formerImages = imageSettings(view);
+  return {
+    spec: checkedSpec(view, spec),
+    beginOperation: (tx, origin) => beginImageChange(tx, origin, formerImages),
+  };
+}
 
 /**
  * @returns the spec, in which an image of the cluster has its digest: operators can push under its name
  * @throws InvalidArgumentError
  */
-export function acceptRouterSettings<Spec extends SwarmSpec>(view: StoreView, spec: Spec): Spec {
+function checkedSpec(view: StoreView, spec: CompleteSwarmSpec): CompleteSwarmSpec {
   const labels = spec.Labels ?? {};
-  const present = view.cluster()?.spec.Labels ?? {};
-  const changed = Object.fromEntries(
-    Object.entries(labels).filter(([key, text]) => text !== present[key]),
-  );
-  const invalid = labelsProblem("cluster", changed);
-  if (invalid !== undefined) throw new InvalidArgumentError(invalid);
+  const changed = changedLabels(view.cluster()?.spec, spec);
   for (const setting of ROUTER.settings) {
     const problem = changed[setting.label] && problemOf(view, setting, spec);
     if (problem) throw new InvalidArgumentError(`invalid label ${setting.label}: ${problem}`);

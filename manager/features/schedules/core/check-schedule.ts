@@ -1,23 +1,24 @@
 /** Checks that the settings of a schedule fit the service, and warns of settings without the expected effect. */
-import type { ServiceFrame } from "../../../../../shared/docker-api/service-spec.js";
-import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
-import { InvalidArgumentError } from "../../../../../shared/errors/cluster-error.js";
-import { InvalidFieldError } from "../../../../../shared/errors/invalid-field.js";
-import { canarySettings } from "../../../../../shared/model/canary.js";
-import { cronProblem } from "../../../../../shared/model/cron.js";
+import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { InvalidArgumentError } from "../../../../shared/errors/cluster-error.js";
+import { InvalidFieldError } from "../../../../shared/errors/invalid-field.js";
+import { canarySettings } from "../../../../shared/model/canary.js";
+import { cronProblem } from "../../../../shared/model/cron.js";
 import {
+  ADDRESS_JOB_FORMAT,
   CRONJOB_LABELS,
   isAddressJob,
   isScheduled,
   SCHEDULE_FORMAT,
   SCHEDULE_LABELS,
   scheduleOf,
-} from "../../../../../shared/model/schedule.js";
-import { isJob, type Service, serviceName } from "../../../../../shared/model/service.js";
-import { ON_ROUTERS } from "../../../../../shared/model/settings/table/schedule.js";
-import { checkReadableByManagers } from "../../../../store/core/manager-formats.js";
-import type { StoreView } from "../../../../store/core/view.js";
-import { addressJobProblem } from "./check-address-job.js";
+} from "../../../../shared/model/schedule.js";
+import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { ON_ROUTERS } from "../../../../shared/model/settings/table/schedule.js";
+import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { addressJobProblem } from "../../routes/address-jobs/core/check-address-job.js";
 
 /** @throws InvalidArgumentError */
 export function checkSchedule(frame: ServiceFrame): void {
@@ -47,7 +48,16 @@ function scheduleProblem(frame: ServiceFrame): string | undefined {
  * @throws FailedPreconditionError if a manager of an earlier release would run the job at once
  * @throws InvalidArgumentError if the job would lose its schedule, or change to or from an address job
  */
-export function checkScheduleChange(view: StoreView, before: Service, after: ServiceFrame): void {
+export function checkScheduleChange(
+  view: StoreView,
+  { frame: after }: Service,
+  before?: Service,
+): void {
+  if (before === undefined) {
+    if (isAddressJob(after)) checkReadableByManagers(view, ADDRESS_JOB_FORMAT);
+    return;
+  }
+  if (after === before.frame) return;
   // Otherwise a run could have the program of an address job, and no addresses.
   if (isAddressJob(after) !== isAddressJob(before.frame))
     throw new InvalidArgumentError(

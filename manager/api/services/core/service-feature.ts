@@ -1,0 +1,35 @@
+/** What a feature adds to the pure decisions about a service. */
+import type { ServiceSpec } from "../../../../shared/docker-api/service-spec.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import type { Service } from "../../../../shared/model/service.js";
+import type { StoreView } from "../../../store/core/view.js";
+
+export interface ServiceFeature {
+  /** Refuses a completed spec that is invalid in any state of the cluster. */
+  readonly checkSpec?: (spec: ServiceSpec) => void;
+  /** Warns of settings without the expected effect, in sentences that follow the service's name. */
+  readonly serviceWarnings?: (view: StoreView, changed: ChangedService) => readonly string[];
+  /** Warns the client that has created or updated one service, or has planned that. */
+  readonly requestWarnings?: (view: StoreView, request: AnsweredRequest) => readonly string[];
+  /** Warns of a service as a stack's file has it, without any defaults. */
+  readonly stackFileWarnings?: (spec: ServiceSpec) => readonly string[];
+  /** Names the facts that the explanation of a service lists as its circumstances. */
+  readonly circumstances?: (view: StoreView, service: Service, atMs: number) => readonly string[];
+}
+
+export interface ChangedService {
+  readonly service: Service;
+  readonly template: TaskSpec;
+  /** The service before the change. It is undefined for a new service. */
+  readonly before: Service | undefined;
+}
+
+export interface AnsweredRequest {
+  readonly after: Service;
+  readonly before: Service | undefined;
+  readonly isPlan: boolean;
+  /** The client has written the spec anew, as `stack deploy` does, and has not edited the stored one. */
+  readonly replacesSpec?: boolean | undefined;
+  /** The number of replicas that the client has chosen, or has read. */
+  readonly askedReplicas?: number | undefined;
+}
