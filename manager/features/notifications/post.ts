@@ -1,4 +1,4 @@
-/** Makes one request to a webhook or to the outside monitor. An abort is a failure. */
+/** Makes one request to the secret URL of a record, such as a webhook. An abort is a failure. */
 import http from "node:http";
 import https from "node:https";
 
@@ -20,12 +20,6 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   EPROTO: "the TLS handshake failed",
 };
 
-/** Healthchecks answers with the status 200 and these bodies when it has not counted a call. */
-const IGNORED_CALLS = new Map<string, Outcome>([
-  ["OK (not found)", { kind: "refused", message: "the monitor has no check with this URL" }],
-  ["OK (rate limited)", { kind: "unavailable", message: "the monitor limits the rate of calls" }],
-]);
-
 export function receiverOf(webhook: StoredRecord<"webhook">): Receiver {
   const { facts, key } = webhook;
   return { facts, key, hostname: new URL(privateText(webhook)).hostname };
@@ -43,19 +37,8 @@ export function post(
   return waitForOutcome(request.end(JSON.stringify(body)), clock);
 }
 
-/** Uptime Kuma 1 takes only GET. Of the response's body, only the first chunk is read. */
-export function ping(
-  monitor: StoredRecord<"monitor">,
-  clock: Clock,
-  signal?: AbortSignal,
-): Promise<Outcome> {
-  const request = openRequest(monitor, "GET", signal);
-  request.setHeader("cache-control", "no-cache");
-  return waitForOutcome(request.end(), clock, IGNORED_CALLS);
-}
-
-function openRequest(
-  receiver: StoredRecord<"monitor" | "webhook">,
+export function openRequest(
+  receiver: StoredRecord,
   method: "GET" | "POST",
   signal: AbortSignal | undefined,
 ): http.ClientRequest {
@@ -65,7 +48,7 @@ function openRequest(
 }
 
 /** @param outcomesByBody the outcomes of known response bodies, which override the status */
-function waitForOutcome(
+export function waitForOutcome(
   request: http.ClientRequest,
   clock: Clock,
   outcomesByBody?: ReadonlyMap<string, Outcome>,

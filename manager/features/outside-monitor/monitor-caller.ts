@@ -7,7 +7,6 @@ import type { Loop, LoopContext } from "../../leader/loops/loop.js";
 import { openProblems } from "../../monitoring/problems/core/read-problems.js";
 import { findRecord, recordChange } from "../../store/records/core/read-records.js";
 import { updateRecord } from "../../store/records/write-records.js";
-import { ping } from "../notifications/post.js";
 import {
   type CallResult,
   changedStatus,
@@ -15,6 +14,7 @@ import {
   intervalAfterMs,
   withholdingReason,
 } from "./core/plan-call.js";
+import { ping } from "./ping.js";
 
 export interface MonitorCallerOptions extends LoopContext {
   /** Resolves once a quorum has confirmed the leader. It writes nothing. */

@@ -16,7 +16,7 @@ import { createRecord, removeRecord } from "../../store/records/write-records.js
 import type { Transaction } from "../../store/store-access.js";
 import { beginTest, resultOfTest } from "../notifications/api/receiver-test.js";
 import { parseUrl } from "../notifications/api/webhook-request.js";
-import { ping } from "../notifications/post.js";
+import { ping } from "./ping.js";
 
 /** A leader that does not read this format would make no calls, and so raise a false alarm. */
 const MONITOR_FORMAT = 10;

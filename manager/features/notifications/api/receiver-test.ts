@@ -1,4 +1,4 @@
-/** The steps that the tests of a webhook and of the outside monitor share. */
+/** The steps of a request that tests a receiver, such as a webhook. */
 import type { FastifyRequest } from "fastify";
 
 import type { WebhookResult } from "../../../../shared/docker-api/webhook.js";
