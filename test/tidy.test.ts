@@ -14,6 +14,7 @@ import { brokenLinks, missingPaths } from "./tidy/links.js";
 import { globalClockAndRandom } from "./tidy/purity.js";
 import { filesTooLong, filesWithoutHeader, vagueFileNames } from "./tidy/shape.js";
 import { describeFinding, type Finding, readTree, type Tree } from "./tidy/source-tree.js";
+import { volumeInternals } from "./tidy/volumes.js";
 import { forbiddenWords, inventedNames, oddComments } from "./tidy/words.js";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
@@ -26,6 +27,7 @@ const RULES: readonly (readonly [name: string, rule: (tree: Tree) => readonly Fi
   ["file names are specific", vagueFileNames],
   ["imports respect the layers", wrongImports],
   ["the core of a manager imports no feature", featuresInCore],
+  ["orchestration and scheduling use volumes through their interface", volumeInternals],
   ["no imports run in a circle", importCycles],
   ["skepd loads the code of a node, and of a manager, when it needs it", earlyImports],
   ["core/ uses no clock and no randomness", globalClockAndRandom],

@@ -21,7 +21,7 @@ import type { Random } from "../../shared/ports/random.js";
 import type { ConnectAgentRequest, StreamPurpose } from "../../shared/rpc/stream-target.js";
 import { NetworkStatePublisher } from "../networks/state/network-state.js";
 import type { Leadership } from "../raft/replicated-log.js";
-import { holdsByNode } from "../scheduling/volumes/core/lookup/read-operations.js";
+import { holdsByNode } from "../scheduling/volumes/core/volume-stops.js";
 import { becameReadable } from "../store/core/manager-formats.js";
 import type { StoreView } from "../store/core/view.js";
 import { recordChange } from "../store/records/core/read-records.js";

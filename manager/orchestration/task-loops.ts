@@ -1,6 +1,6 @@
 /**
  * The loops that turn services into placed tasks, for one term: orchestrator, allocator and
- * scheduler. The volume keeper stores the records by which they are placed.
+ * scheduler.
  *
  * Usually each waits for the commit of the one before it. For the tasks of lost nodes they run back
  * to back on the speculative head, so that their commands share one round through the log. The
@@ -11,8 +11,6 @@ import { shouldRun } from "../../shared/model/task-state.js";
 import { Allocator, type AllocatorOptions } from "../allocation/allocator.js";
 import type { LeaderLoop } from "../leader/loops/loop.js";
 import { Scheduler } from "../scheduling/scheduler.js";
-import { directoryKeeper } from "../scheduling/volumes/directory-keeper.js";
-import { volumeKeeper } from "../scheduling/volumes/volume-keeper.js";
 import type { TrafficTable } from "./canaries/traffic-table.js";
 import { Orchestrator, type OrchestratorOptions } from "./orchestrator/orchestrator.js";
 
@@ -39,13 +37,7 @@ export class TaskLoops {
     this.#allocator = new Allocator(options);
     this.scheduler = new Scheduler(options);
     this.traffic = this.orchestrator.traffic;
-    this.all = [
-      ...this.orchestrator.loops,
-      this.#allocator,
-      this.scheduler,
-      volumeKeeper(options),
-      directoryKeeper(options),
-    ];
+    this.all = [...this.orchestrator.loops, this.#allocator, this.scheduler];
   }
 
   /**

@@ -7,6 +7,8 @@ import { FEATURES } from "../../manager/features/features.js";
 import type { OperationRequest } from "../../manager/features/volumes/operations/core/operation-request.js";
 import { beginOperation } from "../../manager/features/volumes/operations/requests.js";
 import { volumeOperationKeeper } from "../../manager/features/volumes/operations/volume-operations.js";
+import { volumeKeeper } from "../../manager/features/volumes/records/volume-keeper.js";
+import { putRepository } from "../../manager/features/volumes/records/write-volumes.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import { Scheduler } from "../../manager/scheduling/scheduler.js";
@@ -16,8 +18,6 @@ import {
   repositoryFacts,
 } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { volumeNamesOn } from "../../manager/scheduling/volumes/core/placement/slot-volumes.js";
-import { volumeKeeper } from "../../manager/scheduling/volumes/volume-keeper.js";
-import { putRepository } from "../../manager/scheduling/volumes/write-volumes.js";
 import type { Change } from "../../manager/store/core/change.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";
 import type { Store } from "../../manager/store/store.js";

@@ -1,9 +1,9 @@
 /** Sample services whose volumes have backup policies. */
+import { putVolume } from "../../manager/features/volumes/records/write-volumes.js";
 import {
   findVolume,
   newVolume,
 } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
-import { putVolume } from "../../manager/scheduling/volumes/write-volumes.js";
 import type { Change } from "../../manager/store/core/change.js";
 import type { StoreWriter } from "../../manager/store/store-access.js";
 import type { Mount } from "../../shared/docker-api/mount.js";

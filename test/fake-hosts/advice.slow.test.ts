@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { readContexts, storeContext, useContext } from "../../cli/daemon/contexts.js";
-import { putDirectories } from "../../manager/scheduling/volumes/write-volumes.js";
+import { putDirectories } from "../../manager/features/volumes/records/write-volumes.js";
 import { sampleProblem } from "../samples/problems.js";
 import { adviceIn, checkedCommands, runAdvice } from "../setup/advice.js";
 import { ApiFixture, TASK_TEMPLATE } from "../setup/api-fixture.js";

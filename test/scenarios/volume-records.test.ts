@@ -1,13 +1,13 @@
 /** Which copy of a volume is current, and where its tasks start, as hosts and services come and go. */
 import { describe, expect, test } from "vitest";
 
+import { groupOf } from "../../manager/features/volumes/records/core/volume-group.js";
+import { putRepository } from "../../manager/features/volumes/records/write-volumes.js";
 import {
   policyOf,
   repositoryFacts,
 } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../manager/scheduling/volumes/core/lookup/volume-group.js";
 import { currentCopy } from "../../manager/scheduling/volumes/core/model/volume-state.js";
-import { putRepository } from "../../manager/scheduling/volumes/write-volumes.js";
 import { RECORDS_FORMAT } from "../../manager/store/core/manager-formats.js";
 import { backupNeedsKey } from "../../manager/store/core/needs-key.js";
 import { sampleSecret } from "../store/samples.js";

@@ -1,11 +1,11 @@
 /** A world whose hosts have disks with volumes. */
 import { onTestFinished } from "vitest";
 
+import { putVolume } from "../../manager/features/volumes/records/write-volumes.js";
 import {
   allVolumes,
   findVolume,
 } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
-import { putVolume } from "../../manager/scheduling/volumes/write-volumes.js";
 import { SECOND_MS } from "../../shared/core/time.js";
 import type { NodeDescription } from "../../shared/docker-api/node-spec.js";
 import type { NodeState } from "../../shared/model/node.js";

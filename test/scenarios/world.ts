@@ -10,6 +10,8 @@ import {
   planServiceRollback,
 } from "../../manager/api/services/core/service-changes.js";
 import { FEATURES } from "../../manager/features/features.js";
+import { directoryKeeper } from "../../manager/features/volumes/records/directory-keeper.js";
+import { volumeKeeper } from "../../manager/features/volumes/records/volume-keeper.js";
 import { runLoops } from "../../manager/leader/loops/control-loop.js";
 import { encryptionSwitcher } from "../../manager/networks/encryption/encryption-switcher.js";
 import {
@@ -25,8 +27,6 @@ import {
 import { Orchestrator } from "../../manager/orchestration/orchestrator/orchestrator.js";
 import type { MemoryLog } from "../../manager/raft/memory-log.js";
 import { Scheduler } from "../../manager/scheduling/scheduler.js";
-import { directoryKeeper } from "../../manager/scheduling/volumes/directory-keeper.js";
-import { volumeKeeper } from "../../manager/scheduling/volumes/volume-keeper.js";
 import type { Change, ChangeOf } from "../../manager/store/core/change.js";
 import type { StoreView } from "../../manager/store/core/view.js";
 import { createMemoryStore } from "../../manager/store/memory-store.js";

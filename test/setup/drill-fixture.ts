@@ -2,8 +2,8 @@
 import { createServer, type RequestListener } from "node:http";
 import { duplexPair } from "node:stream";
 
+import { putRepository, putVolume } from "../../manager/features/volumes/records/write-volumes.js";
 import { findVolume } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
-import { putRepository, putVolume } from "../../manager/scheduling/volumes/write-volumes.js";
 import { HOUR_MS } from "../../shared/core/time.js";
 import type { NodeId } from "../../shared/model/ids.js";
 import type { NodeState } from "../../shared/model/node.js";

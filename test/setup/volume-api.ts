@@ -4,6 +4,7 @@ import { buffer } from "node:stream/consumers";
 import type { VolumesOfNodes } from "../../manager/features/volumes/memory.js";
 import { end } from "../../manager/features/volumes/operations/core/backup-log/ending.js";
 import { write } from "../../manager/features/volumes/operations/write-step.js";
+import { putRepository, putVolume } from "../../manager/features/volumes/records/write-volumes.js";
 import {
   allOperations,
   findVolume,
@@ -11,7 +12,6 @@ import {
   repositoryFacts,
 } from "../../manager/scheduling/volumes/core/lookup/read-volumes.js";
 import { keptName } from "../../manager/scheduling/volumes/core/model/copy-names.js";
-import { putRepository, putVolume } from "../../manager/scheduling/volumes/write-volumes.js";
 import type { Transaction } from "../../manager/store/store-access.js";
 import { NotFoundError } from "../../shared/errors/cluster-error.js";
 import type { NodeId } from "../../shared/model/ids.js";

@@ -7,8 +7,8 @@ import type { LocalBackup } from "../../../shared/records/volume-operation.js";
 import { sampleService } from "../../../test/samples/objects.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
 import { reportVolumes } from "../../../test/setup/volume-api.js";
+import { putRepository } from "../../features/volumes/records/write-volumes.js";
 import { operationOf, repositoryFacts } from "../../scheduling/volumes/core/lookup/read-volumes.js";
-import { putRepository } from "../../scheduling/volumes/write-volumes.js";
 
 const VOLUME = { Type: "volume", Source: "data", Target: "/data" };
 const HOST = { Type: "bind", Source: "/", Target: "/host" };

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { ApiFixture } from "../../../test/setup/api-fixture.js";
+import { putVolume } from "../../features/volumes/records/write-volumes.js";
 import { newVolume } from "../../scheduling/volumes/core/lookup/read-volumes.js";
-import { putVolume } from "../../scheduling/volumes/write-volumes.js";
 
 type Texts = Record<string, string>;
 

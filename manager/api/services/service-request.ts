@@ -11,7 +11,7 @@ import {
   type NextCredential,
   planServiceCredential,
 } from "../../orchestration/orchestrator/core/updater/service-credential.js";
-import { checkVolumesAreCurrent } from "../../scheduling/volumes/core/history/outdated-volumes.js";
+import { checkVolumesAreCurrent } from "../../scheduling/volumes/core/outdated-volumes.js";
 import type { ApiContext } from "../api-context.js";
 import { findService } from "../lookup/core/find-object.js";
 import { readRegistryAuth } from "../registries/registry-auth.js";

@@ -6,8 +6,8 @@ import { ManualClock } from "../../../shared/ports/manual-clock.js";
 import { sampleTask } from "../../../test/samples/objects.js";
 import { createService, sampleRevision, sampleService } from "../../../test/store/samples.js";
 import { repositoryFacts } from "../../scheduling/volumes/core/lookup/read-volumes.js";
-import { putRepository } from "../../scheduling/volumes/write-volumes.js";
 import { createMemoryStore } from "../../store/memory-store.js";
+import { putRepository } from "../volumes/records/write-volumes.js";
 import { usersOfImages } from "./core/image-use.js";
 import { findNamedImages } from "./named-images.js";
 

@@ -1,9 +1,11 @@
-/** Every manager reaches the volumes of all nodes, and the leader carries out the operations on them. */
+/** Every manager reaches the volumes of all nodes, and the leader stores their records and carries out the operations on them. */
 import type { ManagerPart, PartContext } from "../../manager-feature.js";
 import { IMAGE_STORE } from "../images/memory.js";
 import { VOLUME_ACCESS } from "./memory.js";
 import { createVolumeTransport } from "./operations/transport/volume-access.js";
 import { volumeOperationLoop } from "./operations/volume-operation-loop.js";
+import { directoryKeeper } from "./records/directory-keeper.js";
+import { volumeKeeper } from "./records/volume-keeper.js";
 
 export function createPart(context: PartContext): ManagerPart {
   const { memory, toAgents, tunnels } = context;
@@ -12,6 +14,8 @@ export function createPart(context: PartContext): ManagerPart {
   return {
     serveOn: ({ checked, server }) => streams.serveOn(server, checked),
     loops: () => [
+      volumeKeeper(context),
+      directoryKeeper(context),
       volumeOperationLoop({ ...context, volumes: access, images: memory.get(IMAGE_STORE) }),
     ],
   };

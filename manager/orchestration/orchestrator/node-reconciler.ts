@@ -8,8 +8,7 @@ import { isGlobal } from "../../../shared/model/service.js";
 import type { Random } from "../../../shared/ports/random.js";
 import type { KeyedLoop, LoopContext } from "../../leader/loops/loop.js";
 import { WorkQueue } from "../../leader/loops/work-queue.js";
-import { DirectoryIndex } from "../../scheduling/volumes/core/directories/directory-index.js";
-import { VolumeIndex } from "../../scheduling/volumes/core/lookup/volume-index.js";
+import { servicesWithDataOn } from "../../scheduling/volumes/core/affected-services.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { Transaction } from "../../store/store-access.js";
 import { planEvictions } from "./core/evictions.js";
@@ -113,24 +112,7 @@ function affectedServices(view: StoreView, nodeId: NodeId): ReadonlySet<ServiceI
   const candidates = view.services().filter((service) => spreads || isGlobal(service));
   return new Set([
     ...view.tasksOfNode(nodeId).map(({ serviceId }) => serviceId),
-    ...usersOfVolumes(view, nodeId),
-    ...view
-      .index(DirectoryIndex)
-      .services()
-      .map(({ id }) => id),
+    ...servicesWithDataOn(view, nodeId),
     ...candidates.map(({ id }) => id),
   ]);
-}
-
-/**
- * The services that may use the node's volumes. While any task has no node, all users of volumes
- * count, because that task may wait for any volume.
- */
-function usersOfVolumes(view: StoreView, nodeId: NodeId): readonly ServiceId[] {
-  const index = view.index(VolumeIndex);
-  const node = view.node(nodeId);
-  const unplaced = view.countTasksInState("new") + view.countTasksInState("pending");
-  return node === undefined || unplaced > 0
-    ? index.possibleUsers()
-    : index.possibleUsers(index.namesOn(node));
 }

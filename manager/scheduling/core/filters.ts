@@ -18,7 +18,7 @@ import { matchesPlatform } from "../../../shared/model/platform.js";
 import { ADDRESS_JOB_FORMAT } from "../../../shared/model/schedule.js";
 import { IMAGES_FORMAT } from "../../../shared/model/stored-image.js";
 import { canReachNetwork } from "../../../shared/model/volumes/host-directories.js";
-import { reportOf } from "../volumes/core/model/reports.js";
+import { reportsVolume } from "../volumes/core/volume-demands.js";
 import type { Demand, Feature } from "./demand.js";
 import {
   constraintFailure,
@@ -230,7 +230,7 @@ const memberVolumes: Filter = {
 function takenVolume(load: NodeLoad, demand: Demand, service: ServiceId): string | undefined {
   return demand
     .newVolumesOn?.(load.node)
-    .find((name) => load.tasksOf(service) > 0 || reportOf(load.node, name) !== undefined);
+    .find((name) => load.tasksOf(service) > 0 || reportsVolume(load.node, name));
 }
 
 /** Without the file system, the task would get the empty directory on which it is to be mounted. */

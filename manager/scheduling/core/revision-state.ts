@@ -11,9 +11,7 @@ import { isAddressJob } from "../../../shared/model/schedule.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { Task } from "../../../shared/model/task.js";
 import type { StoreView } from "../../store/core/view.js";
-import { networkDirectories } from "../volumes/core/directories/directory-place.js";
-import { mountedName } from "../volumes/core/model/mounts.js";
-import { commonMemberSources } from "../volumes/core/placement/members.js";
+import { networkDirectories, newMemberVolumes } from "../volumes/core/volume-demands.js";
 import { asAddressJob, asBackupHelper, type Demand, demandOf } from "./demand.js";
 import { FailureLog } from "./failure-log.js";
 import type { RefusalCause } from "./filters.js";
@@ -116,17 +114,8 @@ export function withMemberVolumes(
   service: Service | undefined,
   template: TaskSpec,
 ): Demand {
-  if (service === undefined) return demand;
-  const sources = commonMemberSources(service, template);
-  if (sources.length === 0) return demand;
-  const anyMember = { service, slot: 1 };
-  return {
-    ...demand,
-    newVolumesOn: (node) =>
-      sources
-        .map((source) => mountedName(source, anyMember, node))
-        .filter((name) => name !== undefined),
-  };
+  const newVolumesOn = service && newMemberVolumes(service, template);
+  return newVolumesOn === undefined ? demand : { ...demand, newVolumesOn };
 }
 
 export function withNetworkDirectories(demand: Demand, paths: readonly string[]): Demand {

@@ -6,6 +6,8 @@ import { RecentlyReleased } from "../../../manager/allocation/core/recently-rele
 import { Dispatcher } from "../../../manager/dispatcher/dispatcher.js";
 import { FEATURES } from "../../../manager/features/features.js";
 import { publishRoutes } from "../../../manager/features/routes/route-publisher.js";
+import { directoryKeeper } from "../../../manager/features/volumes/records/directory-keeper.js";
+import { volumeKeeper } from "../../../manager/features/volumes/records/volume-keeper.js";
 import { FeatureMemory } from "../../../manager/leader/core/feature-memory.js";
 import { LeaderLoops } from "../../../manager/leader/loops/leader-loops.js";
 import type { LeaderLoop } from "../../../manager/leader/loops/loop.js";
@@ -144,7 +146,9 @@ export class SimManager implements Listener {
           memory,
           taskLoops,
         });
-        return [dispatcher, ...taskLoops.all, ...more];
+        const context = { store, clock: process, logger };
+        const keepers = [volumeKeeper(context), directoryKeeper(context)];
+        return [dispatcher, ...taskLoops.all, ...keepers, ...more];
       },
       context: { store, clock: process, logger },
       onFailed,

@@ -6,6 +6,7 @@ import {
   splitSpec,
 } from "../../../manager/api/services/core/service-changes.js";
 import { lastFailure } from "../../../manager/features/volumes/operations/core/backup-log/failures.js";
+import { putRepository } from "../../../manager/features/volumes/records/write-volumes.js";
 import { runningOperations } from "../../../manager/leader/operations/core/read-operations.js";
 import { isUpdateInProgress } from "../../../manager/orchestration/orchestrator/core/updater/update-settings.js";
 import {
@@ -14,7 +15,6 @@ import {
   backupLogOf,
   repositoryFacts,
 } from "../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
-import { putRepository } from "../../../manager/scheduling/volumes/write-volumes.js";
 import type { StoreEvent } from "../../../manager/store/core/change.js";
 import { recordChange } from "../../../manager/store/records/core/read-records.js";
 import type { Transaction } from "../../../manager/store/store-access.js";

@@ -34,14 +34,14 @@ export const MINIMUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a move ignores the minimum",
-    file: "manager/scheduling/volumes/core/placement/volume-stops.ts",
+    file: "manager/scheduling/volumes/core/volume-stops.ts",
     find: 'operation.operation === "move"',
     replace: "false",
     caughtBy: "test/sim/volumes/minimum.sim.test.ts",
   },
   {
     name: "two operations claim the same spare task",
-    file: "manager/scheduling/volumes/core/placement/volume-stops.ts",
+    file: "manager/scheduling/volumes/core/volume-stops.ts",
     find: " ?? claimed",
     replace: "",
     caughtBy: "test/sim/volumes/minimum.sim.test.ts",

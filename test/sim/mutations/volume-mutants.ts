@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.js";
 
 type Bug = readonly [name: string, file: string, find: string, replace: string];
 
-const PLACEMENT = "manager/scheduling/volumes/core/placement/volume-node.ts";
+const PLACEMENT = "manager/scheduling/volumes/core/volume-node.ts";
 const DECISION = "revision).decide();";
 
 const BUGS: readonly Bug[] = [
@@ -15,7 +15,7 @@ const BUGS: readonly Bug[] = [
   ],
   [
     "one volume of a service that needs two is recovered",
-    "manager/scheduling/volumes/core/lookup/volume-group.ts",
+    "manager/features/volumes/records/core/volume-group.ts",
     "group.set(other.key, other);",
     "if (other.policy) group.set(other.key, other);",
   ],

@@ -18,7 +18,7 @@ import {
   beginOperation,
   cancelOperation,
 } from "../../../manager/features/volumes/operations/requests.js";
-import { putDirectories } from "../../../manager/scheduling/volumes/write-volumes.js";
+import { putDirectories } from "../../../manager/features/volumes/records/write-volumes.js";
 import type { Change } from "../../../manager/store/core/change.js";
 import type { Transaction } from "../../../manager/store/store-access.js";
 import { MINUTE_NS } from "../../../shared/core/time.js";

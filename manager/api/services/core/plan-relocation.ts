@@ -25,7 +25,7 @@ import {
 import { epochOf } from "../../../scheduling/volumes/core/directories/reported-directories.js";
 import { parseSlot, userOfSlot } from "../../../scheduling/volumes/core/model/mounts.js";
 import { isAvailable } from "../../../scheduling/volumes/core/placement/slot-placement.js";
-import { tieOfSlot, volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { tieOfSlot, volumePlace } from "../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { findNode, findService } from "../../lookup/core/find-object.js";
 

@@ -21,13 +21,13 @@ import {
 import type { Volume } from "../../../../shared/records/volume.js";
 import { runningOperations } from "../../../leader/operations/core/read-operations.js";
 import { allVolumes, operationOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../scheduling/volumes/core/lookup/volume-group.js";
 import { tasksOfVolume } from "../../../scheduling/volumes/core/lookup/volume-users.js";
 import { currentCopy } from "../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { hasOptions, slotsOf } from "../../volumes/operations/core/copies.js";
 import { chooseTarget } from "../../volumes/operations/core/nodes/choose-node.js";
 import { describeOptions } from "../../volumes/operations/core/steps/sources.js";
+import { groupOf } from "../../volumes/records/core/volume-group.js";
 import { lastUsedMs, missingEvidence } from "./replica-evidence.js";
 
 export interface DrainedVolumes {

@@ -7,9 +7,9 @@ import type { HandoverState } from "../../../../shared/records/node-operations.j
 import type { OperationFacts } from "../../../../shared/records/operation.js";
 import { showAndWait } from "../../../leader/operations/core/record-step.js";
 import { fail } from "../../../leader/operations/core/step.js";
-import { groupOf } from "../../../scheduling/volumes/core/lookup/volume-group.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { homeOf, volumeOf } from "../../volumes/operations/core/copies.js";
+import { groupOf } from "../../volumes/records/core/volume-group.js";
 import {
   beginMove,
   type DrainInput,

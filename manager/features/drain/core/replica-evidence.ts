@@ -12,11 +12,11 @@ import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
 import type { Volume } from "../../../../shared/records/volume.js";
 import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
-import { downSince } from "../../../scheduling/volumes/core/history/volume-use.js";
 import { volumesOfSlot } from "../../../scheduling/volumes/core/lookup/volume-users.js";
 import { taskMounts } from "../../../scheduling/volumes/core/model/mounts.js";
 import { currentCopy } from "../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../store/core/view.js";
+import { downSince } from "../../volumes/records/core/record-use.js";
 
 /**
  * A majority is needed, because only a majority includes a replica of every acknowledged write.

@@ -2,6 +2,7 @@
 import type { LostTask } from "../../../../shared/docker-api/drill.js";
 import { docsCommand } from "../../../../shared/model/docs-command.js";
 import { hasPrimaryCheck } from "../../../../shared/model/primary.js";
+import { replicatedKey } from "../../../../shared/model/replicated-volumes.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isGlobal } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
@@ -21,9 +22,8 @@ import {
   adviseRelocation,
   describeTie,
 } from "../../../scheduling/volumes/core/directories/host-ties.js";
-import { replicatedKey } from "../../../scheduling/volumes/core/model/distributed.js";
 import { parseSlot } from "../../../scheduling/volumes/core/model/mounts.js";
-import { tieOfSlot } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { tieOfSlot } from "../../../scheduling/volumes/core/volume-node.js";
 import { missingEvidence } from "../../drain/core/replica-evidence.js";
 import { recoveryOf } from "../../volumes/operations/core/replace/recovery.js";
 import { judgeImage } from "./judge-images.js";

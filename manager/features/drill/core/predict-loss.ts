@@ -29,7 +29,7 @@ import { isOnDownNode } from "../../../orchestration/orchestrator/core/node-elig
 import type { OrchestrationFeature } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
 import type { PlanTime } from "../../../orchestration/orchestrator/core/service-context.js";
 import { slotKey, tasksOfSlot } from "../../../orchestration/orchestrator/core/slot.js";
-import { whyTaskStaysOnDownNode } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../scheduling/volumes/core/volume-reasons.js";
 import { copyState } from "../../../store/core/copy-state.js";
 import { Head } from "../../../store/core/head.js";
 import type { Tables } from "../../../store/core/tables.js";

@@ -21,10 +21,7 @@ import {
 import { nodeEligibility } from "../../../orchestration/orchestrator/core/node-eligibility.js";
 import type { FeaturePlan } from "../../../orchestration/orchestrator/core/orchestration-feature.js";
 import type { ServiceContext } from "../../../orchestration/orchestrator/core/service-context.js";
-import {
-  usesWrongCopy,
-  volumePlace,
-} from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { usesWrongCopy, volumePlace } from "../../../scheduling/volumes/core/volume-node.js";
 import { epochOf } from "../../../store/core/epoch.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
 

@@ -5,7 +5,7 @@ import { type Service, serviceName } from "../../../../shared/model/service.js";
 import type { Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
 import type { OneOffFacts } from "../../../../shared/records/one-off.js";
-import { volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { volumePlace } from "../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export function showOneOff(

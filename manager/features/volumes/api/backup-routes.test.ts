@@ -11,11 +11,11 @@ import { ApiFixture, TASK_TEMPLATE } from "../../../../test/setup/api-fixture.js
 import { revealed } from "../../../../test/setup/revealed.js";
 import { reportVolumes } from "../../../../test/setup/volume-api.js";
 import { repositoryFacts } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { putRepository as putFacts } from "../../../scheduling/volumes/write-volumes.js";
 import type { JobContext } from "../backups/job-context.js";
 import { createHelper } from "../backups/operation-helpers.js";
 import { putRepository, readRepository } from "../backups/repository.js";
 import { cancelOperation, storeOperation } from "../operations/requests.js";
+import { putRepository as putFacts } from "../records/write-volumes.js";
 
 const S3 = { Repository: "s3:https://s3.test/bucket", Password: "hunter2", Env: ["KEY=hunter3"] };
 

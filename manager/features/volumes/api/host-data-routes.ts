@@ -9,9 +9,9 @@ import {
   planRelocation,
   relocationWarnings,
 } from "../../../api/services/core/plan-relocation.js";
-import { listHostData } from "../../../scheduling/volumes/core/placement/host-data.js";
-import { putDirectories } from "../../../scheduling/volumes/write-volumes.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../../store/core/manager-formats.js";
+import { putDirectories } from "../records/write-volumes.js";
+import { listHostData } from "./core/show-host-data.js";
 
 export const hostDataRoutes: readonly Route[] = [
   route("GET /skep/v1/host-data", {

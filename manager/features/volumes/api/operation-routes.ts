@@ -20,7 +20,6 @@ import {
   operationOf,
   volumesNamed,
 } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../scheduling/volumes/core/lookup/volume-group.js";
 import { isBeingCancelled } from "../../../scheduling/volumes/core/model/operation-kinds.js";
 import type { RequestOutcome } from "../../../store/core/request-history.js";
 import type { StoreView } from "../../../store/core/view.js";
@@ -35,6 +34,7 @@ import { copyToRevertTo, volumeToMove } from "../operations/core/user-requests/c
 import { planRevert } from "../operations/core/user-requests/plan-revert.js";
 import { beginOperation, cancelOperation } from "../operations/requests.js";
 import { write } from "../operations/write-step.js";
+import { groupOf } from "../records/core/volume-group.js";
 import { showOperation, showRevertPlan } from "./core/show-operations.js";
 
 export const volumeOperationRoutes: readonly Route[] = [

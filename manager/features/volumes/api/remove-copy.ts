@@ -8,7 +8,6 @@ import { writerFor } from "../../../api/access/client-writer.js";
 import { type ApiContext, readCommitted } from "../../../api/api-context.js";
 import { idempotent } from "../../../api/request-input.js";
 import { findVolume } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { putVolume } from "../../../scheduling/volumes/write-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { VOLUME_ACCESS } from "../memory.js";
@@ -19,6 +18,7 @@ import {
   checkUnused,
   reachableNode,
 } from "../operations/core/user-requests/volume-checks.js";
+import { putVolume } from "../records/write-volumes.js";
 import { untilReported } from "./until-reported.js";
 
 /** @throws NotFoundError, FailedPreconditionError, UnavailableError */

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 
 import { VolumeApi } from "../../../../test/setup/volume-api.js";
 import { findVolume } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { putVolume } from "../../../scheduling/volumes/write-volumes.js";
 import { notificationOf } from "../../notifications/core/notification.js";
+import { putVolume } from "../records/write-volumes.js";
 import { backupMetrics } from "./core/backup-metrics.js";
 
 let world: VolumeApi;

@@ -9,9 +9,9 @@ import {
   findVolume,
   repositoryFacts,
 } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { putRepository, putVolume } from "../../../scheduling/volumes/write-volumes.js";
 import { showBackups } from "../api/core/show-backups.js";
 import { findBackupProblems } from "../monitoring/core/backup-problems.js";
+import { putRepository, putVolume } from "../records/write-volumes.js";
 import { cancelOperation } from "./requests.js";
 
 const DUMP = { dump: "dump", load: "load" };

@@ -18,10 +18,10 @@ import {
   type Overwriting,
 } from "../../../scheduling/volumes/core/model/operation-kinds.js";
 import { hasBackups } from "../../../scheduling/volumes/core/model/volume-state.js";
-import { putRepository, putVolume } from "../../../scheduling/volumes/write-volumes.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { allHelpers } from "../backups/operation-helpers.js";
 import { removeRepository } from "../backups/repository.js";
+import { putRepository, putVolume } from "../records/write-volumes.js";
 import { end } from "./core/backup-log/ending.js";
 import { withListing } from "./core/backup-log/listing.js";
 import type { OperationRequest } from "./core/operation-request.js";

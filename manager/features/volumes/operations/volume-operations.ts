@@ -10,7 +10,7 @@ import type { LeaderLoop } from "../../../leader/loops/loop.js";
 import { OperationKeeper } from "../../../leader/operations/operation-keeper.js";
 import type { OperationKind } from "../../../leader/operations/operation-kind.js";
 import { allVolumes } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { collectingDelayMs } from "../../../scheduling/volumes/volume-keeper.js";
+import { collectingDelayMs } from "../records/volume-keeper.js";
 import { idOfSubject, nextStep, type Subject } from "./core/planner.js";
 import type { Answer, Effect, Writes } from "./core/step.js";
 import { affectedSubjects, allSubjects, followsEveryCommit } from "./core/subjects.js";

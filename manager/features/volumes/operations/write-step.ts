@@ -6,12 +6,12 @@ import {
   repositoryFacts,
 } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { isAutomatic } from "../../../scheduling/volumes/core/model/operation-kinds.js";
-import { putRepository, putVolume } from "../../../scheduling/volumes/write-volumes.js";
 import { findRecord } from "../../../store/records/core/read-records.js";
 import { createRecord, removeRecord, updateRecord } from "../../../store/records/write-records.js";
 import type { Transaction } from "../../../store/store-access.js";
 import { keepAsRestoredCopy } from "../backups/core/restored-copy.js";
 import { readRepository, removeRepository } from "../backups/repository.js";
+import { putRepository, putVolume } from "../records/write-volumes.js";
 import { bounded } from "./core/backup-log/log-limits.js";
 import { volumeOf } from "./core/copies.js";
 import type { Writes } from "./core/step.js";

@@ -5,7 +5,7 @@ import { type Node, nodeAvailability, nodeHostname } from "../../../../shared/mo
 import { isJob } from "../../../../shared/model/service.js";
 import { isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
 import { isTerminal, type ObservedState } from "../../../../shared/model/task-state.js";
-import { stopReason as backupReason } from "../../../scheduling/volumes/core/placement/volume-stops.js";
+import { stopReason as backupReason } from "../../../scheduling/volumes/core/volume-stops.js";
 import type { Action } from "../../orchestrator/core/action.js";
 import { waitsForNetwork } from "../../orchestrator/core/node-eligibility.js";
 import { startDelayMs } from "../../orchestrator/core/restart.js";

@@ -2,8 +2,8 @@
 import { minAvailable } from "../../../../shared/model/availability.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack } from "../../../../shared/model/task.js";
-import { commonMemberSources } from "../../../scheduling/volumes/core/placement/members.js";
-import { volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { newMemberVolumes } from "../../../scheduling/volumes/core/volume-demands.js";
+import { volumePlace } from "../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { groupBySlot, isRefused } from "../../orchestrator/core/slot.js";
 import { describeBlockedSuccessor } from "../../orchestrator/core/updater/describe-blocked-successor.js";
@@ -33,7 +33,7 @@ export function changeRefusal(
  */
 function describeNodeShortage(view: StoreView, service: Service): string | undefined {
   const template = view.revision(service.id, service.revision)?.template ?? {};
-  const needsOwnNodes = commonMemberSources(service, template).length > 0;
+  const needsOwnNodes = newMemberVolumes(service, template) !== undefined;
   if (!needsOwnNodes && minAvailable(service.frame) === 0) return undefined;
   const perNode = needsOwnNodes ? 1 : (template.Placement?.MaxReplicas ?? 0);
   if (perNode === 0) return undefined;

@@ -5,7 +5,7 @@ import { roleOf } from "../../../../shared/model/primary.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { whyTaskStaysOnDownNode } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../scheduling/volumes/core/volume-reasons.js";
 import type { LeaderObservations } from "../../orchestrator/core/leader-observations.js";
 import { waitsForNetwork } from "../../orchestrator/core/node-eligibility.js";
 import { orphanedAfterMs } from "../../orchestrator/core/orchestration-settings.js";

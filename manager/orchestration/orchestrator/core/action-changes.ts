@@ -15,6 +15,7 @@ import {
   shouldRun,
 } from "../../../../shared/model/task-state.js";
 import { needsAddresses } from "../../../allocation/core/allocate.js";
+import { volumesToInherit } from "../../../scheduling/volumes/core/inherited-volumes.js";
 import type { Change } from "../../../store/core/change.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import { NO_SLOT } from "../../../store/core/slot-index.js";
@@ -24,7 +25,7 @@ import { absenceChanges } from "./absent-tasks.js";
 import type { Action, NewTask } from "./action.js";
 import { addressEnvironment } from "./address-environment.js";
 import { expectedAnswersOf } from "./expected-answers.js";
-import { placeOfTask, volumesToInherit } from "./inherited-volumes.js";
+import { placeOfTask } from "./place-of-task.js";
 import { hasStopped, type SlotKey, slotKey, tasksOfSlot } from "./slot.js";
 import { restoreRevision } from "./updater/restore-revision.js";
 import { planServiceCredential } from "./updater/service-credential.js";

@@ -3,18 +3,15 @@
  * way to `running` cannot change a plan, and reconciling a large service reads all of its tasks.
  */
 import type { NodeId, ServiceId } from "../../../../shared/model/ids.js";
-import { isUnreported, type Node, nodeAvailability } from "../../../../shared/model/node.js";
+import { type Node, nodeAvailability } from "../../../../shared/model/node.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import type { StoredRecord } from "../../../../shared/records/record.js";
-import { DirectoryIndex } from "../../../scheduling/volumes/core/directories/directory-index.js";
-import { hasUnreportedNodes } from "../../../scheduling/volumes/core/lookup/awaited-nodes.js";
-import { VolumeIndex } from "../../../scheduling/volumes/core/lookup/volume-index.js";
-import { servicesOnShare } from "../../../scheduling/volumes/core/model/distributed.js";
-import { parseSlot } from "../../../scheduling/volumes/core/model/mounts.js";
-import { isOverwriting } from "../../../scheduling/volumes/core/model/operation-kinds.js";
-import { holdsOfTasks } from "../../../scheduling/volumes/core/placement/volume-stops.js";
+import {
+  servicesAwaitingNodes,
+  servicesOfRecord,
+} from "../../../scheduling/volumes/core/affected-services.js";
+import { holdsOfTasks } from "../../../scheduling/volumes/core/volume-stops.js";
 import type { StoreEvent } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { listRecords, recordChange } from "../../../store/records/core/read-records.js";
@@ -143,36 +140,14 @@ function affectedByNode(
   const isRelevant =
     before === undefined || after === undefined || affectsEligibility(before, after);
   if (!isRelevant) return NONE;
-  // Any task with a volume may wait for a node of a restored state, or for its host to join again.
-  const mayEndWait = hasUnreportedNodes(view);
-  const services =
-    isUnreported(before) || mayEndWait ? view.index(VolumeIndex).possibleUsers() : [];
-  return { services, nodes: [node.id] };
+  return { services: servicesAwaitingNodes(view, before), nodes: [node.id] };
 }
 
 function affectedByRecord(event: StoreEvent, view: StoreView): AffectedObjects {
   const record = recordChange(event);
   if (record?.kind === "one-off" || record?.kind === "absent-tasks")
     return { services: [record.key as ServiceId], nodes: [] };
-  if (record?.kind === "directories") {
-    const owner = view.serviceByName(parseSlot(record.key).owner);
-    const services = [...(owner ? [owner] : []), ...view.index(DirectoryIndex).services()];
-    return { services: services.map(({ id }) => id), nodes: [] };
-  }
-  const index = view.index(VolumeIndex);
-  const onShares = [record?.before, record?.after]
-    .flatMap(stoppedShares)
-    .flatMap((name) => servicesOnShare(view, name).map(({ id }) => id));
-  const names = index.namesAffectedBy(event);
-  // A lost member may wait until the record of its replicated data has other holders.
-  const declarers = names.flatMap((name) => index.declarersOf(name)).map(({ id }) => id);
-  return { services: [...index.possibleUsers(names), ...declarers, ...onShares], nodes: [] };
-}
-
-/** The shared volumes whose tasks the record's operation stops. */
-function stoppedShares(record: StoredRecord | undefined): readonly string[] {
-  if (record?.kind !== "volume-operation" || !isOverwriting(record.facts)) return [];
-  return record.facts.stop?.volumes ?? [];
+  return { services: servicesOfRecord(view, event), nodes: [] };
 }
 
 /** The task replaces another start-first, which can now be stopped. */

@@ -16,7 +16,7 @@ import {
   withMemberVolumes,
   withNetworkDirectories,
 } from "../../../scheduling/core/revision-state.js";
-import { networkDirectories } from "../../../scheduling/volumes/core/directories/directory-place.js";
+import { networkDirectories } from "../../../scheduling/volumes/core/volume-demands.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export class Destinations {

@@ -6,7 +6,7 @@
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { orphanedStatus, type Task } from "../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../shared/model/task-state.js";
-import { staysOnNode } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { staysOnNode } from "../../../scheduling/volumes/core/volume-node.js";
 import type { Change } from "../../../store/core/change.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { orphanedAfterMs } from "./orchestration-settings.js";

@@ -10,18 +10,22 @@ import { isUpdatePaused } from "../../../../shared/model/service.js";
 import { predecessorOf } from "../../../../shared/model/successor.js";
 import { isHeldBack, isPlaced, isReady, type Task } from "../../../../shared/model/task.js";
 import { isTerminal } from "../../../../shared/model/task-state.js";
-import type { VolumePlace } from "../../../scheduling/volumes/core/placement/slot-placement.js";
+import {
+  leavesDataBehind,
+  passVolumesOn,
+} from "../../../scheduling/volumes/core/inherited-volumes.js";
 import {
   staysOnNode,
   usesWrongCopy,
-} from "../../../scheduling/volumes/core/placement/volume-node.js";
+  type VolumePlace,
+} from "../../../scheduling/volumes/core/volume-node.js";
 import { type Action, type NewTask, NO_RESTART_HISTORY, type RestartHistory } from "./action.js";
 import { admitStops } from "./admit-stops.js";
-import { leavesDataBehind, passVolumesOn, placeOfTask } from "./inherited-volumes.js";
 import { awaitsDependency } from "./job-dependencies.js";
 import { remainingLingerMs } from "./linger.js";
 import { tasksBeyondCapacity } from "./node-eligibility.js";
 import { stopTimeoutMs } from "./orchestration-settings.js";
+import { placeOfTask } from "./place-of-task.js";
 import { neverRestarts, restartDelayMs, startDelayMs } from "./restart.js";
 import type { ServiceContext } from "./service-context.js";
 import { hasStopped, isRefused, type Slot, slotKey } from "./slot.js";

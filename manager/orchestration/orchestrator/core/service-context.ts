@@ -20,18 +20,18 @@ import { primaryOf } from "../../../../shared/model/primary.js";
 import { requestsLimitMs } from "../../../../shared/model/request-drain.js";
 import { compareRevisions, type RevisionDifference } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
-import { isGlobal, isJob, type Service, serviceName } from "../../../../shared/model/service.js";
+import { isGlobal, isJob, type Service } from "../../../../shared/model/service.js";
 import { SUCCESSOR_FORMAT } from "../../../../shared/model/successor.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
-import { DirectoryIndex } from "../../../scheduling/volumes/core/directories/directory-index.js";
 import {
+  mayLeaveDirectories,
   mayStayOnNode,
   startsTooEarly,
   staysOnNode,
   usesWrongCopy,
-} from "../../../scheduling/volumes/core/placement/volume-node.js";
-import { holdsOfTasks } from "../../../scheduling/volumes/core/placement/volume-stops.js";
+} from "../../../scheduling/volumes/core/volume-node.js";
+import { holdsOfTasks } from "../../../scheduling/volumes/core/volume-stops.js";
 import { isReadableByManagers } from "../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Goal } from "./action.js";
@@ -90,9 +90,7 @@ export class ServiceContext {
     this.time = time;
     this.#readySince = readySince;
     this.#isJob = isJob(service.frame) || service.schedule !== undefined;
-    const directories = view.index(DirectoryIndex);
-    const name = serviceName(service.frame);
-    this.#mayLeaveDirectories = directories.isRelocated(name) || directories.hasConflict(name);
+    this.#mayLeaveDirectories = mayLeaveDirectories(view, service);
   }
 
   /**

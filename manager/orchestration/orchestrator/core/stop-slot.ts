@@ -8,10 +8,8 @@
  * starts it.
  */
 import { isPlaced, isReady, type Task, waitsForHold } from "../../../../shared/model/task.js";
-import { operationOf } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { volumesOfSlot } from "../../../scheduling/volumes/core/lookup/volume-users.js";
-import { isCommitted } from "../../../scheduling/volumes/core/model/operation-kinds.js";
-import { volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { volumePlace } from "../../../scheduling/volumes/core/volume-node.js";
+import { hasCommittedOperation } from "../../../scheduling/volumes/core/volume-stops.js";
 import type { StoreView } from "../../../store/core/view.js";
 import type { Action, NewTask } from "./action.js";
 import type { ServiceContext } from "./service-context.js";
@@ -31,10 +29,7 @@ export function isStopped({ active }: Slot, context: ServiceContext): boolean {
 export function isInterrupted({ active, key }: Slot, { service, view }: ServiceContext): boolean {
   return active.some(
     ({ holdId, revision }) =>
-      holdId !== undefined ||
-      volumesOfSlot(view, service, key, revision).some((volume) =>
-        isCommitted(operationOf(view, volume.key)),
-      ),
+      holdId !== undefined || hasCommittedOperation(view, service, key, revision),
   );
 }
 

@@ -4,7 +4,7 @@ import {
   allOperations,
   allVolumes,
 } from "../../../../manager/scheduling/volumes/core/lookup/read-volumes.js";
-import { whyTaskStaysOnDownNode } from "../../../../manager/scheduling/volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../../manager/scheduling/volumes/core/volume-reasons.js";
 import { isBackupHelper } from "../../../../shared/model/backup.js";
 import { isGlobal, type Service } from "../../../../shared/model/service.js";
 import { type Task, waitsForHold } from "../../../../shared/model/task.js";

@@ -15,7 +15,7 @@ import { isOnDownNode } from "../../../../orchestration/orchestrator/core/node-e
 import { backOffSettings } from "../../../../orchestration/orchestrator/core/orchestration-settings.js";
 import { describeBackOff } from "../../../../orchestration/orchestrator/core/restart.js";
 import { describeStop } from "../../../../orchestration/orchestrator/core/stop-slot.js";
-import { whyTaskStaysOnDownNode } from "../../../../scheduling/volumes/core/placement/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../../scheduling/volumes/core/volume-reasons.js";
 import { shownSlot, taskName } from "../../../../store/core/task-name.js";
 import type { StoreView } from "../../../../store/core/view.js";
 

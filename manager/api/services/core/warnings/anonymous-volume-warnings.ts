@@ -29,7 +29,7 @@ import {
   mountedCopies,
   waitsForAnonymousVolumes,
 } from "../../../../scheduling/volumes/core/model/anonymous-volumes.js";
-import { volumePlace } from "../../../../scheduling/volumes/core/placement/volume-node.js";
+import { volumePlace } from "../../../../scheduling/volumes/core/volume-node.js";
 import { isReadableByManagers } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
 

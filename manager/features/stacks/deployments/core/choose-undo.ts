@@ -6,12 +6,12 @@ import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { writtenSources } from "../../../../../shared/model/hand-overs.js";
 import { hasPrimaryCheck } from "../../../../../shared/model/primary.js";
 import { hasReadinessSettings } from "../../../../../shared/model/readiness.js";
+import { hasMembers } from "../../../../../shared/model/replicated-volumes.js";
 import { isRouted } from "../../../../../shared/model/route.js";
 import { shortName } from "../../../../../shared/model/stack.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import type { DeploymentFailure } from "../../../../../shared/records/deployment.js";
-import { hasServed } from "../../../../scheduling/volumes/core/history/volume-use.js";
-import { hasMembers } from "../../../../scheduling/volumes/core/model/distributed.js";
+import { hasServed } from "../../../../scheduling/volumes/core/model/volume-use.js";
 import type { StoreView } from "../../../../store/core/view.js";
 
 export interface FailedRelease {

@@ -5,9 +5,9 @@
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { passwordNames } from "../../../../../shared/model/primary.js";
+import { hasMembers } from "../../../../../shared/model/replicated-volumes.js";
 import { serviceName } from "../../../../../shared/model/service.js";
 import { shouldRun } from "../../../../../shared/model/task-state.js";
-import { hasMembers } from "../../../../scheduling/volumes/core/model/distributed.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { StagedService } from "./stage.js";
 

@@ -29,7 +29,7 @@ import { lostParts } from "../../../../api/services/lost-parts.js";
 import { isServing } from "../../../../networks/state/core/service-endpoints.js";
 import type { ExplainContext } from "../../../../orchestration/explain/core/explain-service.js";
 import { SimulatedState } from "../../../../orchestration/explain/core/simulated-state.js";
-import { passVolumesOn } from "../../../../orchestration/orchestrator/core/inherited-volumes.js";
+import { passVolumesOn } from "../../../../scheduling/volumes/core/inherited-volumes.js";
 import { applyChange } from "../../../../store/core/apply/change.js";
 import type { Change } from "../../../../store/core/change.js";
 import { Draft } from "../../../../store/core/draft.js";

@@ -3,7 +3,7 @@ import type { Release } from "../../../../../shared/docker-api/release.js";
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 import { FailedPreconditionError } from "../../../../../shared/errors/cluster-error.js";
 import { serviceName } from "../../../../../shared/model/service.js";
-import { outdatedVolumes } from "../../../../scheduling/volumes/core/history/outdated-volumes.js";
+import { outdatedVolumes } from "../../../../scheduling/volumes/core/outdated-volumes.js";
 import { servicesOf } from "../../../../store/core/stack-services.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";

@@ -22,7 +22,6 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../../scheduling/volumes/core/lookup/volume-group.js";
 import { hasOnlyHistory } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { earlierRunOn } from "../../../../store/earlier-releases/core/backups.js";
@@ -36,6 +35,7 @@ import {
   nextBackupMs,
   policyInEffect,
 } from "../../operations/core/schedules/schedule.js";
+import { groupOf } from "../../records/core/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 
 export function showBackups(view: StoreView, atMs: number): BackupList {

@@ -7,10 +7,10 @@ import {
   allVolumes,
   operationOf,
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../../scheduling/volumes/core/lookup/volume-group.js";
 import { hasOnlyHistory } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { listCopies } from "../../operations/core/user-requests/list-volumes.js";
+import { groupOf } from "../../records/core/volume-group.js";
 import { showEnded, showRunning, showSnapshot } from "./show-operations.js";
 
 export function showVolumes(view: StoreView): VolumeStatus[] {

@@ -1,9 +1,10 @@
 /** Checks the backup policy of replicated data, or of a volume whose content is not on its node. */
 import { backupPolicyOf, backupSettingsOf } from "../../../../../shared/model/backup-policy.js";
+import { replicatedKey } from "../../../../../shared/model/replicated-volumes.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { isSharedMount } from "../../../../../shared/model/volumes/shared-volumes.js";
 import { VolumeIndex } from "../../../../scheduling/volumes/core/lookup/volume-index.js";
-import { mountOf, replicatedKey } from "../../../../scheduling/volumes/core/model/distributed.js";
+import { mountOf } from "../../../../scheduling/volumes/core/model/distributed.js";
 import { hasPlaceholders } from "../../../../scheduling/volumes/core/model/mounts.js";
 import type { StoreView } from "../../../../store/core/view.js";
 

@@ -28,12 +28,12 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../../scheduling/volumes/core/lookup/volume-group.js";
 import { mountOf } from "../../../../scheduling/volumes/core/model/distributed.js";
 import { hasMoment } from "../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { epochOf } from "../../../../store/core/epoch.js";
 import { checkReadableByManagers, RECORDS_FORMAT } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
+import { groupOf } from "../../records/core/volume-group.js";
 import { isVolumeKey } from "./backup-log/listing.js";
 import { type Backup, backupWarnings, chooseBackups } from "./backup-log/moments.js";
 import { checkRestoredCopy } from "./backups/restore-beside.js";

@@ -20,10 +20,8 @@ import {
   adviseRelocation,
   describeTie,
 } from "../../../../scheduling/volumes/core/directories/host-ties.js";
-import {
-  tieOfSlot,
-  whyTaskStaysOnDownNode,
-} from "../../../../scheduling/volumes/core/placement/volume-node.js";
+import { tieOfSlot } from "../../../../scheduling/volumes/core/volume-node.js";
+import { whyTaskStaysOnDownNode } from "../../../../scheduling/volumes/core/volume-reasons.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";

@@ -16,7 +16,7 @@ import {
   slotOf,
   tasksOfSlot,
 } from "../../../../orchestration/orchestrator/core/slot.js";
-import { stopReason } from "../../../../scheduling/volumes/core/placement/volume-stops.js";
+import { stopReason } from "../../../../scheduling/volumes/core/volume-stops.js";
 import { isOnDownNode } from "../../../../store/core/task-counts.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import type { RuleInput } from "../finding.js";

@@ -13,10 +13,10 @@ import { hasNetworkFault, type Node, nodeAvailability } from "../../../../../sha
 import { isUpdatePaused, type RebalanceProgress } from "../../../../../shared/model/service.js";
 import type { Task } from "../../../../../shared/model/task.js";
 import { avoidanceSettings, FailureLog } from "../../../../scheduling/core/failure-log.js";
-import { staysOnNode } from "../../../../scheduling/volumes/core/placement/volume-node.js";
+import { passVolumesOn } from "../../../../scheduling/volumes/core/inherited-volumes.js";
+import { staysOnNode } from "../../../../scheduling/volumes/core/volume-node.js";
 import { type Action, NO_RESTART_HISTORY } from "../action.js";
 import { Destinations } from "../destinations.js";
-import { passVolumesOn } from "../inherited-volumes.js";
 import type { ServiceContext } from "../service-context.js";
 import { hasStopped, type Slot, type SlotKey } from "../slot.js";
 import { isStopped } from "../stop-slot.js";

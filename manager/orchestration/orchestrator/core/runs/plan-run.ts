@@ -5,7 +5,7 @@ import { CRONJOB_LABELS, type Run } from "../../../../../shared/model/schedule.j
 import { isGlobal, type Service } from "../../../../../shared/model/service.js";
 import { isHeldBack, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
-import { volumePlace } from "../../../../scheduling/volumes/core/placement/volume-node.js";
+import { volumePlace } from "../../../../scheduling/volumes/core/volume-node.js";
 import type { Action } from "../action.js";
 import { planGlobalJobSlots, planReplicatedJobSlots } from "../job.js";
 import { isOnDownNode } from "../node-eligibility.js";

@@ -6,9 +6,9 @@
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { canaryRevision } from "../../../../../shared/model/canary.js";
 import { hasPrimaryCheck } from "../../../../../shared/model/primary.js";
+import { hasMembers } from "../../../../../shared/model/replicated-volumes.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
-import { hasMembers } from "../../../../scheduling/volumes/core/model/distributed.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { isRollback, isUpdateInProgress } from "./update-settings.js";
 

@@ -5,11 +5,10 @@ import { type Node, nodeAvailability, nodeHostname } from "../../../../../shared
 import { compareRevisions } from "../../../../../shared/model/revision.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { isHeldBack, type Task } from "../../../../../shared/model/task.js";
-import type { Volume } from "../../../../../shared/records/volume.js";
-import { moveCommand } from "../../../../scheduling/volumes/core/lookup/advice.js";
-import { sameNameVolumes } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { volumesOfSlot } from "../../../../scheduling/volumes/core/lookup/volume-users.js";
-import { describeTiedTask } from "../../../../scheduling/volumes/core/placement/volume-node.js";
+import {
+  describeTiedTask,
+  movableVolume,
+} from "../../../../scheduling/volumes/core/volume-reasons.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { slotKey } from "../slot.js";
 import { type Succession, SuccessorRoom } from "./successor-room.js";
@@ -50,16 +49,15 @@ export function describeBlockedSuccessor(
     return room.fitsInstead(succession)
       ? `a new task needs its data on ${nodeHostname(home)}, which ${lackOf(home)}: use the order stop-first`
       : `a new task cannot start, because its ${tied}`;
-  const volumes = isBound ? volumesOfSlot(view, service, slot, next.revision) : [];
-  const [volume] = volumes;
+  const volume = isBound ? movableVolume(view, service, slot, next.revision) : undefined;
   if (home !== undefined && volume !== undefined) {
     const target = view
       .nodes()
-      .filter((node) => volumes.every((own) => !hasOtherVolumeOfName(view, own, node)))
+      .filter(volume.fitsOn)
       .find((node) => node.id !== home.id && room.failures(node, succession).length === 0);
     const problem = `a new task needs volume "${volume.name}" on ${nodeHostname(home)}, which ${lackOf(home)}`;
     if (target === undefined || isPaused(home)) return `${problem}: ${roomRemedy([home])}`;
-    const move = moveCommand(view, volume, nodeHostname(target));
+    const move = volume.moveCommand(target);
     const commands = [...unpinCommands(view, service, old, target), move];
     return `${problem}: run ${commands.join(", then ")}, and try again`;
   }
@@ -70,12 +68,6 @@ export function describeBlockedSuccessor(
   const lacks = shown.map((node) => `${nodeHostname(node)} ${lackOf(node)}`);
   if (candidates.length > shown.length) lacks.push(`and ${candidates.length - shown.length} more`);
   return `no node can take a new task (${lacks.join("; ")}): ${roomRemedy(shown)}`;
-}
-
-/** A node has room for only one volume of a name. */
-function hasOtherVolumeOfName(view: StoreView, volume: Volume, node: Node): boolean {
-  const present = sameNameVolumes(view, volume.name).byNode.get(node.id);
-  return present !== undefined && present.volume.key !== volume.key;
 }
 
 function isPaused(node: Node): boolean {

@@ -5,7 +5,7 @@
  */
 import { SECOND_MS } from "../../../../../shared/core/time.js";
 import { isHeldBack, isReady } from "../../../../../shared/model/task.js";
-import { volumePlace } from "../../../../scheduling/volumes/core/placement/volume-node.js";
+import { volumePlace } from "../../../../scheduling/volumes/core/volume-node.js";
 import type { Action, NewTask } from "../action.js";
 import type { ServiceContext } from "../service-context.js";
 import { isRefused, type SlotKey, slotKey } from "../slot.js";

@@ -1,13 +1,11 @@
-/** The host whose directories a slot needs, and the network file systems that any host must have for it. */
+/** The host whose directories a slot needs, and which of them are on network file systems. */
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import { isDown, type Node } from "../../../../../shared/model/node.js";
-import type { Service } from "../../../../../shared/model/service.js";
 import { isHeldBack, isPlaced, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal, shouldRun } from "../../../../../shared/model/task-state.js";
 import {
   containsPath,
-  hostDirectories,
   isOnNetwork,
   pathsOverlap,
 } from "../../../../../shared/model/volumes/host-directories.js";
@@ -15,17 +13,6 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { parseSlot, type VolumeUser } from "../model/mounts.js";
 import { DirectoryIndex, progressOf } from "./directory-index.js";
 import { replicasSpread, type SlotDirectory, slotOfDirectories } from "./mounted-directories.js";
-
-/** The directories of the revision that are on a network file system. A host without it has other files there. */
-export function networkDirectories(
-  view: StoreView,
-  serviceId: Service["id"],
-  revision: number,
-): readonly string[] {
-  if (hostDirectories(view.revision(serviceId, revision)?.template).length === 0) return [];
-  const service = view.service(serviceId);
-  return service ? new DirectoryPlacement(view, { service, slot: 1 }, revision).onNetwork() : [];
-}
 
 export class DirectoryPlacement {
   /** The slot's directories with data that each host has on its own disk. */

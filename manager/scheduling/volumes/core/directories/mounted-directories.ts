@@ -2,6 +2,7 @@
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { isBackupHelper } from "../../../../../shared/model/backup.js";
 import { ONE_OFF_LABEL } from "../../../../../shared/model/one-off.js";
+import { hasMembers } from "../../../../../shared/model/replicated-volumes.js";
 import { isGlobal, type Service } from "../../../../../shared/model/service.js";
 import { DIRECTORIES } from "../../../../../shared/model/settings/table/volumes.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
@@ -15,7 +16,6 @@ import type { UsedDirectory } from "../../../../../shared/records/directories.js
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";
 import { isComposeProject } from "../model/compose-projects.js";
-import { hasMembers } from "../model/distributed.js";
 import {
   knowsItsSlot,
   mountedName,

@@ -1,6 +1,5 @@
-/** Reads the stops of running operations, the nodes that have their holds, and the results of ended operations. */
+/** Reads the stops of running operations, and the results of ended operations. */
 import { CLUSTER_BACKUP } from "../../../../../shared/model/backup.js";
-import type { NodeId } from "../../../../../shared/model/ids.js";
 import type {
   EndedOperation,
   Stop,
@@ -9,7 +8,7 @@ import type {
 import { epochOf } from "../../../../store/core/epoch.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { stopOf } from "../model/operation-kinds.js";
-import { allOperations, allVolumes, findVolume, repositoryFacts } from "./read-volumes.js";
+import { allOperations, allVolumes, repositoryFacts } from "./read-volumes.js";
 
 interface Stopping {
   readonly operation: VolumeOperation;
@@ -25,17 +24,6 @@ export function operationsWithStop(view: StoreView): readonly Stopping[] {
     if (stop !== undefined && operation.epoch === epoch) stopping.push({ operation, stop });
   }
   return stopping;
-}
-
-/** The ids of the holds that each node may keep. */
-export function holdsByNode(view: StoreView): ReadonlyMap<NodeId, readonly string[]> {
-  const holds = new Map<NodeId, string[]>();
-  for (const { operation, stop } of operationsWithStop(view)) {
-    const copies = operation.volumes.flatMap((key) => findVolume(view, key)?.copies ?? []);
-    for (const nodeId of new Set(copies.map((copy) => copy.nodeId)))
-      holds.set(nodeId, [...(holds.get(nodeId) ?? []), stop.holdId]);
-  }
-  return holds;
 }
 
 type VolumeResult = EndedOperation & { readonly key: string };

@@ -5,11 +5,10 @@
 import type { Mount } from "../../../../../shared/docker-api/mount.js";
 import { isBackupHelper } from "../../../../../shared/model/backup.js";
 import { backupPolicyOf, backupSettingsOf } from "../../../../../shared/model/backup-policy.js";
-import { type Service, serviceName } from "../../../../../shared/model/service.js";
-import { BOOLEAN } from "../../../../../shared/model/settings/syntax.js";
+import { replicatedKey } from "../../../../../shared/model/replicated-volumes.js";
+import type { Service } from "../../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../../shared/model/task.js";
 import { isTerminal } from "../../../../../shared/model/task-state.js";
-import { volumesAreReplicated } from "../../../../../shared/model/volumes/local-volumes.js";
 import {
   isSharedMount,
   sharedVolumes,
@@ -18,17 +17,6 @@ import { REPLICATED_SUFFIX } from "../../../../../shared/model/volumes/volume-ke
 import type { Volume } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { borrowsVolumes, hasPlaceholders } from "./mounts.js";
-
-/** `data@replicated` for `data`, and for `data-{{.Task.Slot}}`. Undefined unless its policy is `replicated`. */
-export function replicatedKey({ frame }: Service, source: string): string | undefined {
-  const { replicated = "" } = backupSettingsOf(frame.Labels).get(source) ?? {};
-  if (BOOLEAN.parse(replicated.trim()) !== true) return undefined;
-  const name = source
-    .replaceAll(/\{\{ ?\.Service\.Name ?\}\}/g, serviceName(frame))
-    .replaceAll(/[_.-]?\{\{[^{}]*\}\}/g, "")
-    .replace(/^[_.-]+/, "");
-  return (name || serviceName(frame)) + REPLICATED_SUFFIX;
-}
 
 /** The names in the service's policies, by the keys that they have if their data is distributed. */
 export function declaredSources(service: Service): ReadonlyMap<string, string> {
@@ -82,15 +70,5 @@ export function tasksOnShare(view: StoreView, name: string): readonly Task[] {
       .tasksOfService(service.id)
       .filter((task) => isPlaced(task) && !isTerminal(task.status.state))
       .filter(({ revision }) => mountOf(view, service, name, revision)),
-  );
-}
-
-/** Whether the service's tasks replicate any of its volumes. */
-export function hasMembers(service: Service): boolean {
-  return (
-    volumesAreReplicated(service.frame.Labels) ||
-    [...backupSettingsOf(service.frame.Labels).keys()].some((source) =>
-      replicatedKey(service, source),
-    )
   );
 }

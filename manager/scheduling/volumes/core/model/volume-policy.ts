@@ -1,9 +1,9 @@
 /** Services declare a policy in their labels. The record keeps it for as long as any service uses the volume. */
 import { backupPolicyOf, backupSettingsOf } from "../../../../../shared/model/backup-policy.js";
+import { replicatedKey } from "../../../../../shared/model/replicated-volumes.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import type { Volume } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { replicatedKey } from "./distributed.js";
 import { mountedName, sourcesOfName, userOfSlot } from "./mounts.js";
 import { currentNode, hasBackups } from "./volume-state.js";
 

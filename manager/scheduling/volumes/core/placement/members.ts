@@ -1,6 +1,7 @@
 /** The volumes of a service whose tasks replicate their data. The others fill a member that starts empty. */
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { isAvailable } from "../../../../../shared/model/availability.js";
+import { replicatedKey } from "../../../../../shared/model/replicated-volumes.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import {
   volumesAreReplicated,
@@ -10,7 +11,6 @@ import {
 import type { Volume, VolumeCopy } from "../../../../../shared/records/volume.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findVolume, sameNameVolumes } from "../lookup/read-volumes.js";
-import { replicatedKey } from "../model/distributed.js";
 import {
   borrowsVolumes,
   mountedName,

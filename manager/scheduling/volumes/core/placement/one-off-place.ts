@@ -8,8 +8,8 @@ import { findRecord } from "../../../../store/records/core/read-records.js";
 import { volumesNamed } from "../lookup/read-volumes.js";
 import { namesOfSlot, usersOf } from "../lookup/volume-users.js";
 import { hasContent } from "../model/volume-state.js";
+import { describeStopped } from "../volume-stops.js";
 import { ANYWHERE, isAvailable, SlotPlacement, type VolumePlace } from "./slot-placement.js";
-import { describeStopped } from "./volume-stops.js";
 import { describeSplitGroup } from "./volume-waits.js";
 
 /** `ANYWHERE` if all of its volumes are yet to be created. */

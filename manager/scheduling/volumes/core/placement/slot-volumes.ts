@@ -1,6 +1,6 @@
 /** The local volumes that the tasks of a slot have on a node. */
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
-import { type Node, nodeHostname } from "../../../../../shared/model/node.js";
+import type { Node } from "../../../../../shared/model/node.js";
 import type { Service } from "../../../../../shared/model/service.js";
 import { localVolumes } from "../../../../../shared/model/volumes/local-volumes.js";
 import { mountedName } from "../model/mounts.js";
@@ -17,16 +17,4 @@ export function volumeNamesOn(node: Node, { service, slot, template }: SlotVolum
   return localVolumes(template)
     .map((source) => mountedName(source, { service, slot }, node))
     .filter((name) => name !== undefined);
-}
-
-/** `volume "data" is on node host2`; undefined if the template has no local volumes. */
-export function describeVolumes(node: Node, volumes: SlotVolumes): string | undefined {
-  const names = volumeNamesOn(node, volumes);
-  const { Volumes: reported } = node.description ?? {};
-  const present = names.filter((name) => reported === undefined || Object.hasOwn(reported, name));
-  const shown = (present.length === 0 ? names : present).map((name) => `"${name}"`);
-  if (shown.length === 0) return undefined;
-  const list = shown.join(", ");
-  const subject = shown.length === 1 ? `volume ${list} is` : `volumes ${list} are`;
-  return `${subject} on node ${nodeHostname(node)}`;
 }

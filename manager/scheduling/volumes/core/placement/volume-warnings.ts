@@ -5,6 +5,7 @@ import { canarySettings } from "../../../../../shared/model/canary.js";
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
 import type { ServiceId } from "../../../../../shared/model/ids.js";
 import type { Node } from "../../../../../shared/model/node.js";
+import { replicatedKey } from "../../../../../shared/model/replicated-volumes.js";
 import { type Service, serviceName } from "../../../../../shared/model/service.js";
 import { isPlaced } from "../../../../../shared/model/task.js";
 import { shouldRun } from "../../../../../shared/model/task-state.js";
@@ -16,10 +17,9 @@ import {
   writableVolumes,
 } from "../../../../../shared/model/volumes/local-volumes.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { replicatedKey } from "../model/distributed.js";
 import { knowsItsSlot } from "../model/mounts.js";
 import { describeTwoWriters, startsFirst } from "../model/start-first.js";
-import { volumePlace } from "./volume-node.js";
+import { volumePlace } from "../volume-node.js";
 import { volumePeers } from "./volume-peers.js";
 
 /** @param view with the service as it was just created or updated */

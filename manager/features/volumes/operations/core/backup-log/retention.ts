@@ -15,8 +15,8 @@ import {
   operationOf,
   policyOf,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../../../scheduling/volumes/core/lookup/volume-group.js";
 import { hasMoment } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
+import { groupOf } from "../../../records/core/volume-group.js";
 import { attempt, change, changeOnce, type Run, type Step } from "../step.js";
 import { afterBackup } from "./first-verification.js";
 import { inPresentEpoch } from "./listing.js";

@@ -16,7 +16,7 @@ import {
   servicesOnShare,
 } from "../../../../../scheduling/volumes/core/model/distributed.js";
 import type { Overwriting } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
-import { haveStopped } from "../../../../../scheduling/volumes/core/placement/volume-stops.js";
+import { haveStopped } from "../../../../../scheduling/volumes/core/volume-stops.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
 import { UnchangedError } from "../../../backups/core/unchanged-error.js";
 import { describeKept, end } from "../backup-log/ending.js";

@@ -20,7 +20,6 @@ import { type Demand, demandOf } from "../../../../../scheduling/core/demand.js"
 import type { FilterFailure } from "../../../../../scheduling/core/filter-failure.js";
 import { filterFailures } from "../../../../../scheduling/core/filters.js";
 import { NodeLoad } from "../../../../../scheduling/core/node-load.js";
-import { networkDirectories } from "../../../../../scheduling/volumes/core/directories/directory-place.js";
 import {
   adviseRelocation,
   describeTie,
@@ -29,6 +28,7 @@ import {
 import { allOperations } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
 import { usersOf } from "../../../../../scheduling/volumes/core/lookup/volume-users.js";
 import type { VolumeUser } from "../../../../../scheduling/volumes/core/model/mounts.js";
+import { networkDirectories } from "../../../../../scheduling/volumes/core/volume-demands.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { holdersOf } from "../../../../images/core/image-use.js";
 import { slotsOf, tasksOfUser, volumeOf } from "../copies.js";

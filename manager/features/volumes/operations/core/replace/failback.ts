@@ -10,10 +10,10 @@ import { writableVolumes } from "../../../../../../shared/model/volumes/local-vo
 import type { Volume, VolumeCopy } from "../../../../../../shared/records/volume.js";
 import { waitUpTo } from "../../../../../leader/operations/core/step.js";
 import { blockingOperationOf } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../../../scheduling/volumes/core/lookup/volume-group.js";
 import { slotName } from "../../../../../scheduling/volumes/core/model/mounts.js";
 import { currentCopy } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
+import { groupOf } from "../../../records/core/volume-group.js";
 import { liveNodeOf, reportsCopy, slotsOf, tasksOfUser, volumeOf } from "../copies.js";
 import { roomRefusal } from "../nodes/service-fit.js";
 import { initialFields } from "../request.js";

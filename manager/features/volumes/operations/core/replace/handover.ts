@@ -15,7 +15,7 @@ import {
 } from "../../../../../leader/operations/core/step.js";
 import type { VolumeUser } from "../../../../../scheduling/volumes/core/model/mounts.js";
 import type { Committed } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
-import { volumePlace } from "../../../../../scheduling/volumes/core/placement/volume-node.js";
+import { volumePlace } from "../../../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { describeUnfinished, end } from "../backup-log/ending.js";
 import {

@@ -23,9 +23,9 @@ import {
   policyOf,
   repositoryFacts,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../../../scheduling/volumes/core/lookup/volume-group.js";
 import { currentCopy, isSpare } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StoreView } from "../../../../../store/core/view.js";
+import { groupOf } from "../../../records/core/volume-group.js";
 import { awaitsListing } from "../backup-log/listing.js";
 import { type Backup, usableBackups } from "../backup-log/moments.js";
 import { hasOptions, homeOf, slotsOf, tasksOfUser } from "../copies.js";

@@ -8,13 +8,13 @@ import { nodeHostname } from "../../../../../../shared/model/node.js";
 import type { Volume, VolumeCopy } from "../../../../../../shared/records/volume.js";
 import { fail, waitUpTo } from "../../../../../leader/operations/core/step.js";
 import { awaitedNodes } from "../../../../../scheduling/volumes/core/lookup/awaited-nodes.js";
-import { groupOf } from "../../../../../scheduling/volumes/core/lookup/volume-group.js";
 import { keptName } from "../../../../../scheduling/volumes/core/model/copy-names.js";
 import {
   isRecovery,
   type Replacement,
 } from "../../../../../scheduling/volumes/core/model/operation-kinds.js";
 import { describeSnapshot } from "../../../backups/core/snapshots.js";
+import { groupOf } from "../../../records/core/volume-group.js";
 import { end } from "../backup-log/ending.js";
 import { listedSnapshots, listRepository } from "../backup-log/listing.js";
 import { backupWarnings, chooseBackups, usableBackups } from "../backup-log/moments.js";

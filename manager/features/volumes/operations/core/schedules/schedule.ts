@@ -25,8 +25,8 @@ import {
   repositoryFacts,
   volumesNamed,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../../../scheduling/volumes/core/lookup/volume-group.js";
 import type { StoreView } from "../../../../../store/core/view.js";
+import { groupOf } from "../../../records/core/volume-group.js";
 import { FIRST_RETRY_MS, isLasting, lastFailure } from "../backup-log/failures.js";
 import { firstVerificationMs, hashPolicies } from "../backup-log/first-verification.js";
 import { awaitsListing, inPresentEpoch } from "../backup-log/listing.js";

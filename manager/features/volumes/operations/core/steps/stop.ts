@@ -16,7 +16,7 @@ import {
   haveStopped,
   isBoundByMinimums,
   tasksOn,
-} from "../../../../../scheduling/volumes/core/placement/volume-stops.js";
+} from "../../../../../scheduling/volumes/core/volume-stops.js";
 import { homeOf, requireHome, untilConnected, volumeOf } from "../copies.js";
 import { change, orderEffect, perform, type Run, type Step } from "../step.js";
 import { copyParts, makeRoom, type RunWithParts } from "./parts.js";

@@ -18,15 +18,15 @@ import {
   allVolumes,
   nodeOfCopy,
 } from "../../../../../scheduling/volumes/core/lookup/read-volumes.js";
-import { groupOf } from "../../../../../scheduling/volumes/core/lookup/volume-group.js";
 import {
   anonymousCopies,
   type AnonymousCopy,
 } from "../../../../../scheduling/volumes/core/model/anonymous-volumes.js";
 import { isReplica } from "../../../../../scheduling/volumes/core/model/volume-state.js";
 import { volumeNamesOn } from "../../../../../scheduling/volumes/core/placement/slot-volumes.js";
-import { volumePlace } from "../../../../../scheduling/volumes/core/placement/volume-node.js";
+import { volumePlace } from "../../../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../../../store/core/view.js";
+import { groupOf } from "../../../records/core/volume-group.js";
 import { recoveryOf } from "../replace/recovery.js";
 
 /** The copies of named volumes that nodes of the cluster have, ordered by name and then by host. */

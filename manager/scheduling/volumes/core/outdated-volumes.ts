@@ -1,28 +1,28 @@
 /**
- * Decides whether a return to earlier specs would put a service back on a volume that lacks later writes.
+ * Would a return to earlier specs put a service back on a volume that lacks later writes?
  * Every kind of rollback asks here. Skep does not see writes, so it counts the time in which a task has served.
  */
-import type { Mount } from "../../../../../shared/docker-api/mount.js";
-import type { ServiceFrame } from "../../../../../shared/docker-api/service-spec.js";
-import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
-import { FailedPreconditionError } from "../../../../../shared/errors/cluster-error.js";
-import { backupSettingsOf } from "../../../../../shared/model/backup-policy.js";
-import { canaryRevision } from "../../../../../shared/model/canary.js";
-import { dataMounts } from "../../../../../shared/model/default-order.js";
+import type { Mount } from "../../../../shared/docker-api/mount.js";
+import type { ServiceFrame } from "../../../../shared/docker-api/service-spec.js";
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { FailedPreconditionError } from "../../../../shared/errors/cluster-error.js";
+import { backupSettingsOf } from "../../../../shared/model/backup-policy.js";
+import { canaryRevision } from "../../../../shared/model/canary.js";
+import { dataMounts } from "../../../../shared/model/default-order.js";
 import {
   type PreviousService,
   type Service,
   serviceName,
-} from "../../../../../shared/model/service.js";
-import { isTerminal } from "../../../../../shared/model/task-state.js";
+} from "../../../../shared/model/service.js";
+import { isTerminal } from "../../../../shared/model/task-state.js";
 import {
   localVolumes,
   volumesAreReplicated,
   volumesStay,
-} from "../../../../../shared/model/volumes/local-volumes.js";
-import type { VolumeWriter } from "../../../../../shared/records/volume.js";
-import type { StoreView } from "../../../../store/core/view.js";
-import { listRecords } from "../../../../store/records/core/read-records.js";
+} from "../../../../shared/model/volumes/local-volumes.js";
+import type { VolumeWriter } from "../../../../shared/records/volume.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { listRecords } from "../../../store/records/core/read-records.js";
 import {
   canServe,
   hasServed,
@@ -31,7 +31,7 @@ import {
   presentMounts,
   SERVING_AFTER_MS,
   writtenMounts,
-} from "./volume-use.js";
+} from "./model/volume-use.js";
 
 export interface EarlierSpec {
   readonly frame: ServiceFrame;

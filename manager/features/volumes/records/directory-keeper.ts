@@ -2,19 +2,22 @@
  * The leader's loop that stores on which hosts the slots have their directories, so that the cluster remembers
  * it when the tasks and services that showed it are gone.
  */
-import type { Loop, LoopContext } from "../../leader/loops/loop.js";
-import { hasRoom } from "../../store/batches.js";
-import type { StoreEvent } from "../../store/core/change.js";
+import type { Loop, LoopContext } from "../../../leader/loops/loop.js";
+import {
+  DirectoryIndex,
+  progressOf,
+} from "../../../scheduling/volumes/core/directories/directory-index.js";
+import { epochOf } from "../../../scheduling/volumes/core/directories/reported-directories.js";
+import { hasRoom } from "../../../store/batches.js";
+import type { StoreEvent } from "../../../store/core/change.js";
 import {
   becameReadable,
   isReadableByManagers,
   RECORDS_FORMAT,
-} from "../../store/core/manager-formats.js";
-import type { StoreView } from "../../store/core/view.js";
-import type { Transaction } from "../../store/store-access.js";
-import { DirectoryIndex, progressOf } from "./core/directories/directory-index.js";
-import { planDirectories } from "./core/directories/plan-directories.js";
-import { epochOf } from "./core/directories/reported-directories.js";
+} from "../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../store/core/view.js";
+import type { Transaction } from "../../../store/store-access.js";
+import { planDirectories } from "./core/plan-directories.js";
 import { putDirectories } from "./write-volumes.js";
 
 export function directoryKeeper({ store }: LoopContext): Loop {

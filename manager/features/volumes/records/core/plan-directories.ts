@@ -2,10 +2,13 @@
 import { canonicalText } from "../../../../../shared/model/stable-hash.js";
 import { shouldRun } from "../../../../../shared/model/task-state.js";
 import type { DirectoriesFacts } from "../../../../../shared/records/directories.js";
+import {
+  DirectoryIndex,
+  progressOf,
+} from "../../../../scheduling/volumes/core/directories/directory-index.js";
+import { chosenNodeId } from "../../../../scheduling/volumes/core/directories/host-ties.js";
+import { userOfSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { userOfSlot } from "../model/mounts.js";
-import { DirectoryIndex, progressOf } from "./directory-index.js";
-import { chosenNodeId } from "./host-ties.js";
 
 /** @returns the facts of the slots whose records change */
 export function planDirectories(view: StoreView): Map<string, DirectoriesFacts> {

@@ -1,13 +1,13 @@
 /** Which records of a name the leader stores, and which it removes. */
-import { HOUR_MS } from "../../../../shared/core/time.js";
-import { canonicalText } from "../../../../shared/model/stable-hash.js";
-import type { Volume } from "../../../../shared/records/volume.js";
-import type { StoreView } from "../../../store/core/view.js";
-import { recordUse } from "./history/volume-use.js";
-import { operationOf } from "./lookup/read-volumes.js";
-import { VolumeIndex } from "./lookup/volume-index.js";
-import { isNumbered, userOfSlot } from "./model/mounts.js";
-import { mayHaveBackups } from "./model/volume-state.js";
+import { HOUR_MS } from "../../../../../shared/core/time.js";
+import { canonicalText } from "../../../../../shared/model/stable-hash.js";
+import type { Volume } from "../../../../../shared/records/volume.js";
+import { operationOf } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { VolumeIndex } from "../../../../scheduling/volumes/core/lookup/volume-index.js";
+import { isNumbered, userOfSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
+import { mayHaveBackups } from "../../../../scheduling/volumes/core/model/volume-state.js";
+import type { StoreView } from "../../../../store/core/view.js";
+import { recordUse } from "./record-use.js";
 
 /** Long enough for users to read why an operation failed that has left nothing else. */
 const HISTORY_MS = HOUR_MS;

@@ -1,41 +1,41 @@
 /**
- * The node that has the data of a slot: its local volumes, its directories or its anonymous volumes. A new
- * task of the slot is bound to that node, so that it does not start elsewhere without its data.
+ * Where may the task of a slot run? On the node that has its local volumes, its directories or its anonymous
+ * volumes. A new task of the slot is bound to that node, so that it does not start elsewhere without its data.
  */
-import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
-import { describeNodeState, nodeHostname } from "../../../../../shared/model/node.js";
-import { isOneOff } from "../../../../../shared/model/one-off.js";
-import { type Service, serviceName } from "../../../../../shared/model/service.js";
-import { isHeldBack, isPlaced, type Task } from "../../../../../shared/model/task.js";
-import { isTerminal, observedRank, shouldRun } from "../../../../../shared/model/task-state.js";
-import { hostDirectories } from "../../../../../shared/model/volumes/host-directories.js";
+import { matchesNode, parseConstraints } from "../../../../shared/model/constraint.js";
+import { isOneOff } from "../../../../shared/model/one-off.js";
+import { type Service, serviceName } from "../../../../shared/model/service.js";
+import { isHeldBack, isPlaced, type Task } from "../../../../shared/model/task.js";
+import { isTerminal, observedRank, shouldRun } from "../../../../shared/model/task-state.js";
+import { hostDirectories } from "../../../../shared/model/volumes/host-directories.js";
 import {
   hasOneCopy,
   localVolumes,
   volumesStay,
-} from "../../../../../shared/model/volumes/local-volumes.js";
-import type { StoreView } from "../../../../store/core/view.js";
-import { DirectoryIndex } from "../directories/directory-index.js";
+} from "../../../../shared/model/volumes/local-volumes.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { DirectoryIndex } from "./directories/directory-index.js";
 import {
   anonymousTie,
   chosenNodeId,
   conflictingNode,
-  describeWait,
   directoryTies,
   type HostTie,
-} from "../directories/host-ties.js";
-import { awaitedNodes } from "../lookup/awaited-nodes.js";
-import { blockingOperationOf, sameNameVolumes } from "../lookup/read-volumes.js";
-import { namesOfSlot } from "../lookup/volume-users.js";
-import { waitsForAnonymousVolumes } from "../model/anonymous-volumes.js";
-import { namesOfTask, slotName, sourcesOf, userOfTask, type VolumeUser } from "../model/mounts.js";
-import { currentCopy } from "../model/volume-state.js";
-import { oneOffPlace } from "./one-off-place.js";
-import { ANYWHERE, SlotPlacement, type VolumePlace } from "./slot-placement.js";
-import { describeVolumes, type SlotVolumes } from "./slot-volumes.js";
-import { volumePeers } from "./volume-peers.js";
+} from "./directories/host-ties.js";
+import { awaitedNodes } from "./lookup/awaited-nodes.js";
+import { blockingOperationOf, sameNameVolumes } from "./lookup/read-volumes.js";
+import { namesOfSlot } from "./lookup/volume-users.js";
+import { waitsForAnonymousVolumes } from "./model/anonymous-volumes.js";
+import { namesOfTask, slotName, sourcesOf, userOfTask, type VolumeUser } from "./model/mounts.js";
+import { currentCopy } from "./model/volume-state.js";
+import { oneOffPlace } from "./placement/one-off-place.js";
+import { ANYWHERE, SlotPlacement, type VolumePlace } from "./placement/slot-placement.js";
+import type { SlotVolumes } from "./placement/slot-volumes.js";
+import { volumePeers } from "./placement/volume-peers.js";
+import { waitForReports, withDirectories } from "./placement/with-directories.js";
 import { stopReason } from "./volume-stops.js";
-import { waitForReports, withDirectories } from "./with-directories.js";
+
+export type { VolumePlace };
 
 export function volumePlace(
   view: StoreView,
@@ -93,6 +93,13 @@ export function mayStayOnNode(view: StoreView, service: Service, revision: numbe
   );
 }
 
+/** Whether `usesWrongCopy` can hold for a task of the service that has no volumes. */
+export function mayLeaveDirectories(view: StoreView, service: Service): boolean {
+  const directories = view.index(DirectoryIndex);
+  const name = serviceName(service.frame);
+  return directories.isRelocated(name) || directories.hasConflict(name);
+}
+
 /** The directories or the anonymous volumes that decide the slot's node. Named volumes take precedence over anonymous ones. */
 export function tieOfSlot(
   view: StoreView,
@@ -107,18 +114,6 @@ export function tieOfSlot(
     chosenNodeId(view, user) !== undefined ||
     placeOfNamedVolumes(view, user, revision) !== ANYWHERE;
   return isDecided ? undefined : tie;
-}
-
-/**
- * Says why a task waits for its node, with the remedy; undefined unless directories or anonymous volumes tie it there.
- * @param state a phrase that follows "which"
- */
-export function describeTiedTask(view: StoreView, task: Task, state: string): string | undefined {
-  const user = userOfTask(view, task);
-  const tie = user && tieOfSlot(view, user, task.revision);
-  return tie !== undefined && tie.nodeId === task.nodeId
-    ? describeWait(view, tie, state)
-    : undefined;
 }
 
 function placeOfNamedVolumes(
@@ -174,18 +169,6 @@ export function staysOnNode(view: StoreView, task: Task, revision = task.revisio
   const user = userOfTask(view, task);
   if (user === undefined) return false;
   return task.nodeId === volumePlace(view, user.service, user.slot, revision).nodeId;
-}
-
-/** Names the volumes that keep a task on a node that is down. Returns undefined for any other task. */
-export function whyTaskStaysOnDownNode(view: StoreView, task: Task): string | undefined {
-  const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
-  if (node?.status.state !== "down" || !shouldRun(task.desired)) return undefined;
-  const service = view.service(task.serviceId);
-  if (service === undefined || !staysOnNode(view, task)) return undefined;
-  const tied = describeTiedTask(view, task, describeNodeState(node));
-  if (tied !== undefined) return tied;
-  const template = view.revision(service.id, task.revision)?.template ?? {};
-  return `${describeVolumes(node, { service, slot: task.slot, template }) ?? `it was relocated to node ${nodeHostname(node)}`}, which ${describeNodeState(node)}`;
 }
 
 /** Release 0.1.0 reports no volumes, so they have no records: its node has those of the slot's last task. */

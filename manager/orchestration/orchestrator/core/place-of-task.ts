@@ -1,49 +1,23 @@
 /**
- * The anonymous volumes that a new task takes over from its slot. If it does not wait for their node, it still
- * goes there while that accepts it.
+ * The node to which a new task is bound for its data. If it does not wait for the node of its anonymous
+ * volumes, it still goes there while that accepts it.
  */
 import type { NodeId } from "../../../../shared/model/ids.js";
 import { isDown, type Node } from "../../../../shared/model/node.js";
+import { hasMembers } from "../../../../shared/model/replicated-volumes.js";
 import type { Service } from "../../../../shared/model/service.js";
 import { isPlaced, type Task } from "../../../../shared/model/task.js";
 import { shouldRun } from "../../../../shared/model/task-state.js";
-import {
-  canInherit,
-  copiesToInherit,
-  inheritedCopies,
-  mountedCopies,
-} from "../../../scheduling/volumes/core/model/anonymous-volumes.js";
-import { hasMembers } from "../../../scheduling/volumes/core/model/distributed.js";
-import type { VolumePlace } from "../../../scheduling/volumes/core/placement/slot-placement.js";
-import { tieOfSlot, volumePlace } from "../../../scheduling/volumes/core/placement/volume-node.js";
+import { nodeOfInheritedVolumes } from "../../../scheduling/volumes/core/inherited-volumes.js";
+import { type VolumePlace, volumePlace } from "../../../scheduling/volumes/core/volume-node.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { Destinations } from "./destinations.js";
-import { type SlotKey, slotKey } from "./slot.js";
+import type { SlotKey } from "./slot.js";
 
 interface UnplacedTask {
   readonly slot: SlotKey;
   readonly revision: number;
   readonly inheritedVolumes?: readonly string[] | undefined;
-}
-
-/** The names of the volumes for a new task that starts after the others of its slot have stopped. */
-export function volumesToInherit(
-  view: StoreView,
-  service: Service,
-  slot: SlotKey,
-  revision: number,
-): string[] {
-  return copiesToInherit(view, { service, slot }, revision)
-    .map(({ Name }) => Name)
-    .sort();
-}
-
-/** Whether one of these tasks has anonymous volumes that its successor would take over. */
-export function passVolumesOn(view: StoreView, service: Service, tasks: readonly Task[]): boolean {
-  const hasVolumes = (task: Task): boolean =>
-    mountedCopies(view, task).length > 0 ||
-    (task.inheritedVolumes !== undefined && task.ranAtMs === undefined);
-  return tasks.some(hasVolumes) && canInherit(view, service, service.revision);
 }
 
 /** The place of a task that has no node yet. Its named volumes take precedence over the inherited ones. */
@@ -57,20 +31,9 @@ export function placeOfTask(view: StoreView, service: Service, task: UnplacedTas
   return nodeId === undefined ? place : { nodeId };
 }
 
-/**
- * Whether the task was sent to another node while its slot's volumes seemed untouched, and they no longer are.
- * It has not started, because it waits for its predecessor's end, and the host reports the volumes before that.
- */
-export function leavesDataBehind(view: StoreView, service: Service, task: Task): boolean {
-  if (task.desired !== "ready" || task.inheritedVolumes === undefined || !isPlaced(task))
-    return false;
-  const tie = tieOfSlot(view, { service, slot: slotKey(task) }, task.revision);
-  return tie?.kind === "anonymous volume" && tie.nodeId !== task.nodeId;
-}
-
 /** The node with the inherited volumes, if it has room once the task's predecessors have stopped. */
 function preferredNode(view: StoreView, service: Service, task: UnplacedTask): NodeId | undefined {
-  const node = inheritedCopies(view, task)[0]?.node;
+  const node = nodeOfInheritedVolumes(view, task);
   if (node === undefined || isDown(node)) return undefined;
   const isIgnored = (other: Task): boolean =>
     !isPlaced(other) ||

@@ -3,18 +3,21 @@ import type { HostData } from "../../../../../shared/docker-api/host-data.js";
 import type { NodeId } from "../../../../../shared/model/ids.js";
 import { isOneOff } from "../../../../../shared/model/one-off.js";
 import { isOnNetwork } from "../../../../../shared/model/volumes/host-directories.js";
-import type { StoreView } from "../../../../store/core/view.js";
-import { DirectoryIndex } from "../directories/directory-index.js";
+import { DirectoryIndex } from "../../../../scheduling/volumes/core/directories/directory-index.js";
 import {
   adviseRelocation,
   type HostTie,
   relocateCommand,
   slotsOfService,
   tieOf,
-} from "../directories/host-ties.js";
-import { isInUse, type SlotDirectory } from "../directories/mounted-directories.js";
-import { parseSlot, slotName } from "../model/mounts.js";
-import { tieOfSlot } from "./volume-node.js";
+} from "../../../../scheduling/volumes/core/directories/host-ties.js";
+import {
+  isInUse,
+  type SlotDirectory,
+} from "../../../../scheduling/volumes/core/directories/mounted-directories.js";
+import { parseSlot, slotName } from "../../../../scheduling/volumes/core/model/mounts.js";
+import { tieOfSlot } from "../../../../scheduling/volumes/core/volume-node.js";
+import type { StoreView } from "../../../../store/core/view.js";
 
 type Use = "used" | "unused";
 

@@ -2,18 +2,18 @@
  * The leader's loop that stores the records of volumes as readers see them, so that the cluster remembers
  * which copy is current when the tasks and nodes that showed it are gone. It gives no orders to nodes.
  */
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import { type Node, readableFormat } from "../../../shared/model/node.js";
-import type { KeyedLoop, LoopContext } from "../../leader/loops/loop.js";
-import { WorkQueue } from "../../leader/loops/work-queue.js";
-import { hasRoom } from "../../store/batches.js";
-import type { StoreEvent } from "../../store/core/change.js";
-import { isReadableByManagers, RECORDS_FORMAT } from "../../store/core/manager-formats.js";
-import type { StoreView } from "../../store/core/view.js";
-import type { Transaction } from "../../store/store-access.js";
-import { repositoryFacts } from "./core/lookup/read-volumes.js";
-import { VolumeIndex } from "./core/lookup/volume-index.js";
-import { namesOfTask } from "./core/model/mounts.js";
+import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import { type Node, readableFormat } from "../../../../shared/model/node.js";
+import type { KeyedLoop, LoopContext } from "../../../leader/loops/loop.js";
+import { WorkQueue } from "../../../leader/loops/work-queue.js";
+import { repositoryFacts } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { VolumeIndex } from "../../../scheduling/volumes/core/lookup/volume-index.js";
+import { namesOfTask } from "../../../scheduling/volumes/core/model/mounts.js";
+import { hasRoom } from "../../../store/batches.js";
+import type { StoreEvent } from "../../../store/core/change.js";
+import { isReadableByManagers, RECORDS_FORMAT } from "../../../store/core/manager-formats.js";
+import type { StoreView } from "../../../store/core/view.js";
+import type { Transaction } from "../../../store/store-access.js";
 import { planRecords } from "./core/plan-records.js";
 import { putRepository, putVolume, removeVolume } from "./write-volumes.js";
 

@@ -1,26 +1,26 @@
-/** Which tasks the operations on volumes have stopped. */
-import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
-import { isBackupHelper } from "../../../../../shared/model/backup.js";
-import type { ServiceId, TaskId } from "../../../../../shared/model/ids.js";
-import type { Service } from "../../../../../shared/model/service.js";
-import { type Task, waitsForHold } from "../../../../../shared/model/task.js";
-import { localVolumes } from "../../../../../shared/model/volumes/local-volumes.js";
-import { sharedVolumes } from "../../../../../shared/model/volumes/shared-volumes.js";
-import type { Volume } from "../../../../../shared/records/volume.js";
+/** Must a task stop, or stay stopped, for an operation on its volumes? */
+import type { TaskSpec } from "../../../../shared/docker-api/task-spec.js";
+import { isBackupHelper } from "../../../../shared/model/backup.js";
+import type { NodeId, ServiceId, TaskId } from "../../../../shared/model/ids.js";
+import type { Service } from "../../../../shared/model/service.js";
+import { type Task, waitsForHold } from "../../../../shared/model/task.js";
+import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
+import { sharedVolumes } from "../../../../shared/model/volumes/shared-volumes.js";
+import type { Volume } from "../../../../shared/records/volume.js";
 import type {
   LocalBackup,
   Move,
   Stop,
   VolumeOperation,
-} from "../../../../../shared/records/volume-operation.js";
-import { isOnDownNode } from "../../../../store/core/task-counts.js";
-import type { StoreView } from "../../../../store/core/view.js";
-import { operationsWithStop } from "../lookup/read-operations.js";
-import { allOperations, findDistributed, findVolume } from "../lookup/read-volumes.js";
-import { tasksOfVolume, volumesOfSlot } from "../lookup/volume-users.js";
-import { tasksOnShare } from "../model/distributed.js";
-import type { VolumeUser } from "../model/mounts.js";
-import { isDistributed, stopOf } from "../model/operation-kinds.js";
+} from "../../../../shared/records/volume-operation.js";
+import { isOnDownNode } from "../../../store/core/task-counts.js";
+import type { StoreView } from "../../../store/core/view.js";
+import { operationsWithStop } from "./lookup/read-operations.js";
+import { allOperations, findDistributed, findVolume, operationOf } from "./lookup/read-volumes.js";
+import { tasksOfVolume, volumesOfSlot } from "./lookup/volume-users.js";
+import { tasksOnShare } from "./model/distributed.js";
+import type { VolumeUser } from "./model/mounts.js";
+import { isCommitted, isDistributed, stopOf } from "./model/operation-kinds.js";
 
 /** Why no task of this slot and revision may start now; undefined if they may. */
 export function stopReason(
@@ -69,6 +69,18 @@ export function holdsOfTasks(view: StoreView, serviceId: ServiceId): ReadonlyMap
   return holds;
 }
 
+/** Whether an operation on a volume of the slot has committed. */
+export function hasCommittedOperation(
+  view: StoreView,
+  service: Service,
+  slot: VolumeUser["slot"],
+  revision: number,
+): boolean {
+  return volumesOfSlot(view, service, slot, revision).some(({ key }) =>
+    isCommitted(operationOf(view, key)),
+  );
+}
+
 function canBeStopped(template: TaskSpec): boolean {
   return localVolumes(template).length > 0 || sharedVolumes(template).length > 0;
 }
@@ -109,4 +121,15 @@ export function tasksOn(view: StoreView, keys: readonly string[]): readonly Task
     .flatMap((volume) =>
       volume.policy?.distributed ? tasksOnShare(view, volume.name) : tasksOfVolume(view, volume),
     );
+}
+
+/** The ids of the holds that each node may keep. */
+export function holdsByNode(view: StoreView): ReadonlyMap<NodeId, readonly string[]> {
+  const holds = new Map<NodeId, string[]>();
+  for (const { operation, stop } of operationsWithStop(view)) {
+    const copies = operation.volumes.flatMap((key) => findVolume(view, key)?.copies ?? []);
+    for (const nodeId of new Set(copies.map((copy) => copy.nodeId)))
+      holds.set(nodeId, [...(holds.get(nodeId) ?? []), stop.holdId]);
+  }
+  return holds;
 }

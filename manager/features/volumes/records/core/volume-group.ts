@@ -1,12 +1,12 @@
 /** Which volumes are used together, and are therefore backed up, restored and moved together. */
 import type { Volume } from "../../../../../shared/records/volume.js";
+import { findVolume } from "../../../../scheduling/volumes/core/lookup/read-volumes.js";
+import { VolumeIndex } from "../../../../scheduling/volumes/core/lookup/volume-index.js";
+import { usersOf, volumesOfUser } from "../../../../scheduling/volumes/core/lookup/volume-users.js";
+import { slotName, userOfSlot } from "../../../../scheduling/volumes/core/model/mounts.js";
+import { currentCopy } from "../../../../scheduling/volumes/core/model/volume-state.js";
 import type { StateIndex } from "../../../../store/core/state-index.js";
 import type { StoreView } from "../../../../store/core/view.js";
-import { slotName, userOfSlot } from "../model/mounts.js";
-import { currentCopy } from "../model/volume-state.js";
-import { findVolume } from "./read-volumes.js";
-import { VolumeIndex } from "./volume-index.js";
-import { usersOf, volumesOfUser } from "./volume-users.js";
 
 /** The volume and all that slots use together with it, ordered by key. Empty for an unknown key. */
 export function groupOf(view: StoreView, key: string): readonly Volume[] {

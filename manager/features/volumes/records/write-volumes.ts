@@ -1,11 +1,11 @@
 /** Stores the records of volumes, of directories and of the repository. Nothing is written if nothing has changed. */
-import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
-import type { RepositoryFacts } from "../../../shared/records/backups.js";
-import type { DirectoriesFacts } from "../../../shared/records/directories.js";
-import type { Volume } from "../../../shared/records/volume.js";
-import { findRecord } from "../../store/records/core/read-records.js";
-import { createRecord, removeRecord, updateRecord } from "../../store/records/write-records.js";
-import type { Transaction } from "../../store/store-access.js";
+import { CLUSTER_BACKUP } from "../../../../shared/model/backup.js";
+import type { RepositoryFacts } from "../../../../shared/records/backups.js";
+import type { DirectoriesFacts } from "../../../../shared/records/directories.js";
+import type { Volume } from "../../../../shared/records/volume.js";
+import { findRecord } from "../../../store/records/core/read-records.js";
+import { createRecord, removeRecord, updateRecord } from "../../../store/records/write-records.js";
+import type { Transaction } from "../../../store/store-access.js";
 
 const REMOVABLE_FACTS = {
   policy: undefined,
