@@ -69,6 +69,9 @@ export interface CommandGroup {
 
 export type Subcommand = Command | CommandGroup;
 
+/** An example of `--help`: what it does, and a line for a shell. */
+export type Example = readonly [comment: string, line: string];
+
 export function defineCommand<F extends FlagSet>(definition: CommandDefinition<F>): Command {
   const flagPosition = definition.flagPosition ?? "anywhere";
   return {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 
 import { describe, expect, test } from "vitest";
 
-import { SETTINGS as OWN_SETTINGS } from "../shared/model/settings/settings.js";
+import { SETTINGS as OWN_SETTINGS } from "../shared/settings/core/settings.js";
 import type { Command } from "./command.js";
 import { COMMAND_TREE, findSubcommand } from "./command-tree.js";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { splitRoute } from "../shared/docker-api/route-request.js";
+import { splitRoute } from "../shared/route-request.js";
 import { filesOfRouteTypes } from "../test/setup/route-types.js";
 import { ownerOf } from "./api/core/route-owner.js";
 import { asRouted, RouteRules } from "./api/core/route-rules.js";

@@ -4,8 +4,8 @@
  */
 import type { Difference } from "./docker-api/stack-plan.js";
 import { MAP_FIELDS } from "./model/comparable-spec.js";
-import { settingOf } from "./model/settings/find-setting.js";
 import { MARKS } from "./model/settings/marks.js";
+import { settingOf } from "./settings/core/find-setting.js";
 
 const LABEL = /^(?:TaskTemplate\.)?(?:ContainerSpec\.)?Labels\.(.*)$/s;
 const FREE_TEXT = /(?:^|\.)(?:(?:Command|Args|Healthcheck\.Test)$|LogDriver\.Options\.)/;

@@ -13,14 +13,14 @@ import type { Route } from "../manager/api/route.js";
 import { checkSettings } from "../manager/api/swarm/core/check-settings.js";
 import { API_ROUTES } from "../manager/api-routes.js";
 import { flagParser } from "../node/config/flags.js";
-import { splitRoute } from "../shared/docker-api/route-request.js";
 import {
   COMPOSE_SECTIONS,
   type Group,
   type Setting,
   taughtLabel,
 } from "../shared/model/settings/setting.js";
-import { GROUPS } from "../shared/model/settings/settings.js";
+import { splitRoute } from "../shared/route-request.js";
+import { GROUPS } from "../shared/settings/core/settings.js";
 import { allCommands } from "./setup/command-lines.js";
 import { emptyScrape } from "./setup/empty-scrape.js";
 import { filesOfRouteTypes } from "./setup/route-types.js";
@@ -43,7 +43,7 @@ test.each([
 test("cli/daemon/repeatable-writes.ts is up to date", async () => {
   const lines = [
     "/** The routes that declare `isRepeatable`. Written by test/reference.test.ts. Do not edit. */",
-    'import type { ApiRoute } from "../../shared/docker-api/api-routes.js";',
+    'import type { ApiRoute } from "../../shared/api-routes.js";',
     "",
     "export const REPEATABLE_WRITES: ReadonlySet<ApiRoute> = new Set<ApiRoute>([",
     ...routesByPath()

@@ -8,8 +8,6 @@ import { CREATE_FLAGS } from "../cli/commands/service/create-flags.js";
 import { updateCommand as swarmUpdateCommand } from "../cli/commands/swarm/update.js";
 import type { Shape } from "../cli/stacks/core/shape.js";
 import { composeFile } from "../cli/stacks/schema/compose-file.js";
-import { labelWarnings } from "../shared/model/settings/check-labels.js";
-import { settingOf } from "../shared/model/settings/find-setting.js";
 import { MARKS } from "../shared/model/settings/marks.js";
 import {
   COMPOSE_SECTIONS,
@@ -17,7 +15,9 @@ import {
   taughtLabel,
   valueProblem,
 } from "../shared/model/settings/setting.js";
-import { SETTINGS } from "../shared/model/settings/settings.js";
+import { labelWarnings } from "../shared/settings/core/check-labels.js";
+import { settingOf } from "../shared/settings/core/find-setting.js";
+import { SETTINGS } from "../shared/settings/core/settings.js";
 
 test.each(SETTINGS)("$label is known in its place, and only there", (setting) => {
   const labels = { [setting.label]: "" };

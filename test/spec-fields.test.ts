@@ -21,7 +21,7 @@ import { SecretSpec } from "../shared/docker-api/secret.js";
 import { ServiceSpec } from "../shared/docker-api/service-spec.js";
 import { SwarmInitRequest, SwarmJoinRequest, SwarmSpec } from "../shared/docker-api/swarm-spec.js";
 import { TaskSpec } from "../shared/docker-api/task-spec.js";
-import { composeKeyOf } from "../shared/model/compose-keys.js";
+import { composeKeyOf } from "../shared/settings/core/compose-keys.js";
 import { GO_STRUCTS } from "../shared/template/core/go-types.js";
 import type { PlaceholderValues } from "../shared/template/core/placeholders.js";
 import { containerConfig } from "../worker/engine/docker/container-config.js";

@@ -1,7 +1,7 @@
 /** The order of the troubles. Those of one round are independent, and run at the same time. */
 import { InvalidArgumentError } from "../../shared/errors/cluster-error.js";
-import { NO_ROOM_TO_SCALE } from "../autoscaling/trouble.js";
 import { EXPIRING_ROOT, GROWING_DISK, STUCK_BACKUP } from "./ageing.js";
+import { NO_ROOM_TO_SCALE } from "./autoscaling/no-room.js";
 import {
   EXPIRING_CLIENT,
   EXPIRING_ROUTE,

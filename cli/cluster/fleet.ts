@@ -2,8 +2,8 @@
  * The hosts that one `skep cluster` command works on: logged in and inspected, with the cluster that
  * they are in, and a line of progress for each.
  */
+import type { JsonRoute, ResponseOf } from "../../shared/api-routes.js";
 import { SECOND_MS } from "../../shared/core/time.js";
-import type { JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
 import type { Swarm } from "../../shared/docker-api/swarm-spec.js";
 import type { SystemInfo } from "../../shared/docker-api/system.js";
 import {

@@ -1,5 +1,5 @@
 /** The API through several managers, for commands that reboot or remove some of them. */
-import type { JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
+import type { JsonRoute, ResponseOf } from "../../shared/api-routes.js";
 import type { Operation } from "../../shared/docker-api/operation.js";
 import { ClusterError, FailedPreconditionError } from "../../shared/errors/cluster-error.js";
 import type { CommandContext } from "../context.js";

@@ -11,6 +11,7 @@ import { filterQuery } from "../flags/filter.js";
 import { toggle } from "../flags/numbers.js";
 import { cut } from "../flags/parse-line.js";
 import { createNameResolver } from "../output/name-resolver.js";
+import { LOG_FLAGS, type LogTarget, logTargetOf, printLogs } from "../output/print-logs.js";
 import { shortTaskName } from "../output/short-task-name.js";
 import {
   type DeployedStack,
@@ -20,13 +21,7 @@ import {
 } from "../stacks/deployed-services.js";
 import { PROJECT_FLAGS } from "../stacks/file-flags.js";
 import { scopedName } from "../stacks/specs/stack-names.js";
-import {
-  findForgotten,
-  LOG_FLAGS,
-  type LogTarget,
-  logTargetOf,
-  printLogs,
-} from "./service/logs.js";
+import { findForgotten } from "./service/logs.js";
 import { printEachLog } from "./stack/logs.js";
 import { INDEX_FLAG, replicasOf } from "./task-reference.js";
 

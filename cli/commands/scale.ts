@@ -1,10 +1,10 @@
 /** `skep scale`: sets the number of replicas of the project's services. */
 import type { Service } from "../../shared/docker-api/service-spec.js";
-import { isAutoscaled } from "../../shared/model/scaling.js";
 import { isScheduled } from "../../shared/model/schedule.js";
 import { isJob, serviceName } from "../../shared/model/service.js";
 import { shortName } from "../../shared/model/stack.js";
 import type { Dependent } from "../../shared/rollout/core/dependency.js";
+import { isAutoscaled } from "../../shared/settings/core/replica-range.js";
 import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../command.js";
 import { type CommandContext, printLine } from "../context.js";
 import { UsageError } from "../errors.js";

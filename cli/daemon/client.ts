@@ -9,25 +9,25 @@ import {
 } from "node:http";
 import type { Duplex, Readable } from "node:stream";
 
-import { onAbort } from "../../shared/async/signals.js";
 import type {
   ApiRoute,
   JsonRoute,
   LineOf,
   ResponseOf,
   RouteWith,
-} from "../../shared/docker-api/api-routes.js";
+} from "../../shared/api-routes.js";
+import { onAbort } from "../../shared/async/signals.js";
 import type { JsonText } from "../../shared/docker-api/json-text.js";
+import { jsonLines } from "../../shared/engine/engine-messages.js";
+import type { Clock } from "../../shared/ports/clock.js";
+import { systemClock } from "../../shared/ports/system-clock.js";
 import {
   type OptionsArgument,
   type Query,
   type RouteInput,
   routeUrl,
   splitRoute,
-} from "../../shared/docker-api/route-request.js";
-import { jsonLines } from "../../shared/engine/engine-messages.js";
-import type { Clock } from "../../shared/ports/clock.js";
-import { systemClock } from "../../shared/ports/system-clock.js";
+} from "../../shared/route-request.js";
 import { textLines } from "../../shared/text-lines.js";
 import { DaemonResponseError } from "../errors.js";
 import { type ConnectionOptions, Connector } from "./connection.js";

@@ -3,10 +3,10 @@
  * a manager. No command has a loop of its own for that. All attempts of a write have one request id,
  * by which the managers apply it once.
  */
+import type { ApiRoute } from "../../shared/api-routes.js";
 import { abortable } from "../../shared/async/signals.js";
 import { type BackOff, backOffMs } from "../../shared/core/back-off.js";
 import { MINUTE_MS, SECOND_MS } from "../../shared/core/time.js";
-import type { ApiRoute } from "../../shared/docker-api/api-routes.js";
 import { ClusterError, OutcomeUnknownError } from "../../shared/errors/cluster-error.js";
 import type { Clock } from "../../shared/ports/clock.js";
 import { DaemonResponseError, DaemonUnreachableError, SshError, TlsError } from "../errors.js";

@@ -1,5 +1,5 @@
 /** The routes that declare `isRepeatable`. Written by test/reference.test.ts. Do not edit. */
-import type { ApiRoute } from "../../shared/docker-api/api-routes.js";
+import type { ApiRoute } from "../../shared/api-routes.js";
 
 export const REPEATABLE_WRITES: ReadonlySet<ApiRoute> = new Set<ApiRoute>([
   "POST /auth",

@@ -1,6 +1,6 @@
 /** Asks a manager what the loss of nodes would do. */
 import type { JudgedLoss } from "../../shared/docker-api/drill.js";
-import type { Query } from "../../shared/docker-api/route-request.js";
+import type { Query } from "../../shared/route-request.js";
 import type { Client } from "../daemon/client.js";
 import { withVerdicts } from "../earlier-releases/drill-verdicts.js";
 import { explainMissingRoute } from "../earlier-releases/missing-routes.js";

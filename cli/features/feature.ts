@@ -4,10 +4,8 @@
  */
 import type { ServiceExplanation } from "../../shared/docker-api/plan-and-explain.js";
 import type { Service } from "../../shared/docker-api/service-spec.js";
-import type { Command, CommandGroup } from "../command.js";
+import type { Command, CommandGroup, Example } from "../command.js";
 import type { Client } from "../daemon/client.js";
-import type { Example } from "../help/examples.js";
-import type { Safeguard } from "../status/safeguard.js";
 
 export interface CliFeature {
   readonly groups?: readonly FeatureGroup[];
@@ -17,7 +15,7 @@ export interface CliFeature {
   /** What commands do not do, by their paths: see `help/caveats.ts`. */
   readonly caveats?: Readonly<Record<string, string>>;
   /** Asks the cluster for the feature's part of `skep status`. */
-  readonly readSafeguard?: (client: Client) => Promise<Safeguard>;
+  readonly readSafeguard?: (client: Client, wallMs: number) => Promise<Safeguard>;
   /** Returns what `skep service ls` adds to the numbers of replicas, by the ids of the services. */
   readonly readReplicaNotes?: (
     client: Client,
@@ -31,4 +29,21 @@ export interface CliFeature {
 export interface FeatureGroup extends CommandGroup {
   /** The command after which `skep --help` lists the group. */
   readonly listedAfter: string;
+}
+
+/** A feature's part of `skep status`. */
+export interface Safeguard {
+  /** Its fields in the output of `--format json`. */
+  readonly fields?: Readonly<Record<string, unknown>>;
+  /** Its line on the screen, below the line of the backups. */
+  readonly line?: { readonly label: string; readonly text: string };
+  /** The hint for a cluster that has not set it up. */
+  readonly missing?: MissingSafeguard;
+}
+
+export interface MissingSafeguard {
+  /** A word for scripts, such as `backups`. */
+  readonly Kind: string;
+  /** What is missing, with the command that adds it or that shows its page. */
+  readonly Message: string;
 }

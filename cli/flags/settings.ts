@@ -1,6 +1,5 @@
 /** The flags of Skep's own settings, from their table, and the labels that they set. */
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
-import { withStoredLabels } from "../../shared/model/settings/find-setting.js";
 import {
   flagNamed,
   isOff,
@@ -8,7 +7,8 @@ import {
   type Setting,
   valueProblem,
 } from "../../shared/model/settings/setting.js";
-import { SETTINGS } from "../../shared/model/settings/settings.js";
+import { withStoredLabels } from "../../shared/settings/core/find-setting.js";
+import { SETTINGS } from "../../shared/settings/core/settings.js";
 import { BadValueError, UsageError } from "../errors.js";
 import { bytes } from "./amounts.js";
 import { type CompletionSource, namesOf, words } from "./completion-sources.js";

@@ -1,12 +1,10 @@
 /** The examples of `--help`. A page shows those that run its command. */
+import type { Example } from "../command.js";
 import { CLI_FEATURES } from "../features/features.js";
 import { DATA_EXAMPLES } from "./examples/data.js";
 import { HOST_EXAMPLES } from "./examples/hosts.js";
 import { PROJECT_EXAMPLES } from "./examples/projects.js";
 import { FIRST_SERVICE_EXAMPLES, SERVICE_EXAMPLES } from "./examples/services.js";
-
-/** What it does, and a line for a shell. */
-export type Example = readonly [comment: string, line: string];
 
 export const EXAMPLES: readonly Example[] = [
   ...PROJECT_EXAMPLES,

@@ -1,6 +1,6 @@
 /** The order of `skep --help`: how to start, the commands of every day, and the others by subject. */
+import type { Example } from "../command.js";
 import { CLI_FEATURES } from "../features/features.js";
-import type { Example } from "./examples.js";
 
 export const GET_STARTED: readonly Example[] = [
   ["Turn three machines into a cluster", "skep cluster up admin@host1 admin@host2 admin@host3"],

@@ -1,9 +1,10 @@
 /** `--help`: usage, flags and subcommands, wrapped to the width of the terminal. */
 import type { Command } from "../command.js";
+import type { Example } from "../command.js";
 import type { Flag, FlagSet } from "../flags/flag.js";
 import { wrap, wrapMessage } from "../output/wrap.js";
 import { caveatOf } from "./caveats.js";
-import { type Example, examplesOf } from "./examples.js";
+import { examplesOf } from "./examples.js";
 import { EVERY_DAY, GET_STARTED, SUBJECTS } from "./first-page.js";
 
 /** The width without a terminal, and the maximum in one: longer lines are hard to read. */

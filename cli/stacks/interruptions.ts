@@ -2,13 +2,13 @@
 import { describeDifference } from "../../shared/differences.js";
 import type { ServiceSpec } from "../../shared/docker-api/service-spec.js";
 import type { Difference, ServiceStep } from "../../shared/docker-api/stack-plan.js";
-import { composeKeyOf } from "../../shared/model/compose-keys.js";
 import { isJob } from "../../shared/model/service.js";
 import { IMAGE_LABEL } from "../../shared/model/stack.js";
 import { parseStoreReference } from "../../shared/model/stored-image.js";
 import { localVolumes } from "../../shared/model/volumes/local-volumes.js";
 import { withoutConsequences } from "../../shared/plan-text/compose-differences.js";
 import { fileOf } from "../../shared/plan-text/service-changes.js";
+import { composeKeyOf } from "../../shared/settings/core/compose-keys.js";
 
 const IMAGE = "TaskTemplate.ContainerSpec.Image";
 

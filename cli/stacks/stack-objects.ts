@@ -1,7 +1,7 @@
 /** Finds the objects of a stack by their label. */
-import type { Query } from "../../shared/docker-api/route-request.js";
 import { ONE_OFF_STACK_LABEL } from "../../shared/model/one-off.js";
 import { STACK_LABEL } from "../../shared/model/stack.js";
+import type { Query } from "../../shared/route-request.js";
 import { filterQuery, type Filters, withFilter } from "../flags/filter.js";
 
 export function stackQuery(stack: string, filters: Filters = {}): string | undefined {

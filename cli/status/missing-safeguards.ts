@@ -9,13 +9,7 @@ import { docsCommand } from "../../shared/model/docs-command.js";
 import { routerSettings } from "../../shared/model/settings/table/router.js";
 import { someOf } from "../../shared/model/verdict.js";
 import { volumeNameOf } from "../../shared/model/volumes/volume-key.js";
-
-export interface MissingSafeguard {
-  /** `backups`, `archive`, `notifications`, `address`, or the kind of a feature. */
-  readonly Kind: string;
-  /** What is missing, with the command that adds it or that shows its page. */
-  readonly Message: string;
-}
+import type { MissingSafeguard } from "../features/feature.js";
 
 /** A part is undefined if the manager has not answered for it. Its safeguard is then not judged. */
 export interface ClusterSetUp {

@@ -6,16 +6,17 @@ import type { HostSummary, StackSummary } from "../../shared/docker-api/overview
 import type { Problem, Severity } from "../../shared/docker-api/problem.js";
 import { ClusterError, UnavailableError } from "../../shared/errors/cluster-error.js";
 import { NO_LEADER_REMEDY, worstSeverity } from "../../shared/model/status-text.js";
+import type { Clock } from "../../shared/ports/clock.js";
 import type { CommandContext } from "../context.js";
 import type { Client } from "../daemon/client.js";
 import { DaemonResponseError } from "../errors.js";
+import type { MissingSafeguard, Safeguard } from "../features/feature.js";
 import { CLI_FEATURES } from "../features/features.js";
 import { withNextStep } from "../help/next-steps.js";
 import { omitUndefined } from "../omit-undefined.js";
 import { isUnknownRoute, unless } from "../optional-answer.js";
 import { compareNaturally } from "../output/human.js";
-import { type MissingSafeguard, missingSafeguards } from "./missing-safeguards.js";
-import type { Safeguard } from "./safeguard.js";
+import { missingSafeguards } from "./missing-safeguards.js";
 
 /** A manager waits up to 25 s for a leader, and then gives a better reason than this limit. */
 const ANSWER_LIMIT_MS = 30 * SECOND_MS;
@@ -70,7 +71,7 @@ export async function readStatus({
     );
   });
   try {
-    return await askManager(client.with({ signal: requests.signal }));
+    return await askManager(client.with({ signal: requests.signal }), clock);
   } catch (error) {
     if (interrupted.aborted || !(error instanceof ClusterError)) throw error;
     return { status: { State: "unknown", ...explain(error) }, safeguards: [] };
@@ -79,13 +80,13 @@ export async function readStatus({
   }
 }
 
-async function askManager(client: Client): Promise<StatusReport> {
+async function askManager(client: Client, clock: Clock): Promise<StatusReport> {
   const { Open, Pending } = await client.request("GET /skep/v1/problems");
   const [hosts, stacks, backups, safeguards, volumes, webhooks, routes, swarm] = await Promise.all([
     client.request("GET /skep/v1/overview/hosts"),
     client.request("GET /skep/v1/overview/stacks"),
     client.request("GET /skep/v1/backups"),
-    readSafeguards(client),
+    readSafeguards(client, clock.wallMs()),
     // These only serve the hints, so their failure must not make the state unknown.
     unless("failed", client.request("GET /skep/v1/volumes")),
     unless("failed", client.request("GET /skep/v1/webhooks")),
@@ -107,8 +108,10 @@ async function askManager(client: Client): Promise<StatusReport> {
   return { status, safeguards };
 }
 
-function readSafeguards(client: Client): Promise<Safeguard[]> {
-  return Promise.all(CLI_FEATURES.flatMap(({ readSafeguard }) => readSafeguard?.(client) ?? []));
+function readSafeguards(client: Client, wallMs: number): Promise<Safeguard[]> {
+  return Promise.all(
+    CLI_FEATURES.flatMap(({ readSafeguard }) => readSafeguard?.(client, wallMs) ?? []),
+  );
 }
 
 function summarizeBackups({ Repository, Volumes }: BackupList): BackupSummary {

@@ -12,6 +12,7 @@ import {
   usedSpaceText,
 } from "../../shared/model/status-text.js";
 import { someOf } from "../../shared/model/verdict.js";
+import type { Safeguard } from "../features/feature.js";
 import { ellipsis } from "../output/human.js";
 import { renderTable } from "../output/table.js";
 import { type Layout, paragraph, problemLines, timeAgo } from "./problem-text.js";
@@ -35,7 +36,7 @@ export function statusPage({ safeguards, status }: StatusReport, layout: Layout)
           stackSection(status.Stacks, layout),
           [
             ...backupLines(status, layout),
-            ...safeguards.flatMap(({ lines }) => lines?.(layout) ?? []),
+            ...safeguards.flatMap((safeguard) => safeguardLines(safeguard, layout)),
             ...missingLines(status, layout),
           ],
         ];
@@ -124,6 +125,10 @@ function urlsText(urls: readonly string[], { detail }: Layout): string {
 function backupLines({ Backups }: KnownStatus, layout: Layout): string[] {
   if (!Backups.HasRepository) return [];
   return paragraph("Backups: ", describeBackups(Backups, layout), layout);
+}
+
+function safeguardLines({ line }: Safeguard, layout: Layout): string[] {
+  return line === undefined ? [] : paragraph(`${line.label}: `, line.text, layout);
 }
 
 function missingLines({ Missing }: KnownStatus, layout: Layout): string[] {

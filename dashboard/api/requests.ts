@@ -5,7 +5,7 @@ import type {
   LineOf,
   ResponseOf,
   RouteWith,
-} from "../../shared/docker-api/api-routes.js";
+} from "../../shared/api-routes.js";
 import type { ErrorResponse } from "../../shared/docker-api/replies.js";
 import {
   type OptionsArgument,
@@ -13,7 +13,7 @@ import {
   type RouteInput,
   routeUrl,
   splitRoute,
-} from "../../shared/docker-api/route-request.js";
+} from "../../shared/route-request.js";
 import { readLines } from "./streams.js";
 
 type RequestArguments<R extends ApiRoute> = OptionsArgument<RouteInput<NoInfer<R>>>;

@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 
 import type { UsagePoint } from "../../shared/docker-api/cluster-usage.js";
-import type { Query } from "../../shared/docker-api/route-request.js";
+import type { Query } from "../../shared/route-request.js";
 import { jsonOf } from "../api/requests.js";
 import { usePolled } from "../api/use-api.js";
 import { formatBytes, formatTime } from "./format.js";

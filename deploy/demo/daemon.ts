@@ -9,7 +9,7 @@ import {
   type RequestArguments,
   withOptions,
 } from "../../cli/daemon/client.js";
-import type { JsonRoute, ResponseOf } from "../../shared/docker-api/api-routes.js";
+import type { JsonRoute, ResponseOf } from "../../shared/api-routes.js";
 import { ClusterError } from "../../shared/errors/cluster-error.js";
 import { SKEPD } from "../lab/built-programs.js";
 import { DemoFailure } from "./demo-failure.js";

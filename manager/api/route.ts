@@ -8,8 +8,8 @@ import type { Readable } from "node:stream";
 import type { TSchema } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import type { ApiRoute, ApiRoutes, PathParameters } from "../../shared/docker-api/api-routes.js";
-import { splitRoute } from "../../shared/docker-api/route-request.js";
+import type { ApiRoute, ApiRoutes, PathParameters } from "../../shared/api-routes.js";
+import { splitRoute } from "../../shared/route-request.js";
 import type { ApiContext } from "./api-context.js";
 import type { RouteRule } from "./core/route-rules.js";
 

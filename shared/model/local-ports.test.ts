@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
+import { labelsProblem } from "../settings/core/check-labels.js";
 import { localPorts } from "./local-ports.js";
-import { labelsProblem } from "./settings/check-labels.js";
 
 test.each([
   [undefined, "80/tcp", false],

@@ -6,12 +6,12 @@ import type { EndpointPortConfig } from "../docker-api/endpoint.js";
 import type { Mount } from "../docker-api/mount.js";
 import type { Difference } from "../docker-api/stack-plan.js";
 import type { NetworkAttachmentConfig } from "../docker-api/task-spec.js";
-import { type ComposeKey, composeKeyOf, CONTAINER } from "../model/compose-keys.js";
 import { DEFAULT_ORDER_LABEL } from "../model/default-order.js";
 import { NANO_CPUS_PER_CPU } from "../model/resources.js";
 import { ROUTE_LABEL } from "../model/route.js";
 import { MARKS } from "../model/settings/marks.js";
 import { IMAGE_LABEL, STACK_LABEL } from "../model/stack.js";
+import { type ComposeKey, composeKeyOf, CONTAINER } from "../settings/core/compose-keys.js";
 
 export const FORCE_UPDATE = "TaskTemplate.ForceUpdate";
 const MOUNTS = `${CONTAINER}.Mounts`;

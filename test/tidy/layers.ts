@@ -23,6 +23,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** What core/ may import apart from core/ of its own area: with values, or types only. */
 const CORE_IMPORTS = ["shared/model/", "shared/errors/"];
 const CORE_TYPE_IMPORTS = [
+  "shared/api-routes.ts",
   "shared/docker-api/",
   "shared/features/",
   "shared/ports/",

@@ -64,9 +64,9 @@ export function areaOf(path: string): string {
   return path.includes("/") ? path.slice(0, path.indexOf("/")) : "";
 }
 
-/** Whether the file must be pure: in a `core/` folder or `shared/model/`, except tests. */
+/** Whether the file must be pure: in a `core/` folder, in `shared/model/` or at the top of `shared/features/`, except tests. */
 export function isCore(path: string): boolean {
-  // The table of settings, which is part of the model, reads the list of features.
+  // The table of settings, which is pure, reads the list of features.
   const pure = /(^|\/)core\/|^shared\/model\/|^shared\/features\/[^/]+$/.test(path);
   return pure && areaOf(path) !== "test" && !isTest(path);
 }

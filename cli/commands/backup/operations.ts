@@ -1,7 +1,7 @@
 /** `skep backup run`, `restore`, `verify` and `cancel`. The cluster carries them out, also if the command ends. */
 import type { BackupStatus } from "../../../shared/docker-api/backups.js";
-import type { Query } from "../../../shared/docker-api/route-request.js";
 import { CLUSTER_BACKUP } from "../../../shared/model/backup.js";
+import type { Query } from "../../../shared/route-request.js";
 import {
   ANY_ARGUMENTS,
   AT_LEAST_ONE_ARGUMENT,

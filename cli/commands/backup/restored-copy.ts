@@ -1,6 +1,6 @@
 /** The commands that create a restored copy of a service, and that make its data the live data. */
-import type { Query } from "../../../shared/docker-api/route-request.js";
 import { printable } from "../../../shared/printable-text.js";
+import type { Query } from "../../../shared/route-request.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { confirm, shouldConfirm, YES_FLAG } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";

@@ -1,7 +1,7 @@
 /** `skep secret create`, `skep config create`. */
 import type { ConfigSpec } from "../../../shared/docker-api/config.js";
 import type { SecretSpec } from "../../../shared/docker-api/secret.js";
-import { labelWarnings } from "../../../shared/model/settings/check-labels.js";
+import { labelWarnings } from "../../../shared/settings/core/check-labels.js";
 import { type Command, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";

@@ -1,6 +1,6 @@
 /** `skep node update`: changes a node's availability, role and labels. */
 import type { NodeSpec } from "../../../shared/docker-api/node-spec.js";
-import { labelWarnings } from "../../../shared/model/settings/check-labels.js";
+import { labelWarnings } from "../../../shared/settings/core/check-labels.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";

@@ -11,7 +11,7 @@ import type {
 import { ORDER_KINDS, withChosenOrders } from "../../../shared/model/default-order.js";
 import { withStatedParallelism } from "../../../shared/model/default-parallelism.js";
 import { portKey } from "../../../shared/model/port-key.js";
-import { storedLabel } from "../../../shared/model/settings/find-setting.js";
+import { storedLabel } from "../../../shared/settings/core/find-setting.js";
 import { UsageError } from "../../errors.js";
 import { withRoutes } from "../../flags/routes.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";

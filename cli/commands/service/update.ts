@@ -1,7 +1,7 @@
 /** `skep service update`: updates a service and shows its progress. */
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import type { TaskSpec } from "../../../shared/docker-api/task-spec.js";
-import { isAutoscaled } from "../../../shared/model/scaling.js";
+import { isAutoscaled } from "../../../shared/settings/core/replica-range.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import type { Client } from "../../daemon/client.js";

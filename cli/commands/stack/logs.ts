@@ -4,9 +4,9 @@ import { AT_LEAST_ONE_ARGUMENT, defineCommand } from "../../command.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { BadValueError, DaemonResponseError, PartialFailureError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
+import { LOG_FLAGS, logTargetOf, printLogs } from "../../output/print-logs.js";
 import { selectNamed } from "../../stacks/deployed-services.js";
 import { ofStack } from "../../stacks/stack-objects.js";
-import { LOG_FLAGS, logTargetOf, printLogs } from "../service/logs.js";
 
 const HTTP_BAD_REQUEST = 400;
 

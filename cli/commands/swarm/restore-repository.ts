@@ -2,11 +2,11 @@
 import { existsSync } from "node:fs";
 
 import type { ShownSnapshot } from "../../../shared/docker-api/backups.js";
-import type { Query } from "../../../shared/docker-api/route-request.js";
 import type {
   RepositoryRestoreRequest,
   RestoredSwarm,
 } from "../../../shared/docker-api/swarm-restore.js";
+import type { Query } from "../../../shared/route-request.js";
 import { shouldConfirm, type YES_FLAG } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { UsageError } from "../../errors.js";

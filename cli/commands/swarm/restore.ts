@@ -3,7 +3,6 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 
 import { BACKUP_TYPE } from "../../../shared/docker-api/raft-report.js";
-import type { Query } from "../../../shared/docker-api/route-request.js";
 import type { RestoredSwarm } from "../../../shared/docker-api/swarm-restore.js";
 import {
   decryptStream,
@@ -12,6 +11,7 @@ import {
 } from "../../../shared/encryption/encrypted-stream.js";
 import { keyOfPassphrase } from "../../../shared/encryption/passphrase-key.js";
 import { systemRandom } from "../../../shared/ports/system-random.js";
+import type { Query } from "../../../shared/route-request.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
 import { shouldConfirm, YES_FLAG } from "../../confirm.js";
 import { type CommandContext, printLine } from "../../context.js";

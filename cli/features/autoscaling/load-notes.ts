@@ -2,7 +2,7 @@
 import type { AutoscalingStatus } from "../../../shared/docker-api/autoscaling-status.js";
 import type { Service } from "../../../shared/docker-api/service-spec.js";
 import { loadPercentage } from "../../../shared/features/autoscaling/core/load-text.js";
-import { isAutoscaled } from "../../../shared/model/scaling.js";
+import { isAutoscaled } from "../../../shared/settings/core/replica-range.js";
 import type { Client } from "../../daemon/client.js";
 import { unless } from "../../optional-answer.js";
 

@@ -3,12 +3,12 @@ import type { JobRun, Service } from "../../../shared/docker-api/service-spec.js
 import { ClusterError } from "../../../shared/errors/cluster-error.js";
 import { runDuration } from "../../../shared/model/schedule-text.js";
 import { defineCommand, ONE_ARGUMENT } from "../../command.js";
-import { logTargetOf, printLogs } from "../../commands/service/logs.js";
 import { type CommandContext, printLine } from "../../context.js";
 import { PartialFailureError } from "../../errors.js";
 import { namesOf } from "../../flags/completion-sources.js";
 import { toggle } from "../../flags/numbers.js";
 import { inspectService } from "../../operations/apply-update.js";
+import { logTargetOf, printLogs } from "../../output/print-logs.js";
 import { Poller } from "../../output/progress/poller.js";
 
 export const runCommand = defineCommand({

@@ -1,7 +1,7 @@
 /** Recognizes Skep's own keys where they are misspelt or misplaced, and would pass as extensions of other tools. */
 import { COMPOSE_SECTIONS } from "../../../shared/model/settings/setting.js";
-import { GROUPS } from "../../../shared/model/settings/settings.js";
 import { nearest } from "../../../shared/model/similar-word.js";
+import { GROUPS } from "../../../shared/settings/core/settings.js";
 
 const OWN_KEYS = GROUPS.map(({ compose }) => compose).filter((compose) => compose !== undefined);
 

@@ -1,12 +1,12 @@
 /** Skep's own keys of a Compose file, from the table of settings. */
 import type { ComposeSection, Group, Setting } from "../../../shared/model/settings/setting.js";
-import { GROUPS } from "../../../shared/model/settings/settings.js";
 import {
   type Notation,
   type Syntax,
   syntaxProblem,
 } from "../../../shared/model/settings/syntax.js";
 import { nearest } from "../../../shared/model/similar-word.js";
+import { GROUPS } from "../../../shared/settings/core/settings.js";
 import { type Fields, replacedList, struct } from "../core/collections.js";
 import {
   choice,

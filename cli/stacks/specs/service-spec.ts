@@ -14,8 +14,8 @@ import type {
 } from "../../../shared/docker-api/task-spec.js";
 import { BOUND_PORTS_LABEL } from "../../../shared/model/bound-ports.js";
 import { serviceNameProblem } from "../../../shared/model/service-name.js";
-import { withStoredLabels } from "../../../shared/model/settings/find-setting.js";
 import { IMAGE_LABEL } from "../../../shared/model/stack.js";
+import { withStoredLabels } from "../../../shared/settings/core/find-setting.js";
 import { parseDuration, parseNanoCpus } from "../../flags/amounts.js";
 import { capabilities } from "../../flags/container-values.js";
 import { omitUndefined, undefinedIfEmpty } from "../../omit-undefined.js";

@@ -3,9 +3,9 @@ import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 
 import type { Client } from "../../../cli/daemon/client.js";
-import type { Query } from "../../../shared/docker-api/route-request.js";
 import type { ClusterVolume } from "../../../shared/docker-api/volume.js";
 import { FailedPreconditionError } from "../../../shared/errors/cluster-error.js";
+import type { Query } from "../../../shared/route-request.js";
 import { TarReader } from "../../../shared/tar/tar-reader.js";
 import { VOLUME_ARCHIVE_TYPE } from "../../../shared/tar/volume-archive.js";
 

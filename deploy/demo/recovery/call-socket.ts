@@ -1,6 +1,6 @@
 /** Requests to a daemon that may be broken: Skep, Docker Swarm or an engine. */
 import { Client, type RequestArguments } from "../../../cli/daemon/client.js";
-import type { JsonRoute, ResponseOf } from "../../../shared/docker-api/api-routes.js";
+import type { JsonRoute, ResponseOf } from "../../../shared/api-routes.js";
 import { DemoFailure } from "../demo-failure.js";
 
 const TIMEOUT_MS = 5_000;

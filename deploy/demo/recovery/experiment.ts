@@ -8,8 +8,8 @@ import {
   type Incident,
   type Recording,
 } from "../../../cli/report/core/recording.js";
+import type { JsonRoute, ResponseOf } from "../../../shared/api-routes.js";
 import { SECOND_NS } from "../../../shared/core/time.js";
-import type { JsonRoute, ResponseOf } from "../../../shared/docker-api/api-routes.js";
 import type { Service, ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import { systemClock } from "../../../shared/ports/system-clock.js";
 import { pollUntil } from "../../lab/poll-until.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import type { ApiRoute } from "../../../shared/docker-api/api-routes.js";
+import type { ApiRoute } from "../../../shared/api-routes.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { UnauthenticatedError } from "../../../shared/errors/cluster-error.js";
 import { CLIENT_ROLES, includesRole } from "../../../shared/model/client-certificate.js";

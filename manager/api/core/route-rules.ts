@@ -2,7 +2,7 @@
  * Finds the role that a request needs, and whether the audit log has it, in the declarations of the
  * routes. A request without a route, such as most requests to the host's engine, is for administrators.
  */
-import type { ApiRoute } from "../../../shared/docker-api/api-routes.js";
+import type { ApiRoute } from "../../../shared/api-routes.js";
 import type { ClientRole } from "../../../shared/docker-api/client-certificate.js";
 import { isTopWithUnknownOptions } from "./ps-options.js";
 

@@ -6,7 +6,7 @@ import { completeServiceSpec } from "../../../shared/docker-api/defaults.js";
 import type { ServiceSpec } from "../../../shared/docker-api/service-spec.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
 import { isJob, type Service } from "../../../shared/model/service.js";
-import { withStoredLabels } from "../../../shared/model/settings/find-setting.js";
+import { withStoredLabels } from "../../../shared/settings/core/find-setting.js";
 import type { Change } from "../../store/core/change.js";
 import type { StoreView } from "../../store/core/view.js";
 import type { ApiContext } from "../api-context.js";

@@ -13,8 +13,8 @@ import {
 import { MalformedRequestError } from "../../../shared/errors/malformed-request.js";
 import type { Cluster, JoinTokens } from "../../../shared/model/cluster.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { labelsProblem } from "../../../shared/model/settings/check-labels.js";
 import type { Random } from "../../../shared/ports/random.js";
+import { labelsProblem } from "../../../shared/settings/core/check-labels.js";
 import { newJoinTokens } from "../../certificates/ca/join-tokens.js";
 import { isReadableByManagers } from "../../store/core/manager-formats.js";
 import type { StoreView } from "../../store/core/view.js";

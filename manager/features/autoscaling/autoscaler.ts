@@ -9,8 +9,9 @@ import {
 } from "../../../shared/features/autoscaling/core/settings.js";
 import type { LoadCommandResult } from "../../../shared/features/autoscaling/node-load.js";
 import type { ServiceId } from "../../../shared/model/ids.js";
-import { FULL_HOSTS_KEY, isAutoscaled, replicaCount } from "../../../shared/model/scaling.js";
+import { FULL_HOSTS_KEY, replicaCount } from "../../../shared/model/scaling.js";
 import { type Service, serviceName } from "../../../shared/model/service.js";
+import { isAutoscaled } from "../../../shared/settings/core/replica-range.js";
 import type { KeyedLoop, LoopContext } from "../../leader/loops/loop.js";
 import { WorkQueue } from "../../leader/loops/work-queue.js";
 import type { OrchestrationFeature } from "../../orchestration/orchestrator/core/orchestration-feature.js";

@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 
-import type { LineOf } from "../../../shared/docker-api/api-routes.js";
+import type { LineOf } from "../../../shared/api-routes.js";
 import type { Clock } from "../../../shared/ports/clock.js";
 import { clientOf } from "../../api/access/api-client.js";
 import type { ApiManager } from "../../api/api-host.js";

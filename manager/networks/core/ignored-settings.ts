@@ -1,7 +1,7 @@
 /** Settings of a new cluster network that are stored, but have no effect. */
 import type { NetworkCreateRequest } from "../../../shared/docker-api/network.js";
 import { MTU_OPTION } from "../../../shared/model/network.js";
-import { labelWarnings } from "../../../shared/model/settings/check-labels.js";
+import { labelWarnings } from "../../../shared/settings/core/check-labels.js";
 
 const APPLIED_OPTIONS = [MTU_OPTION, "encrypted"];
 

@@ -1,9 +1,9 @@
 /** Says which nodes get a task only if no other node accepts it. */
 import { MINUTE_MS } from "../../../shared/core/time.js";
 import type { NodeId } from "../../../shared/model/ids.js";
-import { isAutoscaled } from "../../../shared/model/scaling.js";
 import type { Service } from "../../../shared/model/service.js";
 import type { StoredRecord } from "../../../shared/records/record.js";
+import { isAutoscaled } from "../../../shared/settings/core/replica-range.js";
 import { avoidanceSettings, type FailureLog } from "./failure-log.js";
 
 /** The tasks of an increase are placed within this time, even across an election. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import type { Driver } from "../../docker-api/driver.js";
-import { labelsProblem } from "../settings/check-labels.js";
+import { labelsProblem } from "../../settings/core/check-labels.js";
 import { isSharedMount, sharedLabelProblem } from "./shared-volumes.js";
 
 const BIND = { Options: { type: "none", o: "bind", device: "/mnt/share/a" } };

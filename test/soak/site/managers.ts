@@ -4,8 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { RequestArguments } from "../../../cli/daemon/client.js";
 import { callSocket } from "../../../deploy/demo/recovery/call-socket.js";
 import type { Laboratory } from "../../../deploy/lab/laboratory.js";
+import type { JsonRoute, ResponseOf } from "../../../shared/api-routes.js";
 import { SECOND_MS } from "../../../shared/core/time.js";
-import type { JsonRoute, ResponseOf } from "../../../shared/docker-api/api-routes.js";
 import { STUCK_MS } from "../limits.js";
 import { HOSTS } from "./hosts.js";
 

@@ -12,9 +12,9 @@ import {
   type Setting,
   valueForAdmins,
 } from "../../../../shared/model/settings/setting.js";
-import { SETTINGS } from "../../../../shared/model/settings/settings.js";
 import { BACKUP } from "../../../../shared/model/settings/table/backup.js";
 import { localVolumes } from "../../../../shared/model/volumes/local-volumes.js";
+import { SETTINGS } from "../../../../shared/settings/core/settings.js";
 import { volumesNamed } from "../../../scheduling/volumes/core/lookup/read-volumes.js";
 import type { StoreView } from "../../../store/core/view.js";
 

@@ -1,6 +1,6 @@
 /** The formats of an event stream: JSON objects, each on a line of its own. */
+import type { LineOf } from "../../../../shared/api-routes.js";
 import { NS_PER_MS, SECOND_MS } from "../../../../shared/core/time.js";
-import type { LineOf } from "../../../../shared/docker-api/api-routes.js";
 import type { ClusterEvent } from "../../../monitoring/events/core/cluster-event.js";
 
 export interface StreamFormat {

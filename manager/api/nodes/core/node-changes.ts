@@ -17,7 +17,7 @@ import {
   nodeHostname,
   nodeRole,
 } from "../../../../shared/model/node.js";
-import { labelsProblem } from "../../../../shared/model/settings/check-labels.js";
+import { labelsProblem } from "../../../../shared/settings/core/check-labels.js";
 import { minimumViolations } from "../../../orchestration/orchestrator/core/availability.js";
 import type { Change } from "../../../store/core/change.js";
 import { hasOtherHolder } from "../../../store/core/read-images.js";

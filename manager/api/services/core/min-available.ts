@@ -10,10 +10,11 @@ import {
   minAvailable,
   requestedMinimum,
 } from "../../../../shared/model/availability.js";
-import { isAutoscaled, replicaCount, replicaRange } from "../../../../shared/model/scaling.js";
+import { replicaCount } from "../../../../shared/model/scaling.js";
 import { isScheduled } from "../../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../../shared/model/service.js";
 import { canonicalText } from "../../../../shared/model/stable-hash.js";
+import { isAutoscaled, replicaRange } from "../../../../shared/settings/core/replica-range.js";
 import { describeHeldStops } from "../../../orchestration/explain/core/held-stops.js";
 import { ServiceContext } from "../../../orchestration/orchestrator/core/service-context.js";
 import { isUpdateInProgress } from "../../../orchestration/orchestrator/core/updater/update-settings.js";

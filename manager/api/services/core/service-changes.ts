@@ -22,7 +22,6 @@ import {
   revisionHash,
 } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
-import { isAutoscaled, withKeptScale } from "../../../../shared/model/scaling.js";
 import { isScheduled, scheduleOf } from "../../../../shared/model/schedule.js";
 import {
   isJob,
@@ -30,6 +29,7 @@ import {
   type Service,
   serviceName,
 } from "../../../../shared/model/service.js";
+import { isAutoscaled, withKeptScale } from "../../../../shared/settings/core/replica-range.js";
 import { currentState } from "../../../orchestration/orchestrator/core/runs/run-state.js";
 import {
   nextRevision,

@@ -3,7 +3,7 @@ import { nodeHostname } from "../../../../shared/model/node.js";
 import {
   labelWarnings,
   namedLabelWarnings,
-} from "../../../../shared/model/settings/check-labels.js";
+} from "../../../../shared/settings/core/check-labels.js";
 import type { StoreView } from "../../../store/core/view.js";
 
 export function ignoredLabels(view: StoreView): string[] {

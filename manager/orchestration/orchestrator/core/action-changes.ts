@@ -4,7 +4,6 @@
  * longer fits. The next plan covers what was skipped.
  */
 import type { ServiceId, TaskId } from "../../../../shared/model/ids.js";
-import { withKeptScale } from "../../../../shared/model/scaling.js";
 import { lastRunNumber } from "../../../../shared/model/schedule.js";
 import type { Service, UpdateProgress } from "../../../../shared/model/service.js";
 import { isPlaced, type Task, type TaskStatus } from "../../../../shared/model/task.js";
@@ -14,6 +13,7 @@ import {
   isTerminal,
   shouldRun,
 } from "../../../../shared/model/task-state.js";
+import { withKeptScale } from "../../../../shared/settings/core/replica-range.js";
 import { needsAddresses } from "../../../allocation/core/allocate.js";
 import { volumesToInherit } from "../../../scheduling/volumes/core/inherited-volumes.js";
 import type { Change } from "../../../store/core/change.js";

@@ -14,15 +14,15 @@ import type {
 import type { Mount } from "../../../../../shared/docker-api/mount.js";
 import { InvalidArgumentError } from "../../../../../shared/errors/cluster-error.js";
 import { inField, InvalidFieldError } from "../../../../../shared/errors/invalid-field.js";
-import { CONTAINER } from "../../../../../shared/model/compose-keys.js";
 import {
   containerOptions,
   targetAndOptions,
 } from "../../../../../shared/model/container-options.js";
 import { parseImageReference } from "../../../../../shared/model/image-reference.js";
 import { checkResolverNames } from "../../../../../shared/model/resolver-names.js";
-import { labelsProblem } from "../../../../../shared/model/settings/check-labels.js";
 import { sharedLabelProblem } from "../../../../../shared/model/volumes/shared-volumes.js";
+import { labelsProblem } from "../../../../../shared/settings/core/check-labels.js";
+import { CONTAINER } from "../../../../../shared/settings/core/compose-keys.js";
 
 /** The engine's own minimum for the durations of a health check. */
 const HEALTH_TIME_MIN_NS = NS_PER_MS;

@@ -5,7 +5,6 @@
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { InvalidArgumentError } from "../../../../../shared/errors/cluster-error.js";
 import { InvalidFieldError } from "../../../../../shared/errors/invalid-field.js";
-import { CONTAINER } from "../../../../../shared/model/compose-keys.js";
 import { matchesNode, parseConstraints } from "../../../../../shared/model/constraint.js";
 import { containerOptions } from "../../../../../shared/model/container-options.js";
 import {
@@ -25,6 +24,7 @@ import { managersSupportProblem } from "../../../../../shared/model/option-suppo
 import { matchesPlatform, platformsOf } from "../../../../../shared/model/platform.js";
 import { hasPrimaryCheck, PRIMARY_FORMAT } from "../../../../../shared/model/primary.js";
 import { hasReadinessSettings, READINESS_FORMAT } from "../../../../../shared/model/readiness.js";
+import { CONTAINER } from "../../../../../shared/settings/core/compose-keys.js";
 import { checkReadableByManagers } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
 

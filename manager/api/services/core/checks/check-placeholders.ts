@@ -7,8 +7,8 @@ import type { Mount } from "../../../../../shared/docker-api/mount.js";
 import type { ServiceSpec } from "../../../../../shared/docker-api/service-spec.js";
 import { InvalidArgumentError } from "../../../../../shared/errors/cluster-error.js";
 import { InvalidFieldError } from "../../../../../shared/errors/invalid-field.js";
-import { CONTAINER } from "../../../../../shared/model/compose-keys.js";
 import type { NodeId, ServiceId, TaskId } from "../../../../../shared/model/ids.js";
+import { CONTAINER } from "../../../../../shared/settings/core/compose-keys.js";
 import {
   fillEnvironment,
   fillPlaceholders,

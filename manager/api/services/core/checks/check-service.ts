@@ -17,7 +17,7 @@ import { MalformedRequestError } from "../../../../../shared/errors/malformed-re
 import { BOUND_PORTS_LABEL, boundPortsProblem } from "../../../../../shared/model/bound-ports.js";
 import { isJob } from "../../../../../shared/model/service.js";
 import { serviceNameProblem } from "../../../../../shared/model/service-name.js";
-import { labelsProblem } from "../../../../../shared/model/settings/check-labels.js";
+import { labelsProblem } from "../../../../../shared/settings/core/check-labels.js";
 import type { ServiceFeature } from "../service-feature.js";
 import { checkCanaries } from "./check-canaries.js";
 import { checkEndpoint } from "./check-endpoint.js";

@@ -2,7 +2,7 @@
 import { isOwnNetwork } from "../../../../../shared/model/lookup-order.js";
 import { networkName } from "../../../../../shared/model/network.js";
 import { nodeHostname } from "../../../../../shared/model/node.js";
-import { WARNINGS_MAX } from "../../../../../shared/model/settings/check-labels.js";
+import { WARNINGS_MAX } from "../../../../../shared/settings/core/check-labels.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { contestedLookups, type NameLookup, type NameRecord } from "./name-lookups.js";
 

@@ -22,7 +22,6 @@ import {
   InvalidArgumentError,
 } from "../../../../../shared/errors/cluster-error.js";
 import { canaryRevision } from "../../../../../shared/model/canary.js";
-import { inComposeWords } from "../../../../../shared/model/compose-keys.js";
 import {
   type NetworkId,
   newId,
@@ -31,9 +30,10 @@ import {
 } from "../../../../../shared/model/ids.js";
 import { passwordNames } from "../../../../../shared/model/primary.js";
 import { isUpdatePaused, type Service, serviceName } from "../../../../../shared/model/service.js";
-import { namedLabelWarnings } from "../../../../../shared/model/settings/check-labels.js";
 import { canonicalText } from "../../../../../shared/model/stable-hash.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
+import { namedLabelWarnings } from "../../../../../shared/settings/core/check-labels.js";
+import { inComposeWords } from "../../../../../shared/settings/core/compose-keys.js";
 import { checkService } from "../../../../api/access/check-tasks.js";
 import type { ApiClient } from "../../../../api/access/core/api-client.js";
 import {

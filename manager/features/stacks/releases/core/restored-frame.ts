@@ -1,8 +1,8 @@
 /** Decides the number of replicas that a rollback gives a service. */
 import type { Release } from "../../../../../shared/docker-api/release.js";
 import type { ServiceFrame } from "../../../../../shared/docker-api/service-spec.js";
-import { isAutoscaled, withKeptScale } from "../../../../../shared/model/scaling.js";
 import { serviceName } from "../../../../../shared/model/service.js";
+import { isAutoscaled, withKeptScale } from "../../../../../shared/settings/core/replica-range.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { releasesOf } from "../../../../store/records/core/read-releases.js";
 

@@ -22,11 +22,11 @@ import { PRESETS_FORMAT } from "../../../../../shared/model/backup-presets.js";
 import { operationNoun } from "../../../../../shared/model/operation-noun.js";
 import { isScheduled } from "../../../../../shared/model/schedule.js";
 import { isJob, type Service, serviceName } from "../../../../../shared/model/service.js";
-import { WARNINGS_MAX } from "../../../../../shared/model/settings/check-labels.js";
 import { givenText } from "../../../../../shared/model/settings/setting.js";
 import { BACKUP } from "../../../../../shared/model/settings/table/backup.js";
 import { canonicalText } from "../../../../../shared/model/stable-hash.js";
 import { volumesStay } from "../../../../../shared/model/volumes/local-volumes.js";
+import { WARNINGS_MAX } from "../../../../../shared/settings/core/check-labels.js";
 import {
   operationOf,
   repositoryFacts,

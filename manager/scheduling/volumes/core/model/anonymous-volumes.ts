@@ -3,7 +3,7 @@ import type { AnonymousVolume } from "../../../../../shared/docker-api/node-spec
 import type { TaskSpec } from "../../../../../shared/docker-api/task-spec.js";
 import { hasDefaultOrder } from "../../../../../shared/model/default-order.js";
 import type { Node } from "../../../../../shared/model/node.js";
-import { isAutoscaled, replicaCount } from "../../../../../shared/model/scaling.js";
+import { replicaCount } from "../../../../../shared/model/scaling.js";
 import { isGlobal, isJob, type Service } from "../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../shared/model/stack.js";
 import type { Task } from "../../../../../shared/model/task.js";
@@ -20,6 +20,7 @@ import {
   volumesAreReplicated,
   volumesStay,
 } from "../../../../../shared/model/volumes/local-volumes.js";
+import { isAutoscaled } from "../../../../../shared/settings/core/replica-range.js";
 import { isReadableByManagers } from "../../../../store/core/manager-formats.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { findRecord } from "../../../../store/records/core/read-records.js";

@@ -2,9 +2,9 @@
 import type { ServiceSpec } from "../../../../../../shared/docker-api/service-spec.js";
 import type { Difference, ServiceStep } from "../../../../../../shared/docker-api/stack-plan.js";
 import { COMMIT_LABEL } from "../../../../../../shared/model/commit-label.js";
-import { withKeptScale } from "../../../../../../shared/model/scaling.js";
 import { type Service, serviceName } from "../../../../../../shared/model/service.js";
 import { STACK_LABEL } from "../../../../../../shared/model/stack.js";
+import { withKeptScale } from "../../../../../../shared/settings/core/replica-range.js";
 import { modeOf } from "../../../../../api/services/core/service-changes.js";
 import type { StoreView } from "../../../../../store/core/view.js";
 import { stackOf } from "../../../../routes/core/claimed-routes.js";

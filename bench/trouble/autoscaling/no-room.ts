@@ -1,6 +1,6 @@
 /** The trouble of an autoscaled service, for `bench trouble`. */
-import { IDLE } from "../trouble/site.js";
-import type { Trouble } from "../trouble/trial.js";
+import { IDLE } from "../site.js";
+import type { Trouble } from "../trial.js";
 
 export const NO_ROOM_TO_SCALE: Trouble = {
   kind: "service.scaling",

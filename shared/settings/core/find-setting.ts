@@ -1,6 +1,12 @@
 /** Finds the setting that a label stands for, or was probably meant to. */
-import { nearest } from "../similar-word.js";
-import { type Group, type Labels, type Setting, taughtLabel, VOLUME } from "./setting.js";
+import {
+  type Group,
+  type Labels,
+  type Setting,
+  taughtLabel,
+  VOLUME,
+} from "../../model/settings/setting.js";
+import { nearest } from "../../model/similar-word.js";
 import { GROUPS, SETTINGS } from "./settings.js";
 
 const BY_LABEL = new Map(

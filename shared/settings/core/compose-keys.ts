@@ -1,8 +1,8 @@
 /** The key of a Compose file for each field of a service's spec. Plans and errors of deployments use these words. */
-import type { ClusterError } from "../errors/cluster-error.js";
-import { InvalidFieldError } from "../errors/invalid-field.js";
-import { settingOf } from "./settings/find-setting.js";
-import { type LabelPlace, VOLUME } from "./settings/setting.js";
+import type { ClusterError } from "../../errors/cluster-error.js";
+import { InvalidFieldError } from "../../errors/invalid-field.js";
+import { type LabelPlace, VOLUME } from "../../model/settings/setting.js";
+import { settingOf } from "./find-setting.js";
 
 export interface ComposeKey {
   /** A field of a list's entries has its key within the entry. */

@@ -1,6 +1,5 @@
 /** Checks the labels of an object against the table of settings, in one pass and with a short result. */
-import { groupOf, respelledSetting, settingOf, similarSetting } from "./find-setting.js";
-import { MARKS } from "./marks.js";
+import { MARKS } from "../../model/settings/marks.js";
 import {
   COMPOSE_SECTIONS,
   type LabelPlace,
@@ -8,8 +7,9 @@ import {
   taughtLabel,
   valueProblem,
   VOLUME,
-} from "./setting.js";
-import { shortened } from "./syntax.js";
+} from "../../model/settings/setting.js";
+import { shortened } from "../../model/settings/syntax.js";
+import { groupOf, respelledSetting, settingOf, similarSetting } from "./find-setting.js";
 
 /** More warnings would hide the other output of a command. */
 export const WARNINGS_MAX = 10;
