@@ -12,6 +12,7 @@ import { earlyImports } from "./tidy/late-code.js";
 import { wrongImports } from "./tidy/layers.js";
 import { brokenLinks, missingPaths } from "./tidy/links.js";
 import { globalClockAndRandom } from "./tidy/purity.js";
+import { importsOfRemovableFeatures } from "./tidy/removable-features.js";
 import { filesTooLong, filesWithoutHeader, vagueFileNames } from "./tidy/shape.js";
 import { describeFinding, type Finding, readTree, type Tree } from "./tidy/source-tree.js";
 import { volumeInternals } from "./tidy/volumes.js";
@@ -28,6 +29,7 @@ const RULES: readonly (readonly [name: string, rule: (tree: Tree) => readonly Fi
   ["imports respect the layers", wrongImports],
   ["the core of a manager imports no feature", featuresInCore],
   ["orchestration and scheduling use volumes through their interface", volumeInternals],
+  ["only lists import a removable feature", importsOfRemovableFeatures],
   ["no imports run in a circle", importCycles],
   ["skepd loads the code of a node, and of a manager, when it needs it", earlyImports],
   ["core/ uses no clock and no randomness", globalClockAndRandom],
