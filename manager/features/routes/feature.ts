@@ -2,7 +2,7 @@
 import { problemRule } from "../../monitoring/problems/core/finding.js";
 import type { Feature } from "../feature.js";
 import { acceptRouterSettings } from "./accept-settings.js";
-import { addressJobWarnings } from "./address-jobs/core/check-address-job.js";
+import { addressJobWarnings, checkAddressJob } from "./address-jobs/core/check-address-job.js";
 import { routeListRoutes } from "./api/list-route.js";
 import { maintenancePageRoutes } from "./api/maintenance-route.js";
 import { probeRoutes } from "./api/probe-route.js";
@@ -30,6 +30,7 @@ export const routes: Feature = {
   loadPart: async () => (await import("./manager-part.js")).createPart,
   operationKinds: { [IMAGE_CHANGE_KIND]: "admin" },
   acceptSettings: acceptRouterSettings,
+  checkSpec: checkAddressJob,
   checkWrites({ atMs, changes, view }, role) {
     checkRouterObjects(view, changes, atMs);
     checkDnsSecret(view, changes, role);

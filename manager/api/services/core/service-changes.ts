@@ -22,7 +22,12 @@ import {
   revisionHash,
 } from "../../../../shared/model/revision.js";
 import { isRouted } from "../../../../shared/model/route.js";
-import { isScheduled, scheduleOf } from "../../../../shared/model/schedule.js";
+import {
+  ADDRESS_JOB_FORMAT,
+  isAddressJob,
+  isScheduled,
+  scheduleOf,
+} from "../../../../shared/model/schedule.js";
 import {
   isJob,
   type PreviousService,
@@ -36,9 +41,11 @@ import {
   restoreRevision,
 } from "../../../orchestration/orchestrator/core/updater/restore-revision.js";
 import type { Change } from "../../../store/core/change.js";
+import { checkReadableByManagers } from "../../../store/core/manager-formats.js";
 import { missingFiles } from "../../../store/core/missing-files.js";
 import type { StoreView } from "../../../store/core/view.js";
 import { checkAddressesKnown, checkPortsFree, checkPortsOfSkepd } from "./checks/check-endpoint.js";
+import { checkScheduleChange } from "./checks/check-runs.js";
 import { fitToTasks } from "./kept-tasks.js";
 import { changesOnlyReplicas } from "./manual-scale.js";
 
@@ -67,6 +74,7 @@ export function planServiceCreate(
   const frame = withKeptScale(spec.frame, undefined);
   const name = serviceName(frame);
   if (view.serviceByName(name) !== undefined) throw new NameConflictError("service", name);
+  if (isAddressJob(frame)) checkReadableByManagers(view, ADDRESS_JOB_FORMAT);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, undefined);
   checkAddressesKnown(view, frame, undefined);
@@ -110,6 +118,7 @@ export function planServiceUpdate(
   if (modeOf(frame) !== modeOf(service.frame)) {
     throw new UnimplementedError("service mode change is not allowed");
   }
+  checkScheduleChange(view, service, frame);
   checkFilesExist(view, template);
   checkPortsOfSkepd(view, frame, service.frame);
   checkAddressesKnown(view, frame, service.frame);
@@ -153,6 +162,7 @@ export function planServiceRollback(
 ): PlannedChange {
   const previous = previousOf(service);
   checkCanReturn(view, service, previous.revision);
+  checkScheduleChange(view, service, previous.frame);
   return {
     kind: "update-service",
     serviceId: service.id,

@@ -24,6 +24,7 @@ import { checkEndpoint } from "./check-endpoint.js";
 import { checkPlaceholders } from "./check-placeholders.js";
 import { checkPrimary } from "./check-primary.js";
 import { checkReadiness } from "./check-readiness.js";
+import { checkRuns } from "./check-runs.js";
 import { checkTaskTemplate } from "./check-task-template.js";
 
 /** Upper limit of tasks that a cluster is designed for. */
@@ -47,6 +48,7 @@ export function checkService(spec: ServiceSpec, features: readonly ServiceFeatur
   if (problem !== undefined) throw invalidServiceLabel(BOUND_PORTS_LABEL, problem);
   checkCanaries(spec);
   for (const feature of features) feature.checkSpec?.(spec);
+  checkRuns(spec);
   checkReadiness(spec);
   checkPrimary(spec);
 }

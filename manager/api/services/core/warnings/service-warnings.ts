@@ -14,6 +14,7 @@ import type { StoreView } from "../../../../store/core/view.js";
 import { portsOfSkepd } from "../checks/check-endpoint.js";
 import { primaryWarnings } from "../checks/check-primary.js";
 import { readinessWarnings } from "../checks/check-readiness.js";
+import { runWarnings } from "../checks/check-runs.js";
 import { minimumWarnings } from "../min-available.js";
 import type { ServiceFeature } from "../service-feature.js";
 import { endedWaitWarnings } from "./anonymous-volume-warnings.js";
@@ -40,6 +41,7 @@ export function serviceWarnings(
     ...canaryWarnings(view, service),
     ...readinessWarnings(view, service, template),
     ...primaryWarnings(view, service, template),
+    ...runWarnings(service.frame, template),
     ...features.flatMap(
       (feature) => feature.serviceWarnings?.(view, { service, template, before }) ?? [],
     ),

@@ -6,10 +6,17 @@ import { isAddressJob } from "../../../../../shared/model/schedule.js";
 import { routerSettings } from "../../../../../shared/model/settings/table/router.js";
 import { ON_ROUTERS, SCHEDULE } from "../../../../../shared/model/settings/table/schedule.js";
 import { localVolumes } from "../../../../../shared/model/volumes/local-volumes.js";
+import { invalidSchedule } from "../../../../api/services/core/checks/check-runs.js";
 import type { StoreView } from "../../../../store/core/view.js";
 import { unknownAddressProblem } from "./public-routers.js";
 
-export function addressJobProblem({ Labels = {}, Mode }: ServiceFrame): string | undefined {
+/** @throws InvalidArgumentError */
+export function checkAddressJob(frame: ServiceFrame): void {
+  const problem = isAddressJob(frame) ? addressJobProblem(frame) : undefined;
+  if (problem !== undefined) throw invalidSchedule(frame, problem);
+}
+
+function addressJobProblem({ Labels = {}, Mode }: ServiceFrame): string | undefined {
   const { maxDelay, overlap, timezone } = SCHEDULE.rows;
   const useless = [maxDelay, overlap, timezone].find(({ label }) => label in Labels);
   if (useless !== undefined)
